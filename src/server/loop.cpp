@@ -23,16 +23,17 @@ namespace quorate::server {
 
 namespace {
 
-// Committed entries are applied in slices, so that replies to the first are not held back by the last of a flood.
+// Committed entries are applied in slices, so that the first replies of a large backlog need not wait for all of it.
 constexpr std::size_t entries_a_turn = 8192;
 // While a snapshot's buffer is full, changes may go on only as fast as it empties (design chapter 7).
 constexpr std::size_t entries_a_turn_slowed = 16;
-constexpr std::size_t entries_a_row = 64;   // Between two checks of the clock and of the snapshot's buffer.
-constexpr std::int64_t last_apply_ms = 10;  // At a stop, replies leave after each slice of this length.
+// Entries applied between two checks of the clock and of the snapshot's buffer.
+constexpr std::size_t entries_a_row = 64;
+constexpr std::int64_t last_apply_ms = 10;  // During shutdown, replies are sent after each apply slice of this length.
 constexpr std::int64_t busy_wait_ms = replica::Front::touch_report_ms;
 constexpr std::int64_t idle_wait_ms = 500;
 constexpr std::int64_t vitals_interval_ms = 50;
-constexpr std::uint64_t fronts_max = 256;  // The replica knows a read barrier as id * fronts_max + front.
+constexpr std::uint64_t fronts_max = 256;  // A read barrier's id is passed to the replica as id * fronts_max + front.
 constexpr std::uint32_t snapshot_order_front = fronts_max - 1;  // No client loop has these two numbers.
 constexpr std::uint32_t http_front = fronts_max - 2;
 
@@ -93,10 +94,10 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
         work_left_ = true;
       }) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
-         "the inbox is watched before anything else");
+         "the inbox can be added to a new poller");
   if (signals_ != nullptr) {
     ensure(poller_.add(signals_->number(), net::Interest::input_level, make_tag(TagKind::signals)).has_value(),
-           "signals are watched before clients come");
+           "the signal descriptor can be added to a new poller");
   }
   if (!peers_) {
     replica_.node().levels().set_common_level(formats::level_to_use(
@@ -121,7 +122,7 @@ ExitCode Loop::run(LoopLink& link) {
     link.enter(admin::Stage::stopping);
     clients_.stop_accepting();
     member_.finish();
-    // The next start would record the same again, but the journal may be read before that, as by restore --to.
+    // The next start would record these changes again, but restore --to, for example, may read the journal before then.
     if (const std::future<void> flushed = storage_.history().flush(); flushed.valid()) {
       flushed.wait_for(std::chrono::seconds(1));
     }
@@ -129,8 +130,8 @@ ExitCode Loop::run(LoopLink& link) {
   return report_end();
 }
 
-// False: the disk has failed, or a stop was requested. A cluster member accepts connections before it has caught up,
-// and sends its clients elsewhere until then.
+// Returns false if the disk has failed or a stop was requested. A cluster member accepts connections before it has
+// caught up, and turns its clients away until then.
 bool Loop::begin_service() {
   now_ = net::monotonic_now();
   service_log_.start(now_);
@@ -172,7 +173,7 @@ bool Loop::replay_log() {
     // The new term could not be made durable, because the disk is full.
     log_warning("the disk is full at startup: free some space and the server will start serving");
   }
-  storage_.history().step();  // What clients write from now on is no replay.
+  storage_.history().step();  // Lets the history see the end of the replay before clients write.
   clients_.discard_mail();
   now_ = net::monotonic_now();
   return true;
@@ -277,8 +278,8 @@ void Loop::take_requests(MonoTime now) {
   }
 }
 
-// It runs before the replica looks for expired sessions in this turn, so one whose request has just arrived does not
-// expire.
+// This runs before the replica looks for expired sessions in the same iteration, so a session whose request has just
+// arrived does not expire.
 void Loop::take_front_output(std::uint32_t front, replica::FrontOutput& output) {
   ClientLoop& loop = clients_.loops().at(front);
   replica_.take(front, output, loop.pending());
@@ -323,7 +324,7 @@ void Loop::on_output(const node::Output& output, MonoTime now) {
 }
 
 void Loop::ask_barrier(std::uint32_t front, const replica::ReadBarrier& barrier) {
-  // A lease must be checked against a time after the requests arrived, which now_ may not be.
+  // A lease must be checked against a time after the requests arrived, and now_ may be older than that.
   replica_.node().read_index(barrier.id * fronts_max + front, net::monotonic_now(), barrier.by_lease);
 }
 
@@ -339,20 +340,20 @@ void Loop::end_barrier(std::uint64_t id, bool has_passed) {
 }
 
 bool Loop::apply(std::int64_t budget_ms) {
-  // Back-pressure: nothing is applied while the local loop needs several turns to drain its mailbox.
+  // Back-pressure: nothing is applied until the local client loop has drained its mailbox.
   ClientLoop* const local = clients_.loops().local();
   const bool more = (local != nullptr && !local->mail().empty()) || apply_under_lock(budget_ms);
   work_left_ = work_left_ || (more && !storage_.snapshotter().is_full());
   if (local == nullptr || !local->has_news()) {
     return false;
   }
-  // Replies are queued, and what waited behind them or a barrier is answered or becomes the next batch.
+  // Queue the replies. Requests that waited for them or for a read barrier are now answered, or form the next batch.
   local->serve();
   return local->hand_over();
 }
 
-// The client loops get their replies and events under the same lock under which the tree changes, so that no read sees
-// data whose event is still on its way. True: more entries can be applied.
+// The client loops get their replies and events under the lock that guards changes of the tree, so that no read sees a
+// change before its watch event is queued. Returns true if more entries can be applied.
 bool Loop::apply_under_lock(std::int64_t budget_ms) {
   ClientLoops& loops = clients_.loops();
   if (loops.is_full() || (!replica_.can_apply() && !loops.has_pending())) {
@@ -368,7 +369,8 @@ bool Loop::apply_under_lock(std::int64_t budget_ms) {
   return more;
 }
 
-// A small change may cost a running snapshot the copy of a large znode, which waits in memory to be written.
+// Applying slows down during a snapshot, because even a small change may force the snapshot to buffer a copy of a large
+// znode.
 bool Loop::apply_entries(std::int64_t budget_ms) {
   const host::Snapshotter& snapshotter = storage_.snapshotter();
   if (snapshotter.is_overfull()) {
@@ -378,7 +380,7 @@ bool Loop::apply_entries(std::int64_t budget_ms) {
   std::size_t done = snapshotter.is_running() ? entries_a_turn_slowed : entries_a_row;
   const Index before = replica_.applied();
   bool more = replica_.apply(done);
-  // The leftovers of a large session get one slice a turn, unless entries keep coming (S-213).
+  // The cleanup after a large session gets only one slice per loop iteration, unless entries are applied too (S-213).
   while (more && replica_.applied() != before && done < entries_a_turn && !snapshotter.is_full() &&
          !replica_.is_mail_full() && net::monotonic_now() < end) {
     more = replica_.apply(entries_a_row);
@@ -387,7 +389,7 @@ bool Loop::apply_entries(std::int64_t budget_ms) {
   return more;
 }
 
-// Writing to the sockets runs no code of a user, and takes a bounded amount from each.
+// The deadline can be ignored, because this runs no user code and writes a bounded amount to each socket.
 void Loop::deliver(MonoTime /*until*/) {
   if (ClientLoop* const local = clients_.loops().local()) {
     local->end_turn();
@@ -416,10 +418,10 @@ void Loop::tick(MonoTime /*now*/) {
   clients_.door().tick();
   storage_.history().tick(now_);
   if (peers_) {
-    // Where a reconfig may move members, the port that clients read in /zookeeper/config counts, and not the file's.
+    // If a reconfig may change members' addresses, the client port in /zookeeper/config overrides the one in the file.
     clients_.follow_port(peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0});
   }
-  // The allocator would keep for good what deleted values took, and the log that the start held in memory.
+  // Without malloc_trim, the allocator would never return the memory of deleted values or of the log read at startup.
   constexpr std::size_t freed_bytes_min = 32U << 20;
   const std::size_t tree_bytes = replica_.tree().live_bytes();
   tree_bytes_peak_ = std::max(tree_bytes_peak_, tree_bytes);
@@ -440,10 +442,11 @@ void Loop::ask_to_stop() {
 // Applies what is committed, and sends the replies as far as the sockets take them.
 void Loop::finish() {
   do {
-    clients_.loops().has_room();  // The inbox, where a client loop would report that, is not read any more.
+    // Poll for free mailbox space. The client loops would report it through the inbox, which is no longer read.
+    clients_.loops().has_room();
     apply_under_lock(last_apply_ms);
     if (ClientLoop* const local = clients_.loops().local()) {
-      local->finish();  // It delivers its mail, and may be called again.
+      local->finish();  // Sends the queued replies. It is safe to call repeatedly.
     }
   } while (replica_.can_apply());
   clients_.loops().finish();

@@ -38,7 +38,7 @@ class Loop final : private host::MemberApplication {
   // `peers` are the listeners for the other servers, and empty on a standalone server. `signals` may be null.
   Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, SecurePort secure,
        std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max);
-  // The disk's threads end first, because their last reports may refer to any member.
+  // Stops the disk threads first, because their last reports may refer to any data member.
   ~Loop() override;
 
   // Serves until a stop is requested, the disk fails or the server has to start again. `link` is attached meanwhile.
@@ -47,7 +47,7 @@ class Loop final : private host::MemberApplication {
   void ask_to_stop();
   [[nodiscard]] const std::vector<net::Listener>& listeners() const { return clients_.door().listeners(); }
   [[nodiscard]] Index applied() const { return replica_.applied(); }
-  // What has to follow after run() has returned; see Server.
+  // Tells the caller what to do after run() has returned, such as starting the server again.
   [[nodiscard]] Sequel sequel() const { return stop_asked_ ? Sequel::none : member_.sequel(); }
 
  private:
@@ -63,7 +63,7 @@ class Loop final : private host::MemberApplication {
   [[nodiscard]] bool was_woken_by_work() const;
   void dispatch();
 
-  // The application's part of a turn.
+  // The application's part of a loop iteration (see host::MemberApplication).
   [[nodiscard]] bool has_work() const override;
   [[nodiscard]] MonoTime deadline(MonoTime now) const override;
   void take_requests(MonoTime now) override;
@@ -93,15 +93,15 @@ class Loop final : private host::MemberApplication {
   Inbox inbox_;
   Signals* signals_;
   std::atomic<bool> stop_asked_{false};
-  MonoTime now_{};  // The time of the current turn.
+  MonoTime now_{};  // The time of the current loop iteration.
 
   replica::Replica replica_;
   host::LastWords last_words_{replica_.core()};
   ClientService clients_;
   ServerStorage storage_;
-  std::unique_ptr<host::SocketTransport> transport_;  // It is null on a standalone server.
+  std::unique_ptr<host::SocketTransport> transport_;  // Null on a standalone server.
   host::Member member_;
-  host::PeerService* const peers_ = member_.peers();  // So is this.
+  host::PeerService* const peers_ = member_.peers();  // Null on a standalone server.
   replica::FullDiskEviction eviction_;
   DegradationControl degradation_;
   ServiceLog service_log_;
@@ -111,8 +111,9 @@ class Loop final : private host::MemberApplication {
   FreshReads fresh_reads_;
 
   const bool was_forming_ = replica_.node().is_forming();
-  std::size_t tree_bytes_peak_ = SIZE_MAX;  // Since free memory was last returned to the system.
-  bool work_left_ = false;                  // The next turn must not wait.
+  // The largest size of the tree since free memory was last returned to the system.
+  std::size_t tree_bytes_peak_ = SIZE_MAX;
+  bool work_left_ = false;  // The next loop iteration must not wait for events.
   std::vector<net::Ready> ready_;
   std::vector<Task> tasks_;
 };

@@ -43,7 +43,7 @@ std::unexpected<StartFailure> cannot_listen(const Config& config, const Error& e
   return start_failure(ExitCode::cannot_listen, std::move(message));
 }
 
-// Waits until `end`, or until `waker` is woken. True: a stop was asked for meanwhile.
+// Waits until `end`, or until `waker` is woken. Returns true if a stop was requested meanwhile.
 bool is_stopped_while_waiting(Signals* signals, std::optional<MonoTime> end, const net::Waker* waker = nullptr) {
   net::Poller poller;
   std::vector<net::Ready> ready;
@@ -57,7 +57,7 @@ bool is_stopped_while_waiting(Signals* signals, std::optional<MonoTime> end, con
   return signals != nullptr && signals->take_stop();
 }
 
-// nullopt: a stop was asked for before the name service answered.
+// Returns nullopt if a stop was requested before the name service answered.
 std::optional<Result<std::vector<net::Address>>> resolve(const std::string& host, std::uint16_t port,
                                                          Signals* signals) {
   const auto waker = std::make_shared<net::Waker>();
@@ -77,13 +77,14 @@ Listeners bind(std::vector<net::Address> addresses) {
   std::optional<Error> trouble;
   for (net::Address& address : addresses) {
     if (!listeners.empty()) {
-      address.set_port(listeners.front().address().port());  // Both families share the port that was chosen.
+      // IPv4 and IPv6 use the same port, even if the system chose it.
+      address.set_port(listeners.front().address().port());
     }
     Result<net::Listener> listener = net::Listener::bind(address);
     if (listener) {
       listeners.push_back(std::move(*listener));
     } else if (listener.error().code == ErrorCode::busy || listeners.empty()) {
-      trouble = listener.error();  // A machine without IPv6 is no trouble if IPv4 works.
+      trouble = listener.error();  // A failure to bind IPv6 is ignored if IPv4 works.
     }
   }
   if (listeners.empty() || (trouble && trouble->code == ErrorCode::busy)) {
@@ -92,15 +93,15 @@ Listeners bind(std::vector<net::Address> addresses) {
   return listeners;
 }
 
-// Fails when a stop was asked for meanwhile.
+// The outer result is an error if a stop was requested while waiting for the port.
 using Taken = Started<Listeners>;
 
 std::unexpected<StartFailure> stopped() {
   return start_failure(ExitCode::stopped, "stopped while waiting for the port");
 }
 
-// Takes the port at all of the host's addresses. Nobody can connect yet. Errors: refused: nobody knows the host's name
-// at present; not_found: it leads to another machine.
+// Binds the port on all of the host's addresses, but does not listen yet. Fails with `refused` if the host name does
+// not resolve at present, and with `not_found` if it resolves to another machine.
 Taken take_port(const std::string& host, std::uint16_t port, Signals* signals) {
   std::optional<Result<std::vector<net::Address>>> addresses = resolve(host, port, signals);
   if (!addresses) {
@@ -120,7 +121,7 @@ std::optional<Error> listen(std::vector<net::Listener>& listeners, int backlog) 
   return std::nullopt;
 }
 
-// The installers of some systems give a machine's own name to its loopback interface.
+// Some operating system installers map the machine's own name to a loopback address.
 void warn_of_loopback(const std::string& host, const std::vector<net::Listener>& listeners) {
   const bool is_name = !tree::parse_address(host) && host != "localhost";
   if (is_name && std::ranges::all_of(listeners, [](const auto& each) { return each.address().is_loopback(); })) {
@@ -138,13 +139,14 @@ Taken take_peer_port(const Config& config, const formats::ServerAddress& address
   return trouble ? Listeners(std::unexpected(std::move(*trouble))) : std::move(taken);
 }
 
-// A machine that has just begun may not have its address yet.
+// A machine that has just booted may not have its address yet.
 constexpr int address_attempts = 60;
 constexpr std::int64_t attempt_ms = 1000;
 constexpr std::int64_t complaint_ms = 60'000;
 
-// A name may stay unknown for as long as the name service is down, or whoever registers it takes: a member of a cluster
-// waits for that, as it does for the others. `whose`: of the port, for the log. `door`: is attended meanwhile; or null.
+// Retries `take` every second. A cluster member waits indefinitely for its name to resolve, because the name service
+// may be down or the name not yet registered. `whose` names the port's users in log messages. `door`, if not null,
+// answers four-letter words meanwhile.
 Taken take_patiently(const std::string& whose, Signals* signals, Doorkeeper* door, const std::function<Taken()>& take) {
   Taken taken = take();
   int elsewhere = 0;
@@ -170,7 +172,7 @@ Taken take_patiently(const std::string& whose, Signals* signals, Doorkeeper* doo
   return taken;
 }
 
-// Where the other servers connect: the address of the own server line. None for a server that runs alone.
+// Opens the peer port at the address in this server's own server line. A standalone server has none.
 Started<std::vector<net::Listener>> open_peer_port(const Config& config, Signals* signals, Doorkeeper& door) {
   const formats::ServerLine* own = config.cluster.find(config.node);
   if (own == nullptr) {
@@ -197,7 +199,8 @@ Started<std::vector<net::Listener>> open_peer_port(const Config& config, Signals
   return std::move(*listeners);
 }
 
-// Who is alone has no others that could go on meanwhile: whoever started it hears at once what is wrong.
+// A standalone server fails at once instead of retrying. No other server can serve meanwhile, so the operator must
+// know.
 Taken take_client_port(const Config& config, const std::string& host, std::uint16_t port, Signals* signals) {
   const auto take = [&] { return take_port(host, port, signals); };
   return config.cluster.is_alone() ? take() : take_patiently("clients", signals, nullptr, take);
@@ -207,7 +210,7 @@ std::unexpected<StartFailure> cannot_listen_securely(const Error& error) {
   return start_failure(ExitCode::cannot_listen, "secureClientPort: " + error.message);
 }
 
-// Loads the certificates and binds the port. Nobody can connect yet.
+// Loads the certificates and binds the port, but does not listen yet.
 Started<SecurePort> take_secure_port(const Config& config, Signals* signals) {
   SecurePort secure;
   if (!config.client_tls) {
@@ -271,9 +274,9 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
         fmt::format("the open file limit is {}, but a server needs {} before its first client: raise ulimit -n",
                     descriptors, descriptors_min));
   }
-  // Who connects while data is read would wait without a word, where a refusal sends it to another server, or to a
-  // retry: so the clients' port is taken now, and opened afterwards. In a migration it may still be ZooKeeper's
-  // (M-207).
+  // Bind the client port now, but listen only after the data is loaded. A client that connected during the load would
+  // hang, whereas a refused client retries or moves to another server. During a migration, ZooKeeper may still hold the
+  // port (M-207).
   Taken taken = config.has_plain_port && !config.migration
                     ? take_client_port(config, config.listen_host, config.port, signals)
                     : Taken(std::vector<net::Listener>());

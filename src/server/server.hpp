@@ -1,7 +1,7 @@
 #pragma once
 
-// The process's one loop: sockets, front, replica and log, each turn in the order in which design chapter 3 tells a
-// request's journey.
+// The main loop of the process. Each iteration serves the sockets, the client protocol layer, the replica and the log,
+// in the order that design chapter 3 describes.
 
 #include <cstdint>
 #include <memory>
@@ -19,22 +19,24 @@ class LoopLink;
 
 class Server {
  public:
-  // Takes the port, then opens and reads the data. Clients may connect when it returns; they are answered once run()
-  // serves. `disk` and `signals` outlive the server; without signals only stop() ends it. `link`, if given, outlives
-  // run(): through it the admin server follows the start and reaches the loop.
+  // Binds the ports, then opens and reads the data. Clients may connect when this returns, and are answered once run()
+  // serves. `disk` and `signals` must outlive the server. If `signals` is null, use stop() to end the server. `link`,
+  // if given, must outlive run(). The admin server uses it to follow the startup and to reach the loop.
   static Started<std::unique_ptr<Server>> start(Config config, storage::Disk& disk, Signals* signals = nullptr,
                                                 LoopLink* link = nullptr);
   ~Server();
 
-  // Serves until a stop is asked for or the disk fails. The lines at start and stop are the log's.
+  // Serves until a stop is requested or the disk fails. Messages about the start and the stop go to the log.
   ExitCode run();
-  // From any thread.
+  // Requests a stop. Any thread may call it.
   void stop();
 
-  // After run().
+  // Tells the caller what to do after run() has returned, such as starting the server again.
   [[nodiscard]] Sequel sequel() const;
 
-  [[nodiscard]] std::uint16_t port() const;  // The real one, where the configuration said 0. 0: it is TLS-only.
+  // Returns the bound client port, which the system chooses if the configuration says 0. Returns 0 on a TLS-only
+  // server.
+  [[nodiscard]] std::uint16_t port() const;
 
  private:
   Server(std::unique_ptr<Loop> loop, LoopLink* link);

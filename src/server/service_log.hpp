@@ -1,7 +1,7 @@
 #pragma once
 
-// Tells the operator that a server has begun to serve, and from then on what changes in its replica. What happened
-// before, while the log was replayed or the server caught up, is not news and is never logged.
+// Logs that the server has begun to serve, and from then on logs notable changes in its replica. Changes made earlier,
+// during log replay or catch-up, are not logged.
 
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
@@ -13,7 +13,7 @@ namespace quorate::server {
 
 class ServiceLog {
  public:
-  // `figures` covers the start until the log was read.
+  // `figures` holds the startup measurements up to the point where the log was read.
   ServiceLog(const Config& config, const replica::Replica& replica, const StartFigures& figures)
       : config_(config), replica_(replica), figures_(figures) {}
 

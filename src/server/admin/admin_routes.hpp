@@ -4,7 +4,7 @@
 
 namespace quorate::server {
 
-// Everything that the HTTP ports of `quorate serve` offer.
+// Registers every HTTP route of `quorate serve`.
 void add_all_routes(AdminRouter& router);
 
 }  // namespace quorate::server

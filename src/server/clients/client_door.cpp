@@ -28,7 +28,7 @@ ClientDoor::ClientDoor(net::Poller& poller, ClientLimits& limits, std::vector<ne
       let_in_(std::move(let_in)) {}
 
 void ClientDoor::open() {
-  ensure(watch(listeners_), "listeners are watched before clients can exhaust anything");
+  ensure(watch(listeners_), "the listeners can be added to the poller at startup");
 }
 
 bool ClientDoor::watch(const std::vector<net::Listener>& listeners) {
@@ -37,7 +37,8 @@ bool ClientDoor::watch(const std::vector<net::Listener>& listeners) {
     if (!poller_.add(listeners[position].number(), net::Interest::input_level, tag)) {
       return false;
     }
-    // The limits depend on the client's address, so a ticket has to be there when the connection is accepted.
+    // Defer the accept until data arrives, because the limits depend on the client address that a forwarding ticket
+    // names.
     if (const int wait_seconds = 1; limits_.forward_tickets().is_enabled()) {
       (void)::setsockopt(listeners[position].number(), IPPROTO_TCP, TCP_DEFER_ACCEPT, &wait_seconds, sizeof(int));
     }
@@ -70,8 +71,8 @@ bool ClientDoor::replace(std::vector<net::Listener> listeners) {
   return true;
 }
 
-// Level-triggered reports of clients that cannot be accepted would keep the loop from waiting. A change, unlike
-// removing and adding again, asks the system for no memory.
+// Switches to edge-triggered events, because level-triggered events for clients that cannot be accepted would make the
+// loop spin. Changing the registration needs no kernel memory, unlike removing it and adding it again.
 void ClientDoor::pause() {
   if (!std::exchange(paused_, true)) {
     report_clients(net::Interest::input_edge);
@@ -115,7 +116,7 @@ void ClientDoor::on_ready(const net::Ready& ready, MonoTime now) {
   }
 }
 
-// At a limit the connection is closed hard, without a byte (protocol 14.1).
+// A connection that exceeds a limit is reset without a reply (protocol 14.1).
 void ClientDoor::admit(net::Listener::Accepted&& accepted, MonoTime now) {
   accepted.peer = limits_.forward_tickets().redeem(accepted.stream.number(), now).value_or(accepted.peer);
   std::string host = accepted.peer.host();
@@ -130,7 +131,7 @@ void ClientDoor::admit(net::Listener::Accepted&& accepted, MonoTime now) {
   let_in_(NewClient{.stream = std::move(accepted.stream), .host = std::move(host), .port = accepted.peer.port()});
 }
 
-// One line a second, however many there are.
+// Counts the refusal, and logs at most one line a second.
 void ClientDoor::note_refusal(const std::string& host, const char* why, MonoTime now) {
   ++refused_;
   if (const std::optional<std::uint64_t> unsaid = refusal_lines_.admit(now)) {

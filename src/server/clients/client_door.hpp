@@ -1,6 +1,6 @@
 #pragma once
 
-// Where clients come in: accepts them, turns away those for whom there is no room, and hands the others on.
+// Accepts client connections, rejects those that exceed a connection limit, and passes the others on.
 
 #include <cstdint>
 #include <functional>
@@ -19,23 +19,23 @@ namespace quorate::server {
 
 class ClientDoor {
  public:
-  // `let_in` takes who was accepted and counted (ClientLimits::enter()).
+  // `let_in` receives each accepted client after ClientLimits::enter() has counted it.
   ClientDoor(net::Poller& poller, ClientLimits& limits, std::vector<net::Listener> listeners, bool keep_alive,
              std::function<void(NewClient&&)> let_in);
 
-  // From now on clients are accepted; before, they wait in the system's queue.
+  // Starts accepting clients. Until then, they wait in the kernel's listen queue.
   void open();
   void close() { listeners_.clear(); }
-  // The same addresses with another port. Who is connected stays; if it cannot be had, so does everything else.
+  // Listens on another port at the same addresses. Existing connections stay open. On failure, nothing changes.
   Result<void> move(std::uint16_t port, int backlog);
-  // Takes these listeners in place of the present ones. False: they cannot be watched, and nothing has changed.
+  // Replaces the current listeners. Returns false, and changes nothing, if the new ones cannot be added to the poller.
   [[nodiscard]] bool replace(std::vector<net::Listener> listeners);
-  // A report whose tag is a listener.
+  // Handles a poller event for a listener.
   void on_ready(const net::Ready& ready, MonoTime now);
-  // Once every few hundred milliseconds.
+  // Resumes accepting after a pause. Call it periodically.
   void tick();
 
-  [[nodiscard]] std::uint64_t refused() const { return refused_; }  // For any limit.
+  [[nodiscard]] std::uint64_t refused() const { return refused_; }  // Counts the refusals for all limits.
   [[nodiscard]] const std::vector<net::Listener>& listeners() const { return listeners_; }
 
  private:
@@ -50,7 +50,7 @@ class ClientDoor {
   std::vector<net::Listener> listeners_;
   const bool keep_alive_;
   std::function<void(NewClient&&)> let_in_;
-  bool paused_ = false;  // Waiting clients are not reported again before the next tick.
+  bool paused_ = false;  // The poller does not report waiting clients again until the next tick.
   std::uint64_t refused_ = 0;
   host::LineLimit refusal_lines_;
 };

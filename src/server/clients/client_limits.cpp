@@ -10,12 +10,12 @@ namespace {
 
 // Descriptors that clients never get: files, wakers, and what a snapshot opens.
 constexpr std::size_t descriptors_kept = 64;
-// Without these a server cannot go on at all.
+// The fewest descriptors with which a server can run.
 constexpr std::size_t descriptors_needed = 48;
 
 }  // namespace
 
-// A small limit must not lock every client out.
+// The reserve shrinks under a low descriptor limit, so that some clients can still connect.
 std::size_t ClientLimits::kept_descriptors() const {
   return std::min(descriptors_kept + config_.descriptors_for_others,
                   std::max(config_.descriptors_max / 4, std::min(descriptors_needed, config_.descriptors_max / 4 * 3)));
@@ -57,7 +57,7 @@ const char* ClientLimits::exhausted_under_lock() const {
 void ClientLimits::left(const std::string& host) {
   const std::lock_guard lock(mutex_);
   const auto same_host = per_host_.find(host);
-  ensure(same_host != per_host_.end() && open_ > 0, "who leaves has entered");
+  ensure(same_host != per_host_.end() && open_ > 0, "a closing connection was counted by enter()");
   if (--same_host->second == 0) {
     per_host_.erase(same_host);
   }
@@ -71,7 +71,7 @@ void ClientLimits::lingers() {
 
 void ClientLimits::lingers_no_more() {
   const std::lock_guard lock(mutex_);
-  ensure(lingering_ > 0, "who goes was there");
+  ensure(lingering_ > 0, "a lingering socket was counted by lingers()");
   --lingering_;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// How many clients there may be, over all client loops (protocol 14.1). Any thread: who closes a connection is not who
-// accepts the next one.
+// Limits the number of clients across all client loops (protocol 14.1). It is thread-safe, because connections are
+// accepted and closed on different threads.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,28 +19,29 @@ struct ClientLimitsConfig {
   std::size_t per_address_max = 60;  // maxClientCnxns; 0: no limit.
   std::size_t total_max = 0;         // maxCnxns; 0: no limit.
   std::size_t descriptors_max = 1024;
-  std::size_t descriptors_for_others = 0;  // Of them; clients never get them.
+  std::size_t descriptors_for_others = 0;  // The part of descriptors_max that is reserved for peers, threads and HTTP.
 };
 
 class ClientLimits {
  public:
-  static constexpr std::int64_t failed_logins_budget = 50;  // Of one address.
+  static constexpr std::int64_t failed_logins_budget = 50;  // Per address.
   static constexpr std::int64_t login_wait_ms_max = 30'000;
 
   explicit ClientLimits(const ClientLimitsConfig& config) : config_(config) {}
 
-  // nullptr: there was room for one more from `host`, and it is taken until left(). Otherwise which limit forbids it.
+  // Counts a new connection from `host` until left() is called, and returns nullptr. If a limit forbids the connection,
+  // it returns a description of that limit instead.
   [[nodiscard]] const char* enter(const std::string& host);
-  // The limit that refuses a client from any address now; nullptr: none.
+  // Describes the limit that currently refuses clients from all addresses, or returns nullptr if there is none.
   [[nodiscard]] const char* exhausted();
   void left(const std::string& host);
-  // Sockets that stay open for a moment after that.
+  // These two count the sockets that stay open briefly after left(), while their last bytes are delivered.
   void lingers();
   void lingers_no_more();
 
-  // Those that clients never get.
+  // The number of file descriptors that clients may not use.
   [[nodiscard]] std::size_t kept_descriptors() const;
-  // Nearly all descriptors are the process's own: worth a warning.
+  // Whether the descriptor limit leaves so few for clients that the operator should be warned.
   [[nodiscard]] bool is_tight() const;
   [[nodiscard]] std::size_t descriptors_max() const { return config_.descriptors_max; }
 

@@ -35,7 +35,7 @@ ClientLoop::ClientLoop(const replica::FrontConfig& config, const Surroundings& a
   ensure(
       !own_ ||
           own_->poller.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
-      "the inbox is watched before anything else");
+      "the inbox can be added to a new poller");
   if (around_.disconnect_cause != nullptr) {
     port_.explain_with(*around_.disconnect_cause);
   }
@@ -128,19 +128,23 @@ void ClientLoop::run() {
 
 void ClientLoop::turn() {
   now_ = net::monotonic_now();
-  // Touches that are held back leave soon after the others have been taken.
+  // Wake up soon if session keep-alives were held back, so that they follow the previous batch quickly.
   const bool is_stirred = !own_->ready.empty() || owes_touches_;
   own_->poller.wait(now_, deadline(now_, after_ms(now_, is_stirred ? busy_tick_ms : idle_tick_ms)), own_->ready);
   now_ = net::monotonic_now();
   is_to_pause_.wait(true);
   const std::lock_guard turn(turn_);
   for (const net::Ready& ready : own_->ready) {
-    kind_of(ready.tag) == TagKind::inbox ? run_tasks(inbox_, own_->tasks) : on_ready(ready, now_);
+    if (kind_of(ready.tag) == TagKind::inbox) {
+      run_tasks(inbox_, own_->tasks);
+    } else {
+      on_ready(ready, now_);
+    }
   }
   read(now_);
-  // In portions, so that who changes the tree waits for one of them at most (design chapter 4). Replies leave behind
-  // them, and who answers a four-letter word waits for the whole turn.
-  const MonoTime end = after_ms(net::monotonic_now(), turn_ms_max);  // From here on: what was read took its time.
+  // Serve in portions, so that the replica waits at most one portion for the write lock (design chapter 4). The total
+  // is limited too, because replies are sent only afterwards, and four-letter words wait for the whole iteration.
+  const MonoTime end = after_ms(net::monotonic_now(), turn_ms_max);  // The time spent reading does not count.
   std::size_t portions = 0;
   do {
     serve();
@@ -172,7 +176,7 @@ void ClientLoop::serve() {
   is_awaited_ = is_awaited_ || mail_.is_full();
   work_left_ = front_.serve(mail_, now_);
   has_mail_ = !mail_.empty();
-  // Loops that only load it share its cache line.
+  // Store only on a change, so that the cache line stays shared between the loops.
   if (const bool is_read_only = front_.is_read_only(); around_.signals.is_read_only != is_read_only) {
     around_.signals.is_read_only = is_read_only;
   }
@@ -197,7 +201,7 @@ bool ClientLoop::take_output(bool with_socket_work) {
     return true;
   }
   if (!output_.touches.empty()) {
-    has_told_touches_ = true;  // Never from its old value: the replica's loop may clear it at any time.
+    has_told_touches_ = true;  // Only ever store true here, because the replica's loop may clear the flag at any time.
   }
   around_.replica_inbox.post([this, output = output_.detach(), has_room]() mutable {
     if (!output.touches.empty()) {
@@ -221,7 +225,7 @@ void ClientLoop::end_turn() {
   work_left_ = work_left_ || front_.has_ready() || front_.has_waiting_events();
 }
 
-// New writes go nowhere any more.
+// Sends the queued replies at shutdown. New writes are no longer passed to the replica.
 void ClientLoop::send_last_replies() {
   do {
     serve();

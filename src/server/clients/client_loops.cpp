@@ -10,10 +10,10 @@ namespace quorate::server {
 
 namespace {
 
-// Beyond them the replica's loop has no time for more.
+// The most client loops by default. The replica's loop could not keep up with more.
 constexpr std::size_t loops_by_themselves_max = 6;
 
-// Of a front that others wait for: the tree does not change while it serves.
+// Limits the work of one serve() call for a loop with its own thread, because the tree cannot change during that call.
 replica::FrontConfig in_portions(replica::FrontConfig config) {
   config.requests_a_call = 64;
   config.mail_a_call = 256;
@@ -28,7 +28,7 @@ std::size_t client_loops(const Config& config) {
     return *config.client_loops;
   }
   const std::size_t processors = usable_processors();
-  // Each may have one write of any size under way, and all of them together what the log takes at a time.
+  // Each loop may have one write of the maximum size in flight, and their sum must fit the limit on outstanding bytes.
   const std::size_t by_frames = replica::FrontConfig{}.outstanding_bytes_max / config.frame_bytes_max;
   return processors <= 2 ? 0 : std::min({processors - 2, loops_by_themselves_max, by_frames});
 }

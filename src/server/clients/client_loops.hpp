@@ -20,46 +20,47 @@ namespace quorate::server {
 class ClientLoops {
  public:
   using ToReplica = std::function<void(std::uint32_t front, replica::FrontOutput& output)>;
-  // With 0 `threads` there is one loop, which uses the main loop's `poller`. The fronts are numbered from 0.
+  // With 0 `threads` there is one loop, which uses the main loop's `poller`. The loops are numbered from 0.
   // `to_replica` runs on the main loop, whose inbox is `inbox`.
   ClientLoops(const Config& config, std::size_t threads, tree::Tree& tree, ClientLimits& limits, net::Poller& poller,
               Inbox& inbox, const ToReplica& to_replica);
 
-  // The loop whose steps the main loop has to take; null if the loops have threads.
+  // The loop that runs as part of the main loop, or null if the loops have their own threads.
   [[nodiscard]] ClientLoop* local() const { return loops_.front()->has_thread() ? nullptr : loops_.front().get(); }
   [[nodiscard]] TreeLock& lock() { return lock_; }
   [[nodiscard]] ClientLoop& at(std::uint32_t front) { return *loops_[front]; }
   [[nodiscard]] const std::vector<std::unique_ptr<ClientLoop>>& all() const { return loops_; }
 
   void start();
-  // To the loop with the fewest clients.
+  // Assigns the client to the loop with the fewest clients.
   void let_in(NewClient&& client);
   // See replica::Front::set_leader_contact().
   void set_leader_contact(MonoTime at, MonoTime while_flushing) {
     signals_.flushing_contact = while_flushing;
     signals_.leader_contact = at;
   }
-  // See LoopSignals::led_term. True: it has changed, and the loops are woken to repeat a refused read barrier.
+  // Sets LoopSignals::led_term. If it has changed, this wakes the loops to retry refused read barriers, and returns
+  // true.
   bool set_led_term(Term term);
   // See replica::Front::is_read_only().
   [[nodiscard]] bool is_read_only() const { return signals_.is_read_only; }
   [[nodiscard]] DisconnectCause& disconnect_cause() { return disconnect_cause_; }
 
   [[nodiscard]] bool has_pending() const;
-  // Under the writer lock, before entries are applied. False: a loop has so much mail that nothing may be added; it
-  // says a word to the replica's loop when it has taken that.
+  // Call it under the write lock, before applying entries. Returns false if a loop's mailbox is full. That loop
+  // notifies the replica's loop once it has drained the mailbox.
   [[nodiscard]] bool deliver();
-  // Under the writer lock, afterwards: whom to wake when it is given back.
+  // Call it under the write lock, after applying entries. It records which loops wake() must wake after the unlock.
   void note_news();
   void wake();
-  // Nothing can be applied before a loop has taken its mail.
+  // Whether applying must wait for a loop to drain its mailbox.
   [[nodiscard]] bool is_full() const { return is_full_; }
   void has_room() { is_full_ = false; }
 
   void finish();
-  void stop();  // At once.
+  void stop();  // Ends the threads without sending the remaining replies.
 
-  // They stand still meanwhile, between two turns each, so that their fronts and ports may be looked at.
+  // Pauses every loop between two iterations. While the returned locks are held, their front() and port() may be used.
   [[nodiscard]] std::vector<std::unique_lock<std::mutex>> pause();
 
  private:
@@ -71,8 +72,8 @@ class ClientLoops {
   bool is_full_ = false;
 };
 
-// How many threads they are to have: as configured, or one for each processor beyond the second that this process may
-// use.
+// Returns the number of client loop threads. Unless it is configured, there is one for each usable processor beyond the
+// second, up to a limit.
 [[nodiscard]] std::size_t client_loops(const Config& config);
 
 }  // namespace quorate::server

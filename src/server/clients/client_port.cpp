@@ -20,13 +20,14 @@ constexpr std::size_t block_bytes = 128U << 10;
 // Closing a socket costs as much as many requests, and thousands of clients may hang up at once (S-211).
 constexpr std::size_t hangups_a_turn = 32;
 constexpr std::int64_t linger_ms = 2000;
-// A closing connection whose other side takes nothing for this long is cut off: the front counts it no more, and what
-// it still holds (a descriptor, a buffer, a place among its address's connections) must not stay for ever (S-203).
+// A closing connection is reset if its client reads nothing for this long. The Front no longer tracks it, but it still
+// holds a descriptor and a buffer, and counts toward its address's connection limit (S-203).
 constexpr std::int64_t close_patience_ms = 10'000;
-// And one that takes a few bytes now and then is cut off all the same.
+// A closing connection is reset after this time even if its client is still reading slowly.
 constexpr std::int64_t close_total_ms = 60'000;
 
-// Behind all that it has not read yet a client would hear of it long after others hold its locks.
+// A client that may have lost its session must be disconnected at once. If it first had to read a backlog of replies,
+// it would learn of the loss long after others have taken its locks.
 bool may_have_lost_session(const replica::Front::Action& action) {
   using enum replica::CloseReason;
   return action.close && (action.reason == session_expired || action.reason == session_moved ||
@@ -78,11 +79,11 @@ void ClientPort::on_ready(const net::Ready& ready, MonoTime now) {
   }
   if (slot >= connections_.size() || !connections_[slot].stream.is_open() ||
       tag_of(ref_of(slot, connections_[slot])) != ready.tag) {
-    return;  // It was closed earlier in this turn.
+    return;  // The connection was closed earlier in this iteration.
   }
   Connection& connection = connections_[slot];
   if (ready.broken && (connection.parked || connection.has_finished)) {
-    forget(slot);  // What waits in the socket is not read first, as it is from others.
+    forget(slot);  // Unlike for other broken connections, the remaining input is not read first.
     return;
   }
   connection.broken = connection.broken || ready.broken;
@@ -103,7 +104,7 @@ void ClientPort::take(NewClient&& client, MonoTime now) {
     connections_.resize(ref.slot + 1U);
   }
   Connection& connection = connections_[ref.slot];
-  ensure(!connection.stream.is_open(), "the front reuses a slot only after it was told that its socket is gone");
+  ensure(!connection.stream.is_open(), "a connection slot is reused only after its socket was closed");
   connection = Connection{
       .stream = std::move(client.stream), .life = ref.life, .host = std::move(client.host), .port = client.port};
   if (!poller_.add(connection.stream.number(), net::Interest::input_edge, tag_of(ref))) {
@@ -114,7 +115,7 @@ void ClientPort::take(NewClient&& client, MonoTime now) {
   }
   ++open_;
   if (client.identity) {
-    (void)front_.add_identity(ref, *client.identity);  // If it does not fit, the front closes the connection.
+    (void)front_.add_identity(ref, *client.identity);  // On failure, the Front closes the connection.
   }
   if (connection.stream.is_encrypted()) {
     enqueue(ref.slot);  // Its first request may have been received with the handshake.
@@ -126,7 +127,11 @@ void ClientPort::enqueue(std::uint32_t slot) {
   Connection& connection = connections_[slot];
   if (!connection.queued) {
     connection.queued = true;
-    connection.hangup && !connection.is_ending ? hung_up_.push_back(slot) : readable_.push_back(slot);
+    if (connection.hangup && !connection.is_ending) {
+      hung_up_.push_back(slot);
+    } else {
+      readable_.push_back(slot);
+    }
   }
 }
 
@@ -155,7 +160,7 @@ void ClientPort::read_one(std::uint32_t slot) {
       forget(slot);
       return;
     }
-    parked_ += std::exchange(connection.parked, true) ? 0U : 1U;  // The front announces when that changes.
+    parked_ += std::exchange(connection.parked, true) ? 0U : 1U;  // The Front reports when it wants input again.
     if (!connection.has_finished) {
       front_.heard(ref, now_);
     }
@@ -167,7 +172,11 @@ void ClientPort::read_one(std::uint32_t slot) {
   }
   if (got.ended) {
     log_debug(fmt::format("the client at {}:{} closed its connection", connection.host, connection.port));
-    got.broken || connection.broken ? forget(slot) : finish(slot);
+    if (got.broken || connection.broken) {
+      forget(slot);
+    } else {
+      finish(slot);
+    }
   } else if (!got.blocked || connection.hangup) {
     enqueue(slot);
   }
@@ -185,7 +194,8 @@ void ClientPort::obey(std::span<const replica::ConnectionAction> actions) {
       begin_close(slot, action);
     }
     if (action.abort || (connection.blocked && may_have_lost_session(action))) {
-      // With a reset if the kernel still holds bytes, so that they go too; else with an end, as ZooKeeper's (1.8).
+      // If the send buffer is full, reset the connection to discard it. Otherwise close normally, as ZooKeeper does
+      // (protocol 1.8).
       if (connection.blocked) {
         connection.stream.abort();
       }
@@ -255,7 +265,7 @@ void ClientPort::send(std::uint32_t slot) {
   }
 }
 
-// No more comes; the other side may still read.
+// Handles the end of the client's input. The client may still read replies.
 void ClientPort::finish(std::uint32_t slot) {
   connections_[slot].has_finished = true;
   front_.finished(ref_of(slot, connections_[slot]));
@@ -281,7 +291,7 @@ void ClientPort::forget(std::uint32_t slot) {
 void ClientPort::linger(std::uint32_t slot) {
   Connection& connection = connections_[slot];
   connection.stream.finish();
-  connection.stream.set_layer(nullptr);  // What still comes is thrown away, so it need not be decrypted.
+  connection.stream.set_layer(nullptr);  // Further input is discarded, so it need not be decrypted.
   limits_.lingers();
   std::uint32_t position = 0;
   if (free_lingering_.empty()) {
@@ -303,7 +313,8 @@ void ClientPort::drain(std::uint32_t position) {
   if (!stream.is_open()) {
     return;
   }
-  // A few blocks a report: who goes on sending is cut off by the deadline, or here.
+  // Discard a few blocks per event. A client that sends more is reset below, and a slower one is closed at the
+  // deadline.
   for (int count = 0; count < 4; ++count) {
     const net::Transfer got = stream.read(std::span(block_));
     if (got.ended) {
@@ -333,7 +344,7 @@ void ClientPort::tick(MonoTime now) {
   give_memory_back();
 }
 
-// What others made room for is announced to nobody.
+// Polls the parked connections, because the Front does not report when other connections have freed capacity.
 void ClientPort::go_on_reading() {
   for (std::uint32_t slot = 0; slot < connections_.size() && parked_ > 0; ++slot) {
     Connection& connection = connections_[slot];
@@ -343,8 +354,8 @@ void ClientPort::go_on_reading() {
   }
 }
 
-// Whoever takes his replies lives, though nothing that he says gets through: his own requests fill the socket, because
-// none is read while so many replies wait.
+// A client that is reading its replies counts as alive. Its pings cannot get through, because the server does not read
+// from a connection with a large backlog of replies.
 void ClientPort::hear_readers() {
   for (std::uint32_t slot = 0; slot < connections_.size(); ++slot) {
     Connection& connection = connections_[slot];
@@ -360,8 +371,8 @@ void ClientPort::hear_readers() {
   }
 }
 
-// What many replies took that nobody read, or thousands of buffers, the allocator keeps for the next ones: a gigabyte,
-// perhaps, for good.
+// Returns memory to the system after a peak of unread replies or buffers. The allocator would otherwise keep it
+// forever, which can amount to a gigabyte.
 void ClientPort::give_memory_back() {
   constexpr std::size_t flood_bytes = 64U << 20;
   const std::size_t most = front_.take_most_waiting();

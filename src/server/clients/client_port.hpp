@@ -1,7 +1,7 @@
 #pragma once
 
-// The clients of one loop: sockets on one side, the front on the other. Bytes are read once a connection and turn, and
-// sent once a connection and turn; what they mean is the front's.
+// Moves bytes between the client sockets of one loop and its replica::Front, which interprets them. Each connection
+// gets one read and one send per loop iteration.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +24,7 @@
 
 namespace quorate::server {
 
-// Accepted, and counted among those for whom there is room (ClientLimits::enter()).
+// A connection that has been accepted, and counted by ClientLimits::enter().
 struct NewClient {
   net::Stream stream;
   std::string host;
@@ -39,45 +39,45 @@ class ClientPort {
   // See CloseLines::explain_with().
   void explain_with(const DisconnectCause& cause) { close_lines_.explain_with(cause); }
   void take(NewClient&& client, MonoTime now);
-  // A report whose tag is a connection or a lingering one.
+  // Handles a poller event for an open or lingering connection.
   void on_ready(const net::Ready& ready, MonoTime now);
   // Reads once from every connection that has input and may be read.
   void read(MonoTime now);
-  // Obeys the front: sends once, closes, lets reading go on.
+  // Carries out the Front's actions: sending, closing, and resuming reads.
   void obey(std::span<const replica::ConnectionAction> actions);
-  // Deadlines; once every few hundred milliseconds.
+  // Enforces deadlines. Call it about once a second.
   void tick(MonoTime now);
 
-  // True if there is input that was left for the next turn.
+  // True if input was left for the next loop iteration.
   [[nodiscard]] bool has_input() const { return !readable_.empty() || !hung_up_.empty(); }
   [[nodiscard]] std::size_t connections() const { return open_; }
-  // The other side's address; empty if the connection is gone.
+  // The client's address, or empty if the connection is gone.
   [[nodiscard]] std::string_view host_of(replica::ConnectionRef connection) const;
   // The addresses and ports of the clients that use TLS.
   [[nodiscard]] std::set<std::pair<std::string_view, std::uint16_t>> encrypted_clients() const;
 
  private:
-  // One for each slot of the front.
+  // There is one for each of the Front's connection slots.
   struct Connection {
     net::Stream stream;
     std::uint32_t life = 0;
     std::string host;
     std::uint16_t port = 0;
     bool queued = false;        // In readable_ or hung_up_.
-    bool parked = false;        // Has input, but the front wants none for now.
-    bool broken = false;        // Nothing reaches the other side any more.
-    bool hangup = false;        // The other side has finished: read on until the end is seen.
-    bool is_ending = false;     // It has had its turn in hung_up_.
-    bool blocked = false;       // The socket takes no more; the poller reports room.
-    std::uint64_t sent = 0;     // Bytes, and how many of them had arrived
-    std::uint64_t arrived = 0;  // at the last look.
-    bool has_finished = false;  // The other side; what it sent is still answered.
+    bool parked = false;        // Input is waiting, but the Front accepts none for now.
+    bool broken = false;        // Nothing can be sent to the client any more.
+    bool hangup = false;        // The client has hung up. Reading continues until the end of the stream.
+    bool is_ending = false;     // It has already waited in hung_up_.
+    bool blocked = false;       // The send buffer is full, and the poller will report free space.
+    std::uint64_t sent = 0;     // Bytes written to the socket.
+    std::uint64_t arrived = 0;  // Bytes that the client had acknowledged at the last check.
+    bool has_finished = false;  // The end of the input was read. Earlier requests are still answered.
     bool closing = false;       // Closes when everything is sent, or when the deadline is past.
-    MonoTime close_deadline{};  // Moves on with every byte that is taken, up to ...
+    MonoTime close_deadline{};  // Postponed whenever bytes are sent, but never beyond close_end.
     MonoTime close_end{};
   };
-  // A connection that is over for the front and whose last bytes are on their way: closed when the other side has
-  // closed too. A close with unread input would be a reset, which can overtake the last reply.
+  // A connection that the Front is done with, but whose last bytes may still be in transit. It stays open until the
+  // client closes too, because closing with unread input sends a reset, which can overtake the last reply.
   struct Lingering {
     net::Stream stream;
     MonoTime deadline{};
@@ -112,13 +112,13 @@ class ClientPort {
   std::vector<std::uint32_t> readable_;
   Ring<std::uint32_t> hung_up_;
   std::vector<std::uint32_t> batch_;
-  std::string block_;  // What one read fills; the front copies what it keeps.
+  std::string block_;  // The read buffer. The Front copies the bytes that it keeps.
   std::size_t open_ = 0;
   std::size_t closing_ = 0;  // Connections that close when everything is sent.
   std::size_t parked_ = 0;   // Connections whose input is left in the socket.
-  // Since memory was given back last:
-  bool had_flood_ = false;          // so much waited,
-  std::size_t given_up_bytes_ = 0;  // and this is what quiet connections have left.
+  // These two are reset when memory is returned to the system.
+  bool had_flood_ = false;          // A large amount of buffer memory was in use.
+  std::size_t given_up_bytes_ = 0;  // Buffer memory that idle connections have released.
   CloseLines close_lines_;
   MonoTime now_{};
 };

@@ -81,7 +81,11 @@ void ClientService::on_established(NewClient&& client) {
 }
 
 void ClientService::on_ready(const net::Ready& ready) {
-  kind_of(ready.tag) == TagKind::listener ? door_.on_ready(ready, now_) : loops_.local()->on_ready(ready, now_);
+  if (kind_of(ready.tag) == TagKind::listener) {
+    door_.on_ready(ready, now_);
+  } else {
+    loops_.local()->on_ready(ready, now_);
+  }
 }
 
 void ClientService::publish_contact(bool is_evicting, bool is_disk_full) {

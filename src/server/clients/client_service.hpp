@@ -1,8 +1,7 @@
 #pragma once
 
-// Everything that the main loop has for serving clients: the ports, the limits on connections and the client loops. It
-// decides which loop serves a new connection, which stays with that one for its whole life. Only the main loop may call
-// this class.
+// Owns everything that serves clients: the ports, the connection limits and the client loops. It assigns each new
+// connection to a loop, where it stays until it closes. Main loop only.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,29 +26,30 @@ class ClientService {
     std::vector<net::Listener> plain;
     SecurePort secure;
   };
-  // Attaches all fronts to `replica`. `now` is the time of the main loop's current turn. `on_output` is called on the
-  // main loop with each output of a front.
+  // Attaches all client loops to `replica`. `now` refers to the time of the main loop's current iteration. `on_output`
+  // is called on the main loop with each output of a client loop.
   ClientService(const Config& config, Ports ports, const ClientLimitsConfig& limits, replica::Replica& replica,
                 net::Poller& poller, Inbox& inbox, const MonoTime& now, const ClientLoops::ToReplica& on_output);
 
   // Starts the threads and accepts connections from now on.
   void start();
   void stop_accepting();
-  // Serves a connection as if the client port had accepted it. False: a limit on connections refuses it.
+  // Serves a connection as if the client port had accepted it. Returns false if a connection limit is reached.
   bool admit(NewClient&& client);
 
-  // Takes the poller's report about a client listener, or a connection of the local loop.
+  // Handles a poller event for a client listener, or for a connection of the local loop.
   void on_ready(const net::Ready& ready);
-  // Tells the fronts how long they may keep their clients, and what to log if they disconnect some. While
-  // `is_evicting`, contact with the leader does not count, so the clients move to other servers.
+  // Publishes the time of the last leader contact, which decides when the client loops disconnect their clients
+  // and the cause to log then. While `is_evicting`, that time is not advanced, so the clients move to other
+  // servers.
   void publish_contact(bool is_evicting, bool is_disk_full);
 
   // Moves the plaintext listeners to `port`, which the cluster configuration assigns to this server (protocol 12); 0
   // means that it assigns none. A failure is logged once for each port, and the next call tries again.
   void follow_port(std::uint16_t port);
-  // Listens on these from now on, in place of the present ones. False: they cannot be watched.
+  // Replaces the current listeners. Returns false if the new ones cannot be added to the poller.
   [[nodiscard]] bool replace_listeners(std::vector<net::Listener> plain, std::vector<net::Listener> secure);
-  // Drops the replies and events of all fronts. Only before start().
+  // Drops the queued replies and events of all client loops. Call it only before start().
   void discard_mail();
 
   [[nodiscard]] ClientLoops& loops() { return loops_; }
@@ -73,7 +73,7 @@ class ClientService {
   std::unique_ptr<TlsAcceptor> tls_;
 
   MonoTime started_{};
-  MonoTime leader_contact_{};           // As last published.
+  MonoTime leader_contact_{};           // The value that publish_contact() last published.
   std::uint16_t unavailable_port_ = 0;  // The last port that follow_port() could not open.
 };
 

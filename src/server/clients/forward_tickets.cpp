@@ -9,7 +9,7 @@
 namespace quorate::server {
 namespace {
 
-constexpr std::string_view ticket_opening = "~fwd";  // As a frame's length, it is far above any limit.
+constexpr std::string_view ticket_opening = "~fwd";  // Read as a frame length, this exceeds every limit.
 constexpr std::size_t ticket_bytes = ticket_opening.size() + 32;
 
 }  // namespace

@@ -1,8 +1,9 @@
 #pragma once
 
-// ForwardTickets lets a sealer pass on the address of a client that it forwards (M-405). The sealer names the client on
-// the admin port, as the super user, and begins its connection to the client port with the ticket that it gets there.
-// A ticket is random, and good for one connection within a few seconds. Any thread may use this class.
+// Lets a sealer (the migration agent on a ZooKeeper host) pass on the address of a client that it forwards (M-405). The
+// sealer, as the super user, requests a ticket for that address on the admin port, and sends it first on its connection
+// to the client port. A ticket is random, and valid for one connection within a few seconds. Any thread may use this
+// class.
 
 #include <atomic>
 #include <cstddef>
@@ -20,14 +21,14 @@ class ForwardTickets {
  public:
   static constexpr std::size_t tickets_max = 4096;
 
-  // From now on, doors that get new listeners accept a connection only once its first bytes have arrived.
+  // Listeners that are added after this call accept a connection only once its first bytes have arrived.
   void enable() { is_enabled_ = true; }
   [[nodiscard]] bool is_enabled() const { return is_enabled_; }
 
-  // nullopt: too many are unused.
+  // Returns nullopt if too many tickets are outstanding.
   [[nodiscard]] std::optional<std::string> issue(const net::Address& client, MonoTime now);
-  // Takes a valid ticket from the start of a new connection, and returns its client. It leaves all other bytes. Those
-  // of an invalid ticket are neither a frame nor TLS, so such a connection is never served.
+  // If the connection begins with a valid ticket, this consumes it and returns the client's address. Otherwise it
+  // consumes nothing. An invalid ticket parses neither as a frame nor as TLS, so such a connection is never served.
   [[nodiscard]] std::optional<net::Address> redeem(int socket, MonoTime now);
 
  private:

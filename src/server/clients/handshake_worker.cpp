@@ -26,7 +26,7 @@ constexpr std::uint64_t pending_tag_base = std::to_underlying(make_tag(TagKind::
 
 HandshakeWorker::HandshakeWorker(Shared& shared) : shared_(shared) {
   ensure(poller_.add(arrivals_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
-         "the inbox is watched before anything else");
+         "the inbox can be added to a new poller");
 }
 
 HandshakeWorker::~HandshakeWorker() {
@@ -68,7 +68,7 @@ void HandshakeWorker::run() {
   }
 }
 
-// The poller reports a new socket at once, because it has room for output.
+// The poller reports a new socket at once, because it is writable.
 void HandshakeWorker::add(NewClient&& client, bool may_be_plaintext) {
   ++serial_;
   if (!poller_.add(client.stream.number(), net::Interest::input_or_output, net::Tag{pending_tag_base + serial_})) {
@@ -117,7 +117,8 @@ void HandshakeWorker::resume_waiting_ones() {
   }
 }
 
-// False: there is no handshake yet, or the connection has gone. No TLS state exists before the first byte.
+// Returns false if no byte has arrived yet, or if the connection was closed or handed over. TLS state is allocated only
+// after the first byte.
 bool HandshakeWorker::begin_handshake(Position position) {
   NewClient& client = position->second.client;
   const net::tls::Opening opening = net::tls::detect(client.stream);
@@ -125,7 +126,7 @@ bool HandshakeWorker::begin_handshake(Position position) {
     return false;
   }
   if (opening == net::tls::Opening::ended) {
-    shared_.limits.left(remove(position).host);  // A TCP health check is no failure.
+    shared_.limits.left(remove(position).host);  // A TCP health check does not count as a failure.
   } else if (opening == net::tls::Opening::plaintext && position->second.may_be_plaintext) {
     hand_over(position);
   } else if (opening == net::tls::Opening::plaintext) {
@@ -152,7 +153,8 @@ void HandshakeWorker::finish_handshake(Position position) {
     return;
   }
   shared_.limit.refund(client.host, position->second.ticket);
-  // A certificate may have alternative names only. An empty identity would be shared by all such clients.
+  // The subject may be empty if a certificate has only alternative names. Such clients get no identity, because they
+  // would all share it.
   if (facts.subject && !facts.subject->empty()) {
     client.identity = {
         .scheme = "x509", .id = *facts.subject, .is_super = *facts.subject == shared_.config->super_user};
@@ -168,7 +170,7 @@ void HandshakeWorker::end_late_ones() {
     const Pending& pending = position->second;
     if (pending.may_be_plaintext && !pending.client.stream.is_encrypted()) {
       if (after_ms(pending.began, shared_.config->tls.detection_timeout_ms) <= now_) {
-        hand_over(position);  // As plaintext, and the front's own time limit begins.
+        hand_over(position);  // Treat it as plaintext. The Front's handshake timeout applies from here.
       }
     } else if (after_ms(pending.began, shared_.timeout_ms) <= now_) {
       fail(position, fmt::format("the handshake took more than {} ms", shared_.timeout_ms));

@@ -22,8 +22,8 @@ namespace quorate::server {
 struct HandshakeFigures {
   std::atomic<std::uint64_t> outstanding{0};
   std::atomic<std::uint64_t> failed{0};
-  std::atomic<std::uint64_t> over_limit{0};  // Closed for the number of handshakes.
-  std::atomic<std::uint64_t> refused{0};     // Closed for the number of connections.
+  std::atomic<std::uint64_t> over_limit{0};  // Closed by the limit on concurrent handshakes.
+  std::atomic<std::uint64_t> refused{0};     // Closed by a connection limit.
   std::atomic<std::uint64_t> plaintext_remote{0};
   std::atomic<std::uint64_t> plaintext_local{0};
 };
@@ -31,7 +31,7 @@ struct HandshakeFigures {
 // Carries out the TLS handshakes of the clients that it is given, on a thread of its own.
 class HandshakeWorker {
  public:
-  // What all workers of a server have in common.
+  // State that all workers of a server share.
   struct Shared {
     std::shared_ptr<const ClientTlsConfig> config;
     std::int32_t timeout_ms = 0;
@@ -48,7 +48,7 @@ class HandshakeWorker {
   ~HandshakeWorker();
 
   void start();
-  // `may_be_plaintext`: the client is of the unified port, and its first byte decides. Any thread.
+  // Set `may_be_plaintext` for a client of the unified port, whose first byte shows whether it uses TLS. Any thread.
   void take(NewClient&& client, bool may_be_plaintext) {
     arrivals_.post(Pending{.client = std::move(client), .may_be_plaintext = may_be_plaintext});
   }
@@ -78,9 +78,9 @@ class HandshakeWorker {
   Shared& shared_;
   net::Poller poller_;
   net::Mailbox<Pending> arrivals_;
-  std::map<std::uint64_t, Pending> pending_;  // By a serial number, and so the oldest first.
+  std::map<std::uint64_t, Pending> pending_;  // Keyed by serial number, so the oldest comes first.
   std::uint64_t serial_ = 0;
-  std::set<std::uint64_t> waiting_;  // Those of pending_ that the limit has put off until next_turn_.
+  std::set<std::uint64_t> waiting_;  // The keys of the handshakes that the rate limit has postponed until next_turn_.
   MonoTime next_turn_{};
   host::LineLimit lines_;
   host::LineLimit delay_lines_;

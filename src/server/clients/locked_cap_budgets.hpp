@@ -9,7 +9,7 @@
 
 namespace quorate::server {
 
-// The token buckets of the caps, for the fronts of all client loops. Only capped requests take the lock.
+// The token buckets of the rate caps, shared by all client loops. Only capped requests take the lock.
 class LockedCapBudgets final : public replica::CapBudgets {
  public:
   [[nodiscard]] replica::CapGrant take(const replica::CapMeter& meter, std::int64_t wanted, MonoTime now) override {

@@ -14,12 +14,13 @@ namespace quorate::server {
 
 namespace {
 
-// A cryptographic hash, or a guesser could make up a name that marks its next guess as tried already.
+// The hash must be cryptographic. Otherwise an attacker could craft a collision that marks a new guess as already
+// tried.
 std::uint64_t attempt_key(const std::string& source, std::string_view name) {
   const std::string text = fmt::format("{} {}", source, name);
   std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
   ensure(EVP_Digest(text.data(), text.size(), hash.data(), nullptr, EVP_sha256(), nullptr) == 1,
-         "a hash of memory does not fail");
+         "hashing a buffer with SHA-256 succeeds");
   std::uint64_t key = 0;
   std::memcpy(&key, hash.data(), sizeof key);
   return key;

@@ -20,26 +20,27 @@ namespace quorate::server {
 // attempts wait longer. Any thread may call it.
 class PasswordLimiter {
  public:
-  static constexpr std::int64_t interval_ms = 200;  // Between two failures, past the budget.
-  // It remembers at least so many recent digest users and identities, and at most twice as many.
+  static constexpr std::int64_t interval_ms = 200;  // The time between two failures once the budget is spent.
+  // The limiter remembers at least this many recent digest users and identities, and at most twice as many.
   static constexpr std::size_t remembered_max = 1U << 16;
 
   explicit PasswordLimiter(std::int64_t budget) : failures_(interval_ms * 1000, budget) {}
 
-  // False: an attempt would have to wait longer than `wait_ms_max`. It must be refused without a look at its password.
+  // Returns false if an attempt would wait longer than `wait_ms_max`. Refuse it then without checking its password.
   [[nodiscard]] bool has_room(const std::string& address, MonoTime now, std::int64_t wait_ms_max);
-  // When the outcome of an attempt that had room may be told; `now` within the budget.
+  // Records an attempt that has_room() allowed, and returns when it may be answered. That is `now` while budget is
+  // left.
   [[nodiscard]] MonoTime turn(const std::string& address, bool is_failure, MonoTime now);
-  // The same for a digest identity ("user:hash") that cannot be called right or wrong, because only an ACL gives it a
-  // meaning. It is a failure if the address has recently tried other passwords for that user, and not this one.
+  // Like turn(), for a digest identity ("user:hash"), which is neither right nor wrong until an ACL is checked. The
+  // attempt counts as a failure if it is a new password for a user that this address has recently tried.
   [[nodiscard]] MonoTime digest_turn(const std::string& address, std::string_view id, MonoTime now);
-  // For a client that gives up waiting, reconnects and repeats its login: the turn that `session` got for `id` the
-  // first time, or else `at`. The first attempt would have been answered by then, so this reveals nothing sooner.
+  // Returns the answer time that `session` got for its first login as `id`, or `at` if this is the first. A client that
+  // reconnects and repeats its login thus keeps its place, but learns the result no sooner than by waiting.
   [[nodiscard]] MonoTime keep_turn(SessionId session, std::string_view id, MonoTime at, MonoTime now);
 
  private:
   static constexpr std::size_t kept_turns_max = 1U << 16;
-  static constexpr std::int64_t kept_turn_ms = 60'000;  // After a turn has come.
+  static constexpr std::int64_t kept_turn_ms = 60'000;  // How long an answer time is remembered after it has passed.
 
   MonoTime turn_under_lock(const std::string& address, bool is_failure, MonoTime now);
   [[nodiscard]] bool remembers(std::uint64_t key) const { return recent_.contains(key) || older_.contains(key); }

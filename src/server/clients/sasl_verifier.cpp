@@ -22,7 +22,7 @@ class SaslVerifier::Checker {
   Checker(std::shared_ptr<const SaslConfig> config, PasswordLimiter& passwords, std::function<void(Task)> to_loop)
       : config_(std::move(config)), passwords_(passwords), to_loop_(std::move(to_loop)) {}
 
-  // False: too many tokens are waiting.
+  // Returns false if too many tokens are waiting.
   bool post(replica::Front& front, replica::SaslToken token) {
     if (waiting_ >= waiting_max) {
       return false;
@@ -45,7 +45,7 @@ class SaslVerifier::Checker {
   using Kind = replica::SaslAnswer::Kind;
   static constexpr std::size_t waiting_max = 1024;
 
-  // Unlike a Kerberos ticket, a password can be guessed.
+  // Like check(), but rate-limited, because a password can be guessed and a Kerberos ticket cannot.
   replica::SaslAnswer check_password(const replica::SaslToken& token) {
     const MonoTime now = net::monotonic_now();
     const bool asks_for_challenge = token.is_first && token.bytes.empty();
@@ -58,7 +58,8 @@ class SaslVerifier::Checker {
       if (answer.kind == Kind::accepted) {
         turn = passwords_.keep_turn(token.session, answer.identity.id, turn, now);
       }
-      answer.turn = turn > now ? turn : MonoTime{};  // The front's clock may be behind this one.
+      // Zero means no delay. `now` would not do, because the Front's clock may lag behind it.
+      answer.turn = turn > now ? turn : MonoTime{};
     }
     return answer;
   }
@@ -103,10 +104,10 @@ class SaslVerifier::Checker {
   PasswordLimiter& passwords_;
   std::function<void(Task)> to_loop_;
   std::atomic<std::size_t> waiting_{0};
-  // By the front's slot, so an abandoned exchange is replaced by that of the slot's next connection.
+  // Keyed by connection slot, so an abandoned exchange is replaced when the slot is reused.
   std::map<std::uint32_t, auth::SaslExchange> exchanges_;
   host::LineLimit lines_;
-  Worker worker_{"sasl", Worker::Priority::normal};  // Last: its tasks use the rest.
+  Worker worker_{"sasl", Worker::Priority::normal};  // Declared last, because its tasks use the other members.
 };
 
 SaslVerifier::SaslVerifier(std::shared_ptr<const SaslConfig> config, ClientLimits& limits, replica::Front& front,

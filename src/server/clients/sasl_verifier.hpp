@@ -12,19 +12,19 @@ namespace quorate::server {
 
 struct SaslConfig;
 
-// Checks the SASL tokens of one front on a thread of its own, because a mechanism may wait for a keytab or a replay
+// Checks the SASL tokens of one client loop on a separate thread, because a mechanism may wait for a keytab or a replay
 // cache on a slow disk.
 class SaslVerifier {
  public:
-  // Without `config` it does nothing and has no thread. `to_loop` is called on the verifier's thread, and has the
-  // front's loop run the task.
+  // If `config` is null, the verifier does nothing and has no thread. `to_loop` is called on the verifier's thread, and
+  // must post the task to the client loop.
   SaslVerifier(std::shared_ptr<const SaslConfig> config, ClientLimits& limits, replica::Front& front,
                std::function<void(Task)> to_loop);
   ~SaslVerifier();
   SaslVerifier(const SaslVerifier&) = delete;
   SaslVerifier& operator=(const SaslVerifier&) = delete;
 
-  // Takes the front's new tokens; once a turn.
+  // Queues new tokens for checking. Call it once per loop iteration.
   void forward(std::span<replica::SaslToken> tokens);
 
  private:

@@ -19,7 +19,7 @@ constexpr std::int64_t acceptor_tick_ms = 250;
 
 }  // namespace
 
-// An operator who sets clientLoops has at least two more cores than loops in mind.
+// If clientLoops is set, the machine is assumed to have at least two more cores than that.
 std::size_t handshake_threads(const Config& config) {
   constexpr std::size_t threads_max = 16;
   const std::size_t cores = std::max<std::size_t>(usable_processors(), config.client_loops.value_or(0) + 2);
@@ -36,7 +36,7 @@ TlsAcceptor::TlsAcceptor(const Config& config, SecurePort port, ClientLimits& li
       door_(poller_, limits, std::move(port.listeners), config.keep_alive,
             [this](NewClient&& client) { next_worker().take(std::move(client), false); }) {
   ensure(poller_.add(new_listeners_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
-         "the inbox is watched before anything else");
+         "the inbox can be added to a new poller");
   for (std::size_t left = handshake_threads(config); left > 0; --left) {
     workers_.push_back(std::make_unique<HandshakeWorker>(shared_));
   }

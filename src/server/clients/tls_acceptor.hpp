@@ -16,9 +16,9 @@
 
 namespace quorate::server {
 
-// What the start of a server prepares for TLS clients.
+// The TLS context and listeners that the server prepares at startup.
 struct SecurePort {
-  std::unique_ptr<ReloadingContext> context;  // Null: there is no TLS for clients.
+  std::unique_ptr<ReloadingContext> context;  // Null if TLS for clients is off.
   std::vector<net::Listener> listeners;       // Empty if only the unified port takes TLS.
 };
 
@@ -27,17 +27,18 @@ struct SecurePort {
 
 class TlsAcceptor {
  public:
-  // `config` has client_tls. `let_in` is called on a thread of the pool, with clients that `limits` has counted.
+  // config.client_tls must be set. `let_in` is called on a thread of the pool, with clients that `limits` has counted.
   TlsAcceptor(const Config& config, SecurePort port, ClientLimits& limits, std::function<void(NewClient&&)> let_in);
   TlsAcceptor(const TlsAcceptor&) = delete;
   TlsAcceptor& operator=(const TlsAcceptor&) = delete;
   ~TlsAcceptor();
 
   void start();
-  // Takes a client of the unified port, and lets it in after its first byte, or after its handshake. Any thread.
+  // Takes a client of the unified port. It is passed to `let_in` after its first plaintext byte or its handshake. Any
+  // thread.
   void take_undecided(NewClient&& client) { next_worker().take(std::move(client), true); }
 
-  // Listens on these from now on, in place of the present ones. Any thread.
+  // Replaces the current listeners. Any thread.
   void replace_listeners(std::vector<net::Listener> listeners) { new_listeners_.post(std::move(listeners)); }
 
   // Counts a client that is served without TLS. Any thread.

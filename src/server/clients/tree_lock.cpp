@@ -34,7 +34,7 @@ void TreeLock::begin_reading() {
   if (writer == 0) {
     return;
   }
-  // The next writer has another phase: who came in this one's goes in before it.
+  // Wait only for the current write. The next write flips the phase bit, so this reader goes before it.
   for (std::uint32_t now = came_.load(); (now & writer_bits) == writer; now = came_.load()) {
     came_.wait(now);
   }

@@ -1,11 +1,11 @@
 #pragma once
 
-// Who may look at the tree, and when (design chapters 4 and 9): the replica's loop changes it alone, the client loops
-// read it together. Fair by phases: a reader waits for one change at most, a change for those who read when it came.
-// So neither a flood of writes nor one of reads keeps the other out.
+// The reader-writer lock of the tree (design chapters 4 and 9). The replica's loop is the only writer, and the client
+// loops are the readers. A reader waits for at most one write, and the writer waits only for the readers that arrived
+// before it, so neither side can starve the other.
 //
-// After Brandenburg and Anderson, "Spin-based reader-writer synchronization for multiprocessor real-time systems"
-// (2010), the phase-fair ticket lock, for one writer; who waits sleeps.
+// This is the phase-fair ticket lock of Brandenburg and Anderson, "Spin-based reader-writer synchronization for
+// multiprocessor real-time systems" (2010), reduced to one writer. Waiting threads sleep instead of spinning.
 
 #include <atomic>
 #include <cstdint>
@@ -14,10 +14,10 @@ namespace quorate::server {
 
 class TreeLock {
  public:
-  // Without readers nothing is locked.
+  // If `has_readers` is false, there are no reader threads, and the writer skips locking.
   explicit TreeLock(bool has_readers) : has_readers_(has_readers) {}
 
-  // Held by the replica's loop around whatever changes tree, watches or mailboxes. Not recursive.
+  // Held by the replica's loop while it changes the tree, the watches or the mailboxes. Not recursive.
   class Writing {
    public:
     explicit Writing(TreeLock& lock) : lock_(lock) { lock_.begin_writing(); }
@@ -48,10 +48,11 @@ class TreeLock {
   void end_reading();
 
   const bool has_readers_;
-  // Readers that came, in units of one_reader; below them: whether a writer is there, and in which phase.
+  // Counts the readers that have arrived, in units of one_reader. The two low bits hold the writer's presence and
+  // phase.
   alignas(64) std::atomic<std::uint32_t> came_{0};
   alignas(64) std::atomic<std::uint32_t> left_{0};  // Readers that left, in the same units.
-  std::uint32_t phase_ = 0;                         // The writer's.
+  std::uint32_t phase_ = 0;                         // Used only by the writer.
 };
 
 }  // namespace quorate::server

@@ -112,7 +112,7 @@ class AdminConfigReader {
     HttpPortConfig& port = add_port("admin.serverAddress", "admin.serverPort", read_admin_security());
     port.has_commands = true;
     if (values_.text("admin.serverAddress").empty()) {
-      port.host = "127.0.0.1";  // A template variable that was not set must not expose the port.
+      port.host = "127.0.0.1";  // An empty value, as from an unset template variable, must not expose the port.
     }
     std::string path = values_.text("admin.commandURL");
     path.erase(path.find_last_not_of('/') + 1);
@@ -156,7 +156,7 @@ class AdminConfigReader {
     }
   }
 
-  // Empty if none of the metricsProvider.ssl settings asks for anything.
+  // Returns the first metricsProvider.ssl key that requests protection, or "" if none does.
   [[nodiscard]] std::string key_that_asks_for_metrics_tls() const {
     for (const Setting& setting : settings()) {
       const GivenValue* const given = values_.find(setting);
@@ -168,7 +168,7 @@ class AdminConfigReader {
     return {};
   }
 
-  // These settings are a part of the ssl.* group under another prefix, so the reader of that group does the work.
+  // The metricsProvider.ssl.* keys mirror some of the ssl.* keys, so they are renamed and passed to read_tls_config().
   void read_metrics_tls() {
     constexpr std::string_view family = "metricsProvider.";
     GivenValues group;

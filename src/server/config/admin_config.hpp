@@ -17,11 +17,11 @@ struct Finding;
 
 struct HttpPortConfig {
   enum class Security : std::uint8_t { plaintext, tls, both };
-  std::string setting;  // The key of its number, for messages.
-  std::string host;     // Empty: all interfaces.
+  std::string setting;  // The name of the setting that gives the port number, for messages.
+  std::string host;     // Empty for all interfaces.
   std::uint16_t port = 0;
   Security security = Security::plaintext;
-  bool has_commands = false;  // False: only the metrics and the probes.
+  bool has_commands = false;  // If false, the port serves only the metrics and the probes.
 };
 
 struct AdminConfig {
@@ -30,13 +30,14 @@ struct AdminConfig {
   std::optional<TlsConfig> metrics_tls;    // From metricsProvider.ssl.*; the metrics port prefers it to `tls`.
   std::string command_path = "/commands";  // Without a slash at its end.
   std::int64_t idle_ms = 30'000;
-  std::string x509_super_user;  // The subject of its certificate; empty: none.
+  std::string x509_super_user;  // The subject of the super user's certificate, or empty.
   bool is_snapshot_enabled = true;
   bool has_console = true;
-  std::vector<std::string> console_hosts;  // Names in the Host header that it accepts besides the server's own.
+  // Names that the console accepts in the Host header, besides the server's own.
+  std::vector<std::string> console_hosts;
   std::string cluster_name;
   std::string cluster_color;                                         // "#rrggbb", or empty.
-  std::int64_t rate_limit_ms = 0;                                    // Between two snapshots.
+  std::int64_t rate_limit_ms = 0;                                    // The minimum time between two snapshot commands.
   std::vector<std::pair<std::string, std::string>> shared_settings;  // See shared_settings.hpp; not a setting.
 };
 

@@ -9,7 +9,8 @@
 namespace quorate::server {
 namespace {
 
-// "host:port" for each port, with "+commands" and "+tls" or "+both"; or "error".
+// Describes each configured port as "host:port", with the suffixes "+commands", "+tls" or "+both". Returns "error" for
+// an invalid configuration.
 std::string http_ports_of(const std::string& lines) {
   const ConfigReading reading = read_config(
       {.file_name = "zoo.cfg", .file_text = "dataDir=/d\nclientPort=2181\n" + lines, .flags = {}, .read_file = {}});

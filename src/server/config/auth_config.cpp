@@ -20,7 +20,7 @@ namespace {
 constexpr const char* jaas_key = "java.security.auth.login.config";
 constexpr const char* any_user_key = "letAnySaslUserDoX";
 constexpr const char* super_password_key = "SASLAuthenticationProvider.superPassword";
-constexpr std::size_t any_user_bytes_max = 256;  // Every write of a SASL user carries it.
+constexpr std::size_t any_user_bytes_max = 256;  // Limited because every write of a SASL user carries this name.
 
 // The users of a JAAS section. The first login after a SIGHUP reads the file again.
 class ReloadedUsers {
@@ -63,7 +63,7 @@ class ReloadedUsers {
   std::string path_;
   std::string section_;
   std::string super_password_;
-  std::mutex mutex_;  // For the rest.
+  std::mutex mutex_;  // Guards the members below.
   Passwords passwords_;
   std::uint64_t hangups_ = hangup_count();
 };
@@ -147,7 +147,7 @@ class AuthReader {
     }
   }
 
-  // As in ZooKeeper, it replaces the password of a user that the JAAS file has, and does not add one.
+  // As in ZooKeeper, superPassword replaces the password of the JAAS user "super", but does not create that user.
   void judge_super_password(const SaslConfig& sasl) {
     if (!values_.text(super_password_key).empty() && !sasl.server.passwords.contains("super")) {
       reading_.warn(values_.origin_of(super_password_key),
@@ -197,7 +197,8 @@ class AuthReader {
                     has_letter ? *letter : escapes.text.front()));
   }
 
-  // Classes are recognised by their last part (operations 1.9); an unknown one would leave ACLs that nobody can match.
+  // Providers are recognised by their class name without the package (operations 1.9). An unknown one is an error,
+  // because no client could match the ACLs of its scheme.
   void read_provider(const GivenValue& line) {
     const std::string name = line.text.substr(line.text.rfind('.') + 1);
     if (name == "DigestAuthenticationProvider" || name == "IPAuthenticationProvider") {
@@ -267,7 +268,7 @@ class AuthReader {
     }
   }
 
-  // `key` asks for one of `schemes`, but `winner` decides who is admitted.
+  // Reports an error if `key` requires one of `schemes`, but the overriding setting `winner` admits another scheme.
   void refuse_if_overridden(const std::string& key, const std::vector<std::string>& schemes, const char* winner) {
     for (const std::string& admitted : config_.enforced_schemes) {
       if (!schemes.empty() && std::ranges::count(schemes, admitted) == 0) {

@@ -20,14 +20,14 @@ struct SaslConfig {
   auth::PrincipalNames principal_names;
   std::vector<std::string> super_users;
   bool keeps_failed_clients = false;
-  std::string origin;    // Of the line that names the JAAS file.
-  std::string any_user;  // letAnySaslUserDoX; empty: not set.
+  std::string origin;    // The location of the line that names the JAAS file.
+  std::string any_user;  // The value of letAnySaslUserDoX, or empty.
 
-  // What a client has once it has proved to be `id`.
+  // Returns the identity and privileges of a client that has authenticated as `id`.
   [[nodiscard]] replica::VerifiedIdentity identity_of(const std::string& id) const;
 };
 
-// What GivenValues does not hold: the lines whose keys carry a number, and how the rules were written.
+// Input that GivenValues cannot hold: the numbered keys, and the escapes in the auth_to_local rules.
 struct AuthLines {
   std::vector<GivenValue> providers;    // authProvider.N
   std::vector<GivenValue> super_users;  // superUser.N
@@ -44,7 +44,7 @@ void read_auth_config(const GivenValues& values, const AuthLines& lines, ConfigR
 // or a writable audit file.
 void check_auth(ConfigReading& reading);
 
-// Those of sasl and x509 that clients may name in ACLs.
+// Returns the optional schemes (sasl, x509) that clients may use in ACLs.
 [[nodiscard]] std::vector<std::string> acl_schemes(const Config& config);
 
 }  // namespace quorate::server

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* x509_super_user_key = "X509AuthenticationProvider.superUser";
 
-// ZooKeeper starts with these too, and nothing is less protected than without them.
+// Unused TLS keys are only a warning, because ZooKeeper also starts with them and they weaken no protection.
 void warn_of_unused_tls_keys(const GivenValues& values, ConfigReading& reading) {
   for (const Setting& setting : settings()) {
     const bool is_of_client_tls = (setting.name.starts_with("ssl.") && !setting.name.starts_with("ssl.quorum.")) ||
@@ -59,7 +59,7 @@ void read_client_tls(const GivenValues& values, bool from_file, ConfigReading& r
     warn_of_unused_tls_keys(values, reading);
     return;
   }
-  // To ZooKeeper a port of 0 is none, and configurations use it to turn plaintext off.
+  // ZooKeeper treats clientPort=0 as no port, and configurations use that to turn plaintext off.
   reading.config.has_plain_port =
       config->port == 0 || (values.find("clientPort") != nullptr && values.number("clientPort") != 0);
   config->listen_host = formats::without_brackets(values.text("secureClientPortAddress"));

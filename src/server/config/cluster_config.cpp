@@ -15,8 +15,8 @@ std::int64_t ClusterConfig::silence_ms_min() const {
   return std::min(3 * heartbeat_ms, election_ms / 2);
 }
 
-// Up to two election timeouts pass before this server campaigns, and two more at the lowest priority. One is
-// left for the votes.
+// Up to two election timeouts pass before this server campaigns, and two more at the lowest priority. One more
+// is allowed for collecting the votes.
 std::int64_t ClusterConfig::election_ms_max() const {
   return (3 * election_ms) + (2 * election_ms * (raft::priority_default - priority) / raft::priority_default);
 }

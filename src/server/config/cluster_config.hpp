@@ -16,7 +16,7 @@
 namespace quorate::server {
 
 struct ClusterConfig : host::ClusterOptions {
-  unsigned priority = 100;  // below 100 this server leaves it to others to lead.
+  unsigned priority = 100;  // Below 100, this server prefers that others lead.
   std::int64_t catch_up_ms = 30'000;
   std::int64_t leader_silence_ms = 15'000;
   std::string watched_file;  // Holds the server lines that `watcher` follows; empty without reloadServerLines.
@@ -27,12 +27,12 @@ struct ClusterConfig : host::ClusterOptions {
   [[nodiscard]] std::int64_t election_ms_max() const;
 };
 
-// Where a line of the configuration stands, and what is wrong with it.
+// An error in a server line, with the id of that server.
 struct ListFault {
   std::uint64_t server = 0;
   std::string text;
 };
-// What no list of servers that form a cluster may have; `lines` ascending by id.
+// Returns the errors that keep these servers from forming a cluster. `lines` must be sorted by id.
 std::vector<ListFault> faults_of(const std::vector<formats::ServerLine>& lines);
 
 }  // namespace quorate::server

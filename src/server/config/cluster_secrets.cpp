@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t secret_file_bytes_max = 16U << 10;
 constexpr std::string_view secret_advice = "create one with: openssl rand -base64 32";
 
-// UTF-8 without control characters other than white space, which random bytes practically never are.
+// Whether the bytes are UTF-8 with no control characters except white space. Random bytes practically never pass.
 bool is_secret_text(std::string_view bytes) {
   int expected = 0;  // Continuation bytes.
   for (const char c : bytes) {
@@ -38,7 +38,8 @@ std::string_view bare_line(std::string_view line) {
 
 Result<std::vector<std::string>> secrets_of_lines(std::string_view text) {
   std::vector<std::string> secrets;
-  std::vector<std::string> with_mark;  // As earlier releases read a line of an appended file.
+  // Lines with their byte order mark, which earlier releases kept when files were concatenated.
+  std::vector<std::string> with_mark;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = trimmed(take_field(text, '\n'));
     const std::string_view secret = bare_line(line);
@@ -68,12 +69,12 @@ Result<std::vector<std::string>> secrets_of_lines(std::string_view text) {
   return secrets;
 }
 
-// UTF-16 or UTF-32, in the whole file or a part of it. A mark or a zero byte at the start is not enough, because one
-// random file in 128 begins so. Four ASCII characters in a row are: the odds of that are below one in a billion for 32
-// random bytes.
+// Whether the file, or a part of it, is UTF-16 or UTF-32. A byte order mark or a zero byte at the start is no proof,
+// because one random file in 128 begins that way. The test is four wide ASCII characters in a row, which 32 random
+// bytes contain with odds below one in a billion.
 bool has_wide_characters(std::string_view file) {
   using namespace std::string_view_literals;
-  // A comment in a script without ASCII letters has none of them, but it fixes the first four bytes or more.
+  // A comment in a non-Latin script may lack four ASCII characters, but the start of such a file is still recognizable.
   constexpr std::array comment_starts{
       "#\0 \0"sv,          "\0#\0 "sv,  "\xFF\xFE#\0"sv, "\xFE\xFF\0#"sv,         "\xFF\xFE\r\0\n\0#\0"sv,
       "\xFF\xFE\n\0#\0"sv, "#\0\0\0"sv, "\0\0\0#"sv,     "\xFF\xFE\0\0#\0\0\0"sv, "\0\0\xFE\xFF\0\0\0#"sv};
@@ -119,10 +120,10 @@ bool has_secret_file_line(std::string_view text, bool (*is_wanted)(std::string_v
   return false;
 }
 
-// Whether a file that is not clean UTF-8 was nevertheless typed, in an encoding such as Windows-1252 or GBK, or with a
-// stray control character. Fewer than one in a million files of 32 random bytes pass for that.
+// Whether a file that is not clean UTF-8 is still text, either in an encoding such as Windows-1252 or GBK, or with a
+// stray control character. Fewer than one in a million files of 32 random bytes pass this test.
 bool is_typed_text(std::string_view file) {
-  file.remove_suffix(file.ends_with('\x1A') ? 1 : 0);  // Some editors of DOS and Windows end a file so.
+  file.remove_suffix(file.ends_with('\x1A') ? 1 : 0);  // Some DOS and Windows editors end a file with Ctrl-Z.
   const auto is_control = [](unsigned char c) { return c < ' ' && c != '\n' && c != '\r' && c != '\t'; };
   const auto odd_bytes =
       static_cast<std::size_t>(std::ranges::count_if(file, [&](unsigned char c) { return c > '~' || is_control(c); }));
@@ -145,7 +146,8 @@ bool is_typed_text(std::string_view file) {
   return is_mostly_ascii || starts_as_comment || file.ends_with('\n') || std::ranges::all_of(file, is_foreign_comment);
 }
 
-// Whether the text as a whole would make a secret that can be guessed, or looked up in a template or a certificate.
+// Whether the text has only comments and short lines, or is a PEM file. Used as a secret, such a text could be guessed
+// or copied from a template or certificate.
 bool lacks_a_secret(std::string_view text) {
   const auto is_secret = [](std::string_view line) {
     return !line.starts_with('#') && line.size() >= cluster_secret_bytes_min;

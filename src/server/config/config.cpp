@@ -29,7 +29,7 @@ namespace {
 using Severity = Finding::Severity;
 
 constexpr std::string_view property_prefix = "zookeeper.";
-// Of each severity, about the lines of a file: one that is no configuration at all has one for every line.
+// The most findings of each severity. A file that is not a configuration at all would produce one for every line.
 constexpr std::size_t findings_max = 100;
 
 class Reader {
@@ -56,7 +56,7 @@ class Reader {
   }
 
  private:
-  // Of the findings from position `first` on, keeps findings_max of each severity and counts the rest.
+  // Keeps at most findings_max findings of each severity from position `first` on, and reports how many were dropped.
   void cap_findings(std::size_t first) {
     std::vector<Finding> all = std::exchange(reading_.findings, {});
     std::map<Severity, std::size_t> counts;
@@ -96,9 +96,11 @@ class Reader {
     const std::string_view bare =
         std::string_view(key).substr(key.starts_with(property_prefix) ? property_prefix.size() : 0);
     if (is_flag && key.starts_with(property_prefix)) {
-      take(key.substr(property_prefix.size()), value, origin, is_flag);  // As after Java's -D.
+      // Flags may have the prefix, like Java's -D options.
+      take(key.substr(property_prefix.size()), value, origin, is_flag);
     } else if (key.starts_with(property_prefix) && find_setting(key.substr(property_prefix.size())) != nullptr) {
-      // Of a line that did nothing for years nobody expects that it switches off ACLs after a move.
+      // ZooKeeper ignores such a line. Obeying it after a migration would surprise the operator, for example by turning
+      // off ACLs.
       reading_.warn(origin, key + " is a Java system property and has no effect in a file, as in ZooKeeper; write " +
                                 key.substr(property_prefix.size()) + " to set it");
       protections_.note_ignored(key, {.text = value, .origin = origin});
@@ -117,7 +119,7 @@ class Reader {
     } else if (is_java_setting(bare)) {
       reading_.warn(origin, key + " does not apply: it configures ZooKeeper's threads, JVM or libraries");
     } else {
-      // The search is slow, and beyond the cap nobody sees its result.
+      // Searching for a similar name is slow, so skip it for findings that will not be shown.
       const std::string nearest = ++unknown_keys_ <= findings_max ? nearest_setting(key) : std::string();
       reading_.warn(origin, "unknown setting \"" + key + "\" is ignored" +
                                 (nearest.empty() ? std::string() : "; did you mean " + nearest + "?"));
@@ -125,7 +127,8 @@ class Reader {
     }
   }
 
-  // Operations 8.5: other majorities than ZooKeeper's would be a surprise when a server fails.
+  // Weights and groups that change the quorum are errors. Ignoring them would silently change which server failures the
+  // cluster survives (operations 8.5).
   void take_share(const std::string& key, const std::string& value, const std::string& origin) {
     const bool is_weight = is_numbered(key, "weight");
     if (is_weight ? value == "1" : !std::exchange(has_group_, true)) {
@@ -156,7 +159,8 @@ class Reader {
     judge_effect(setting, value, origin);
   }
 
-  // Nobody must believe in a limit or a promise that is not kept. What asks for nothing but the default is kept.
+  // Reports settings that have no effect, so that the operator does not rely on them. A default value causes no
+  // warning.
   void judge_effect(const Setting& setting, const std::string& value, const std::string& origin) {
     const bool asks_for_it =
         !value.empty() && value != setting.standard && (lower(value) != "false" || setting.effect == Effect::ignored);
@@ -207,7 +211,7 @@ class Reader {
       case Kind::secret:
         return true;
     }
-    fail("a kind is one of those");
+    fail("every kind of setting is handled");
   }
 
   bool is_number_in_range(const Setting& setting, const std::string& value, const std::string& origin) {
@@ -230,7 +234,7 @@ class Reader {
     return true;
   }
 
-  // The value as it takes effect: the nearest one where ZooKeeper would start with what was written.
+  // Clamps the value to its range, for the settings where ZooKeeper also starts with an out-of-range value.
   static std::string within_range(const Setting& setting, const std::string& value) {
     if (!setting.takes_nearest) {
       return value;
@@ -303,7 +307,8 @@ class Reader {
     if (from_file && values_.find("dataDir") == nullptr && !malformed_.contains("dataDir")) {
       reading_.error(input_.file_name, "dataDir is missing; add a line like dataDir=/var/lib/quorate");
     }
-    // Which line is this server's has been asked for then, and that one may name the port.
+    // If this server's own line is unknown, that is already reported. The line may name the port, so do not report it
+    // as missing.
     const bool is_own_line_unknown = servers_.size() > 1 && config.cluster.servers.empty();
     if (from_file && values_.find("clientPort") == nullptr && !malformed_.contains("clientPort") &&
         !is_own_line_unknown && config.has_plain_port) {
@@ -321,7 +326,7 @@ class Reader {
     if (values_.find("clientPortAddress") != nullptr) {
       config.listen_host = formats::without_brackets(values_.text("clientPortAddress"));
       if (formats::is_wildcard(config.listen_host)) {
-        config.listen_host.clear();  // Both families, as Java's wildcard.
+        config.listen_host.clear();  // Listen on both IPv4 and IPv6, as Java does for a wildcard address.
       }
     } else {
       config.listen_host = from_file ? "" : "127.0.0.1";
@@ -331,7 +336,8 @@ class Reader {
     config.create_directories = values_.is_true("datadir.autocreate");
   }
 
-  // Between two heartbeats a server does not know whether it is cut off, and lets sessions go in time.
+  // Warns if heartbeats are too rare for a server to notice in time that it is cut off and must disconnect its clients
+  //
   void judge_patience() {
     const Config& config = reading_.config;
     const std::int64_t patience =
@@ -352,7 +358,7 @@ class Reader {
     const std::int64_t minimum = values_.number("minSessionTimeout");
     const std::int64_t maximum = values_.number("maxSessionTimeout");
     for (const char* name : {"minSessionTimeout", "maxSessionTimeout"}) {
-      // A timeout of 0 is how a refused session is told from a granted one (protocol 1.5).
+      // In the protocol, a timeout of 0 tells the client that its session was refused (protocol 1.5).
       if (values_.number(name) == 0) {
         reading_.error(
             values_.origin_of(name),
@@ -472,7 +478,7 @@ class Reader {
     }
   }
 
-  // The value of a setting that others decide or adjust; nullopt for all other settings.
+  // Returns the value of a setting that is derived from other settings or adjusted, and nullopt for any other setting.
   [[nodiscard]] std::optional<std::string> derived_value(std::string_view name) const {
     const Config& config = reading_.config;
     if (name == "clientPort" && !config.has_plain_port) {
@@ -491,7 +497,7 @@ class Reader {
     return found == derived.end() ? std::nullopt : std::optional(found->second);
   }
 
-  // As the server understands what was written.
+  // Returns the value in normalized form, as the server interprets it.
   [[nodiscard]] std::string effective_value(const Setting& setting, const std::string& text) const {
     if (std::optional<std::string> derived = derived_value(setting.name)) {
       return *std::move(derived);

@@ -1,7 +1,7 @@
 #pragma once
 
-// The configuration of a server: a zoo.cfg, flags, or neither (operations 1). Reading it is a pure function of texts;
-// only load_config() opens files.
+// The configuration of a server, from a zoo.cfg, command-line flags and defaults (operations 1). read_config() does no
+// I/O itself, and load_config() supplies it with the real files.
 
 #include <cstdint>
 #include <functional>
@@ -33,24 +33,27 @@ struct PeerSecurityConfig;
 struct SaslConfig;
 struct ClientTlsConfig;
 
-// What the server obeys, in its own units. The defaults are those of the settings table without a file.
+// The parsed settings, in the units that the server uses. The defaults match the settings table for a start without a
+// file.
 struct Config {
-  std::string listen_host = "127.0.0.1";  // Empty: all interfaces.
+  std::string listen_host = "127.0.0.1";  // Empty for all interfaces.
   std::uint16_t port = 2181;
-  bool has_plain_port = true;                         // False: clients can use only the secure port.
+  bool has_plain_port = true;                         // If false, clients can use only the secure port.
   std::shared_ptr<const ClientTlsConfig> client_tls;  // Null without TLS for clients.
   int listen_backlog = -1;
   std::string data_directory = "data";
   std::string log_directory = "data";
   bool create_directories = true;
   bool imports_zookeeper_data = false;
-  bool trusts_empty_snapshot = false;  // This and the next concern only ZooKeeper's files.
+  bool trusts_empty_snapshot = false;  // This and has_353_ttls apply only to imports of ZooKeeper's files.
   bool has_353_ttls = false;
   NodeId node{1};
-  bool is_node_free = false;  // No server line names it: a directory that was begun as another one goes on as that.
+  // No server line fixes the id, so the server adopts the id that its data directory already has.
+  bool is_node_free = false;
   ClusterConfig cluster;
   std::shared_ptr<const PeerSecurityConfig> peer_security_config;  // Null if the peer port is not protected.
-  std::shared_ptr<const PeerSecurity> peer_security;               // Opened from it by Server::start(); not a setting.
+  // Created from peer_security_config by Server::start(). Not a setting.
+  std::shared_ptr<const PeerSecurity> peer_security;
   AdminConfig admin;
   HistoryConfig history;
   std::shared_ptr<const MigrationConfig> migration;  // Null without migration.source.
@@ -60,7 +63,8 @@ struct Config {
   std::int32_t handshake_timeout_ms = 10000;
   std::size_t connections_per_address_max = 60;  // 0: no limit.
   std::size_t connections_max = 0;               // 0: no limit.
-  std::optional<std::size_t> client_loops;       // Beside the main one; nullopt: as the processors are.
+  // Client threads besides the main loop. If unset, it depends on the number of processors.
+  std::optional<std::size_t> client_loops;
   std::size_t frame_bytes_max = 0xFFFFF;
   std::size_t outstanding_max = 16384;
   std::int64_t throttled_op_wait_ms = 0;      // 0: off.
@@ -74,15 +78,15 @@ struct Config {
   replica::ReadLevel read_level = replica::ReadLevel::session;
   bool force_sync = true;
   std::int64_t sync_warning_us = 1'000'000;
-  bool begins_anew = false;  // What the data directory holds is set aside; not a setting.
+  bool begins_anew = false;  // Set the data directory's contents aside at startup. Not a setting.
   std::uint64_t snapshot_entries = 100000;
   std::uint64_t snapshot_log_bytes = 4ULL << 30;  // UINT64_MAX: no limit.
   std::size_t snapshots_kept = 3;
-  std::uint64_t memory_bytes = 0;             // What there is of it; 0: not asked.
-  std::optional<std::size_t> tree_bytes_max;  // 0: no limit; none: by the machine's memory.
+  std::uint64_t memory_bytes = 0;             // The machine's usable memory, or 0 if it was not measured.
+  std::optional<std::size_t> tree_bytes_max;  // 0 means no limit. If unset, it depends on the machine's memory.
   std::uint64_t segment_bytes = 64U << 20;
-  bool segments_grow = false;          // Up to segment_bytes, because preAllocSize was not given.
-  bool snapshot_entries_grow = false;  // With the tree, because snapCount was not given.
+  bool segments_grow = false;          // Log segments grow up to segment_bytes. Set if preAllocSize is not given.
+  bool snapshot_entries_grow = false;  // The snapshot interval grows with the tree. Set if snapCount is not given.
   std::size_t tail_entries_max = 500;
   bool skip_acl = false;
   bool enforce_quota = false;
@@ -92,7 +96,7 @@ struct Config {
   bool serves_read_only = false;
   bool keeper_extensions = false;
   std::string keeper_zone;
-  std::optional<std::vector<std::string>> ensemble_names;  // As in replica::FrontConfig.
+  std::optional<std::vector<std::string>> ensemble_names;  // See replica::FrontConfig.
   std::int64_t container_check_ms = 60000;
   std::int64_t container_never_used_ms = 0;
   std::size_t containers_per_minute_max = 10000;
@@ -102,12 +106,12 @@ struct Config {
   std::vector<std::string> enforced_schemes;
   std::shared_ptr<const auth::JaasFile> jaas;  // Null without java.security.auth.login.config.
   std::shared_ptr<const SaslConfig> sasl;      // Null if clients cannot log in with SASL.
-  bool sasl_scheme = false;                    // ACLs may name it.
+  bool sasl_scheme = false;                    // ACLs may use the scheme sasl.
   bool x509_scheme = false;
-  bool has_x509_provider = false;                      // An authProvider line names it.
-  std::optional<std::string> audit_file;               // Set by audit.enable; empty: standard error.
+  bool has_x509_provider = false;                      // An authProvider line names the X.509 provider.
+  std::optional<std::string> audit_file;               // Set if audit.enable is true. Empty means standard error.
   std::shared_ptr<AuditLog> audit;                     // The open audit log, or null; not a setting.
-  std::vector<std::string> four_letter_words{"srvr"};  // "*": all.
+  std::vector<std::string> four_letter_words{"srvr"};  // "*" allows all words.
 };
 
 // Something to tell the operator about the configuration.
@@ -124,7 +128,7 @@ std::string describe(const Finding& finding);
 // A setting's value in force and where it comes from: "default", "zoo.cfg:3", "--data-dir".
 struct Effective {
   const Setting* setting = nullptr;
-  std::string value;  // As the server understands it; secrets are masked.
+  std::string value;  // The normalized value. Secrets are masked.
   std::string origin;
 };
 
@@ -132,13 +136,13 @@ struct Effective {
 struct FlagValue {
   std::string key;
   std::string value;
-  std::string flag;  // As the operator wrote it, for messages.
+  std::string flag;  // The flag as the operator wrote it, for messages.
 };
 
 struct ConfigInput {
-  std::string file_name;                 // For messages; empty: there is no file, and the embedded defaults hold.
+  std::string file_name;  // Used in messages. Empty if there is no file, and then the built-in defaults apply.
   std::optional<std::string> file_text;  // Set with file_name.
-  std::vector<FlagValue> flags;          // They win over the file.
+  std::vector<FlagValue> flags;          // These override the file.
   // Reads a file that the configuration names (dynamicConfigFile, myid); an error if it cannot be read.
   std::function<Result<std::string>(const std::string& path)> read_file;
 
@@ -166,10 +170,10 @@ struct ConfigReading {
 
 ConfigReading read_config(const ConfigInput& input);
 
-// The content of a configuration file. Errors: it cannot be read, or is larger than 4 MiB.
+// Returns the content of a configuration file. Fails if it cannot be read or is larger than 4 MiB.
 Result<std::string> read_config_file(const std::string& path);
 
-// read_config() over the real files. An empty path: no file.
+// Calls read_config() with the real files. An empty path means that there is no configuration file.
 ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags);
 
 }  // namespace quorate::server

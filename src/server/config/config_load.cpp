@@ -16,7 +16,7 @@ namespace quorate::server {
 
 namespace {
 
-// No configuration is larger; it keeps a mistaken path (a device, a log) from filling memory.
+// No real configuration is this large. The limit keeps a wrong path, such as a device or a log, from filling memory.
 constexpr std::size_t file_bytes_max = 4U << 20;
 
 }  // namespace

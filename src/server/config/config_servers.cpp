@@ -95,7 +95,8 @@ class ServersReader {
     }
   }
 
-  // What becomes one of several later begins with its number. Until then nothing depends on it, so nothing is wrong.
+  // A standalone server uses its myid, so that it can grow into a cluster later. Until then nothing depends on the id,
+  // so an invalid one is only a warning.
   void take_number() {
     reading_.config.is_node_free = true;
     const std::string path = values_.text("dataDir") + "/myid";
@@ -154,7 +155,7 @@ class ServersReader {
     fill_times(cluster);
   }
 
-  // Operations 1.7: the file's first line.
+  // Reads the id from the setting myid, or else from the first line of the myid file (operations 1.7).
   std::optional<std::uint64_t> read_id() {
     id_origin_ = values_.text("dataDir") + "/myid";
     std::string text = values_.text("myid");
@@ -178,7 +179,7 @@ class ServersReader {
     return static_cast<std::uint64_t>(*number);
   }
 
-  // So that the table of values in effect names the file.
+  // Records the myid file as the id's origin, for the list of effective settings.
   void note_id_origin(const std::string& text, const std::string& path) {
     if (values_.find("myid") == nullptr) {
       values_.set("myid", GivenValue{.text = text, .origin = path});
@@ -201,7 +202,7 @@ class ServersReader {
     cluster.priority = static_cast<unsigned>(values_.number("electionPriority"));
     cluster.catch_up_ms = values_.number("initLimit") * tick;
     cluster.leader_silence_ms = values_.number("syncLimit") * tick;
-    // A lost heartbeat or two must not cost a leader.
+    // One or two lost heartbeats must not trigger an election.
     if (cluster.election_ms < 4 * cluster.heartbeat_ms) {
       reading_.error(values_.origin_of("electionTimeout"),
                      "electionTimeout is " + std::to_string(cluster.election_ms) +
@@ -268,7 +269,8 @@ class ServersReader {
     }
   }
 
-  // Operations 1.5: the same address, or that of the line where clientPort alone would bind to all.
+  // clientPortAddress must match the server line's address. If it is unset or a wildcard, the line's address is used
+  // (operations 1.5).
   void take_client_host(const formats::ServerLine& line, const std::string& origin) {
     const GivenValue* address = values_.find("clientPortAddress");
     const std::string host = address != nullptr ? formats::without_brackets(address->text) : std::string();

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the server lines mean, together with the settings beside them (operations 1.2, 1.5, 1.7); private to the reader.
+// Interprets the server lines and related settings (operations 1.2, 1.5, 1.7). Internal to the configuration reader.
 
 #include <cstdint>
 #include <map>
@@ -20,12 +20,12 @@ struct GivenServer {
 };
 using GivenServers = std::map<std::uint64_t, GivenServer>;
 
-// Decides which mode starts and which of the servers this one is: sets Config::node and Config::cluster, and the client
-// port and address that the own line gives.
+// Decides between standalone and cluster mode, and finds this server's own line. Sets Config::node, Config::cluster,
+// and the client port and address from that line.
 void read_servers(const GivenServers& servers, GivenValues& values, const ConfigInput& input, ConfigReading& into);
 
-// What follows the second semicolon of a server line: [host:]port for clients with TLS, or nothing. Only the server
-// that the line describes uses it, so it is no part of formats::ServerLine, which the cluster stores.
+// Returns the [host:]port for TLS clients that follows a server line's second semicolon, or "". It is not part of
+// formats::ServerLine, which the cluster stores, because only that server itself needs it.
 std::string secure_part_of(std::string_view server_line);
 
 }  // namespace quorate::server

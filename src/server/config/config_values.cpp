@@ -16,7 +16,7 @@ namespace {
 
 const Setting& setting_named(std::string_view name) {
   const Setting* setting = find_setting(name);
-  ensure(setting != nullptr, "every name used here stands in the table");
+  ensure(setting != nullptr, "the name is in the settings table");
   return *setting;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// How the values of a configuration are read, one by one; private to the reader.
+// Parses individual configuration values. Internal to the configuration reader.
 
 #include <cstdint>
 #include <map>
@@ -13,26 +13,28 @@
 
 namespace quorate::server {
 
-// Comma separated; empty parts are left out.
+// Splits a comma-separated list, and drops empty items.
 std::vector<std::string> split_list(std::string_view text);
 
-// Decimal, or with 0x where `hexadecimal` allows it.
+// Parses a decimal integer. If `hexadecimal` is set, the prefix 0x is accepted too.
 std::optional<std::int64_t> parse_integer(std::string_view text, bool hexadecimal);
-// NaN and infinities are none (S-108): what is left lies between two numbers.
+// Parses a number between -1e18 and 1e18, so NaN and infinities are rejected (S-108).
 std::optional<double> parse_fraction(std::string_view text);
 
-// A value without the quotes, the trailing comment and the semicolon that other formats would not count as part of it.
+// Strips quotes, a trailing comment and a semicolon, which users of other file formats may not intend as part of the
+// value.
 std::string_view meant_value(std::string_view text);
-// What a person means by a value such as yes, "off" or 1 # comment; nullopt if that is not clear.
+// Returns the intended meaning of a value such as `yes`, `"off"` or `1 # comment`, or nullopt if it is unclear.
 std::optional<bool> meant_boolean(std::string_view text);
-// How the server reads the value of a setting that is either on or off.
+// Whether the server treats this value of an on/off setting as on.
 bool reads_as_true(const Setting& setting, std::string_view text);
 
-// "; write yes": what to write in place of `folded`, which says yes or no in words of another setting, or neither.
+// Returns advice such as "; write yes" for the invalid lower-case value `folded`. It suggests `yes` or `no` if the
+// intent is clear, and both otherwise.
 std::string remedy(std::string_view folded, std::string_view yes, std::string_view no);
 
-// Whether two hosts of a configuration may be the same. No name is looked up here, so a name may be any address, and
-// a short name may be the same name with any domain.
+// Whether two configured hosts may be the same machine. No DNS lookup is made, so any name matches any IP address, and
+// a short name matches the same name in any domain.
 bool may_be_one_host(std::string_view first, std::string_view second);
 
 struct GivenValue {
@@ -40,12 +42,13 @@ struct GivenValue {
   std::string origin;
 };
 
-// What was given, and the defaults of what was not. Every name used with it stands in the table of settings.
+// The values from the file and the flags, with defaults for the rest. Every name passed in must be in the settings
+// table.
 class GivenValues {
  public:
   void set(const Setting& setting, GivenValue value) { given_[&setting] = std::move(value); }
   void set(std::string_view name, GivenValue value);
-  [[nodiscard]] const GivenValue* find(const Setting& setting) const;  // nullptr: not given.
+  [[nodiscard]] const GivenValue* find(const Setting& setting) const;  // Returns nullptr if it was not given.
   [[nodiscard]] const GivenValue* find(std::string_view name) const;
 
   [[nodiscard]] std::string text(std::string_view name) const;

@@ -15,8 +15,8 @@ namespace quorate::server {
 
 namespace {
 
-// A znode may have nearly any name, but with one of these the writer has almost certainly meant something else. Empty
-// if nothing is wrong.
+// Describes a likely mistake in an excluded path, or returns "". A znode may have nearly any name, but these characters
+// almost certainly mean that the operator intended something else.
 std::string_view fault_of_exclusion(std::string_view path) {
   const auto has_any = [path](std::initializer_list<std::string_view> parts) {
     return std::ranges::any_of(parts, [path](std::string_view part) { return path.contains(part); });
@@ -46,7 +46,7 @@ std::string_view fault_of_exclusion(std::string_view path) {
 }
 
 std::vector<std::string> read_exclusions(const GivenValues& values, std::vector<Finding>& findings) {
-  constexpr std::size_t list_bytes_max = 4096;  // Every block repeats the list.
+  constexpr std::size_t list_bytes_max = 4096;  // Every block of the history journal repeats the list.
   const std::string list = values.text("history.exclude");
   const auto report = [&](Finding::Severity severity, const std::string& text) {
     findings.push_back({severity, values.origin_of("history.exclude"), "history.exclude" + text});

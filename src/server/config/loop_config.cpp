@@ -25,16 +25,17 @@ raft::Timing timing_of(const ClusterConfig& cluster) {
   return timing;
 }
 
-// What limits all clients together.
+// Divides the server-wide limits among the client loops.
 void share_out(replica::FrontConfig& config, std::size_t fronts) {
   for (std::size_t* limit : {&config.outstanding_max, &config.outstanding_bytes_max, &config.queued_bytes_max,
                              &config.watches.all_bytes_max}) {
     *limit = std::max<std::size_t>(*limit / fronts, 1);
   }
-  // What went through alone still does.
+  // A single request that fits the undivided limit must still fit.
   config.large_request_bytes_max = std::max(config.large_request_bytes_max / fronts,
                                             std::min(config.large_request_bytes_max, config.frame_bytes_max));
-  config.request_throttle_max = (config.request_throttle_max + fronts - 1) / fronts;  // 0 is none.
+  // Round up, because 0 means no limit.
+  config.request_throttle_max = (config.request_throttle_max + fronts - 1) / fronts;
   replica::ConnectionThrottleConfig& throttle = config.connection_throttle;
   const auto share = static_cast<std::int64_t>(fronts);
   const std::int64_t dearest = std::max(throttle.new_session_weight, throttle.renewed_session_weight);
@@ -42,7 +43,7 @@ void share_out(replica::FrontConfig& config, std::size_t fronts) {
   throttle.fill_ms *= share;
 }
 
-// 32 bytes.
+// Returns 32 random bytes.
 std::string draw_secret() {
   std::string secret;
   for (int word = 0; word < 4; ++word) {
@@ -55,10 +56,10 @@ std::string draw_secret() {
 }  // namespace
 
 Config for_this_machine(Config config) {
-  // Who gets another server's snapshot has two trees for a moment.
+  // A cluster member needs memory for two trees while it installs the leader's snapshot.
   const std::uint64_t percent = config.cluster.is_alone() ? 75 : 40;
   config.memory_bytes = usable_memory();
-  // On a small machine the rest of the process needs more than a share of it.
+  // Also keep a fixed reserve for the rest of the process, because on a small machine the percentage leaves too little.
   const std::uint64_t beside = std::min(config.memory_bytes * 3 / 4, std::uint64_t{192} << 20);
   config.tree_bytes_max =
       config.tree_bytes_max.value_or(std::min(config.memory_bytes / 100 * percent, config.memory_bytes - beside));
@@ -104,7 +105,7 @@ std::string directory_command(const Config& config, std::string_view command) {
 }
 
 int client_backlog(const Config& config) {
-  constexpr int standard = 4096;  // The system lowers it to its own bound.
+  constexpr int standard = 4096;  // The kernel lowers it to its own maximum.
   return config.listen_backlog <= 0 ? standard : config.listen_backlog;
 }
 
@@ -126,7 +127,7 @@ replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
   made.sync_limit_ms = static_cast<std::int32_t>(std::min<std::int64_t>(config.cluster.leader_silence_ms, INT32_MAX));
   made.silence_ms_min = config.cluster.silence_ms_min();
   made.election_ms_max = config.cluster.election_ms_max();
-  // More would be refused while there is no leader, and not wait.
+  // Stay below Raft's limit, beyond which writes would be refused instead of waiting for a leader.
   made.outstanding_max = std::min(config.outstanding_max, raft::Limits{}.uncommitted_entries_max / 2);
   made.super_digest = config.super_digest;
   made.digest_enabled = config.digest_enabled;

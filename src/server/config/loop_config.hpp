@@ -1,6 +1,6 @@
 #pragma once
 
-// What the configuration means for the parts that a loop is made of; private to it.
+// Derives the configuration of the main loop's components from the server's Config.
 
 #include <cstddef>
 #include <string>
@@ -13,14 +13,14 @@
 
 namespace quorate::server {
 
-// What the machine decides where the configuration does not.
+// Fills in the defaults that depend on this machine's memory.
 [[nodiscard]] Config for_this_machine(Config config);
 [[nodiscard]] replica::ReplicaConfig replica_config(const Config& config, const storage::Identity& identity);
 // The command line of `quorate verify` or `quorate repair` for this server's directories.
 [[nodiscard]] std::string directory_command(const Config& config, std::string_view command);
 // How many clients may wait before they are accepted.
 [[nodiscard]] int client_backlog(const Config& config);
-// Of one of so many fronts that have clients: what limits all of them together is shared out.
+// Returns the configuration for one of `fronts` client loops. Server-wide limits are divided among the loops.
 [[nodiscard]] replica::FrontConfig front_config(const Config& config, std::size_t fronts = 1);
 
 }  // namespace quorate::server

@@ -23,7 +23,7 @@ std::string effective_text(const ConfigReading& reading, std::string_view name) 
   return found == reading.effective.end() ? "" : found->value;
 }
 
-// The settings whose value a client can notice, by the beginning of their names.
+// Whether clients can notice this setting's value. Names are matched by prefix.
 bool is_noticed_by_clients(std::string_view name) {
   static constexpr std::array<std::string_view, 24> beginnings{"clientPort",
                                                                "secureClientPort",
@@ -59,7 +59,8 @@ std::vector<std::string> list_differences(const ConfigReading& theirs, const Con
   for (const Setting& setting : settings()) {
     const std::string there = effective_text(theirs, setting.name);
     const std::string here = effective_text(own, setting.name);
-    // The super user is often a JVM option, and Quorate needs one for the migration.
+    // Ignore a secret that only Quorate's file has. ZooKeeper's super user is often set as a JVM option, and Quorate
+    // needs one for the migration.
     if (is_noticed_by_clients(setting.name) && there != here && !(setting.kind == Kind::secret && there.empty())) {
       lines.push_back(fmt::format("{} is {} in {}, and {} here", setting.name, there.empty() ? "not set" : there, path,
                                   here.empty() ? "not set" : here));
@@ -79,7 +80,8 @@ std::vector<std::string> list_differences(const ConfigReading& theirs, const Con
   return lines;
 }
 
-// A follower of ZooKeeper does not listen on its quorum port, and could never lead once Quorate had taken that.
+// A ZooKeeper follower does not listen on its quorum port, so Quorate could bind it. That follower could then never
+// lead.
 void refuse_shared_ports(const migrate::Ensemble& ensemble, const std::string& origin, ConfigReading& reading) {
   const formats::ServerLine* own = reading.config.cluster.find(reading.config.node);
   if (own == nullptr) {
@@ -148,7 +150,7 @@ Result<void> read_source(const GivenValues& values, const ConfigInput& input, Co
     }
   }
   refuse_shared_ports(config.ensemble, values.origin_of(source_key), reading);
-  // It is read as the file of one of its servers: of the one with this server's id, if there is such a one.
+  // Parse the file as the ZooKeeper server with this server's id would, or else as its first voter would.
   const std::uint64_t id = config.ensemble.find(raw(reading.config.node)) != nullptr ? raw(reading.config.node)
                                                                                      : config.ensemble.voters().front();
   ConfigInput source{.file_name = path,

@@ -20,7 +20,7 @@ class GivenValues;
 struct ConfigInput;
 struct ConfigReading;
 
-// A zoo.cfg of ZooKeeper's, with its dynamicConfigFile. Unlike read_config(), it takes groups and weights.
+// ZooKeeper's zoo.cfg, merged with its dynamicConfigFile. Groups and weights are accepted, unlike in read_config().
 struct ZooKeeperFile {
   std::string text;
   std::map<std::string, std::string> values;
@@ -31,8 +31,8 @@ Result<ZooKeeperFile> read_zookeeper_file(const std::string& path,
 
 struct MigrationConfig {
   std::uint16_t trial_port = 0;
-  // Why ZooKeeper cannot be followed with that file. It does not prevent a start, because after the switch the file
-  // may be gone.
+  // Why the file in migration.source is unusable, or empty. This does not prevent startup, because the file may be gone
+  // after the switch.
   std::string trouble = {};
   migrate::Ensemble ensemble = {};
   std::int64_t tick_ms = 2000;
@@ -45,7 +45,7 @@ struct MigrationConfig {
 
 // Sets Config::migration if migration.source is given. Call it when the rest of `reading` is complete.
 void read_migration_config(const GivenValues& values, const ConfigInput& input, ConfigReading& reading);
-// For load_config(): warns if the key stores for ZooKeeper's quorum port cannot be used.
+// Warns if the key stores for ZooKeeper's quorum port cannot be used. load_config() calls it.
 void check_migration_source(ConfigReading& reading);
 
 }  // namespace quorate::server

@@ -59,7 +59,7 @@ KeyWords words_of_key(std::string_view key) {
   return result;
 }
 
-// Lower is closer; nullopt if the key is not a form of the name.
+// Returns how far the key is from the name, or nullopt if it is not a plausible misspelling of it.
 std::optional<std::size_t> key_distance(const KeyWords& key, const KeyWords& name, bool is_switch) {
   constexpr std::size_t reordered = 4;
   const std::size_t errors_max = std::min<std::size_t>(1 + name.letters.size() / 10, 3);
@@ -74,7 +74,8 @@ std::optional<std::size_t> key_distance(const KeyWords& key, const KeyWords& nam
   if ((key.letter_set & ~name.letter_set) != 0 || !std::ranges::includes(name.words, key.words)) {
     return std::nullopt;
   }
-  // Two words, as in ssl.enabled, say too little to stand for a setting that takes a value.
+  // A key may lack one word of the name. But two words, as in ssl.enabled, are only enough to identify an on/off
+  // setting.
   const std::size_t missing = name.words.size() - key.words.size();
   const bool is_telling = missing == 0 || (missing == 1 && key.words.size() >= (is_switch ? 2U : 3U));
   return is_telling ? std::optional(reordered + missing) : std::nullopt;

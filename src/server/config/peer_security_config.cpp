@@ -54,12 +54,12 @@ class PeerSecurityReader {
 
   void read_secrets() {
     config_.secret_file = values_.text("clusterSecretFile");
-    if (config_.secret_file.empty()) {  // Such as an unset variable in a template.
+    if (config_.secret_file.empty()) {  // An unset template variable can cause this.
       refuse("clusterSecretFile", "clusterSecretFile is empty; name a file, or remove the line");
       return;
     }
     const Result<std::string> file = input_.read(config_.secret_file);
-    if (!file) {  // The value is not repeated, because it may be the secret itself in place of a path.
+    if (!file) {  // Do not quote the value, because it may be the secret itself instead of a path.
       refuse("clusterSecretFile", "the file that clusterSecretFile names " + file.error().message);
       return;
     }

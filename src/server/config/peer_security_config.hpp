@@ -18,8 +18,8 @@ struct ConfigReading;
 
 // DIGEST-MD5 between servers, with the credentials of the JAAS file.
 struct PeerSaslConfig {
-  auth::SaslServerOptions users;     // Who may connect to this server.
-  auth::SaslClientOptions login;     // As whom this server connects to the others.
+  auth::SaslServerOptions users;     // The users that may connect to this server.
+  auth::SaslClientOptions login;     // The credentials with which this server connects to the others.
   bool is_used_outbound = false;     // quorum.auth.learnerRequireSasl
   bool is_required_inbound = false;  // quorum.auth.serverRequireSasl
 };
@@ -34,12 +34,12 @@ struct PeerSecurityConfig {
   std::optional<PeerSaslConfig> sasl;
 };
 
-// Sets Config::peer_security_config if any protection is asked for. What cannot be honoured is an error among the
-// findings. Call it after the server lines and the JAAS file have been read.
+// Sets Config::peer_security_config if any protection is requested, and reports an error for each request that cannot
+// be honoured. Call it after the server lines and the JAAS file have been read.
 void read_peer_security(const GivenValues& values, const ConfigInput& input, ConfigReading& reading);
 
-// For load_config(): adds errors if the key stores or Cyrus SASL cannot be used. This also loads the SASL plugins,
-// for which a loop must not wait.
+// Adds errors if the key stores or Cyrus SASL cannot be used. load_config() calls it. It also loads the SASL plugins,
+// so that no event loop has to wait for that later.
 void check_peer_security(ConfigReading& reading);
 
 }  // namespace quorate::server

@@ -30,7 +30,7 @@ bool continues(std::string_view line) {
   return backslashes % 2 == 1;
 }
 
-// Natural lines; \n, \r and \r\n end one.
+// Splits text into physical lines, which end with \n, \r or \r\n.
 class Lines {
  public:
   explicit Lines(std::string_view text) : rest_(text) {}
@@ -124,7 +124,7 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes) {
   Lines lines(*text);
   std::string_view line;
   while (lines.take(line)) {
-    if (line.starts_with(byte_order_mark)) {  // Of a file that was appended to another one.
+    if (line.starts_with(byte_order_mark)) {  // Concatenated files can have one in the middle.
       line.remove_prefix(byte_order_mark.size());
     }
     line = without_leading_blanks(line);

@@ -12,15 +12,16 @@ namespace quorate::server {
 
 struct Property {
   std::string key;
-  std::string value;                  // Trimmed, escapes resolved; \uXXXX becomes UTF-8.
-  int line = 0;                       // Where it begins, from 1.
-  std::string needless_escapes = {};  // The characters of the value before which a backslash was simply dropped.
+  std::string value;  // Trimmed, escapes resolved; \uXXXX becomes UTF-8.
+  int line = 0;       // The number of its first line, counted from 1.
+  // The value's characters that followed a backslash without forming an escape sequence.
+  std::string needless_escapes = {};
 
   friend bool operator==(const Property&, const Property&) = default;
 };
 
-// All of them in the file's order; a key may appear twice. Errors: a malformed \u escape, as in Java, and an
-// encoding that decode_text() refuses.
+// Returns the properties in the file's order, including duplicate keys. Fails on a malformed \u escape, as Java does,
+// and on an encoding that decode_text() refuses.
 Result<std::vector<Property>> parse_properties(std::string_view bytes);
 
 }  // namespace quorate::server

@@ -16,7 +16,7 @@ namespace quorate::server {
 
 namespace {
 
-// The word that turns a switch's protection on, or off.
+// Returns the value that turns this setting's protection on if `protects` is set, and off otherwise.
 std::string_view switch_word(const Setting& setting, bool protects) {
   const bool value = protects == (setting.protection == Protection::when_true);
   if (setting.kind == Kind::yes_no) {
@@ -45,8 +45,8 @@ bool has_other_subtree(std::string_view asked, std::string_view in_force) {
                              [&](const std::string& path) { return !history::is_within_any(path, covered); });
 }
 
-// People guess at these two keys, and their guesses are too far off to count as misspellings. `value` is changed to
-// what the line means as a value of the result.
+// Recognises guessed names for history.exclude and history.enabled that are too far off to count as misspellings.
+// `value` is translated for the returned setting, so "disable...=true" becomes "false".
 const Setting* history_setting_guessed_by(const std::string& key, std::string& value) {
   const std::string letters = lower(key);
   if (!letters.contains("history") && !letters.contains("journal")) {
@@ -72,7 +72,7 @@ bool is_unset_value(const Setting& setting, std::string_view value) {
   return value.empty() || (setting.kind == Kind::integer && value == "0");
 }
 
-// Whether the writer of `written` wants a protection that the value in force does not give.
+// Whether the value `written` asks for a protection that the effective value `in_force` does not give.
 bool asks_for_more(const Setting& setting, std::string_view written, const std::string& in_force) {
   const std::string_view asked = meant_value(written);
   const auto is_everywhere = [](std::string_view host) {
@@ -119,8 +119,8 @@ bool is_unused_detail(const Setting& setting, const Config& config) {
          (name == "enforce.auth.schemes" && config.enforced_schemes.empty());
 }
 
-// A later line may choose another list of what is allowed, another address or file, and may change a default that an
-// earlier line only repeats. It may not undo a protection that an earlier line turns on.
+// Whether a later line cancels a protection that an earlier line turned on. Choosing another allow list, address or
+// file does not count. Nor does overriding a line that only repeats the default.
 bool is_undone(const Setting& setting, std::string_view earlier, const std::string& in_force) {
   if (setting.is_protection_switch()) {
     return asks_for_more(setting, earlier, std::string(setting.standard));
@@ -146,8 +146,8 @@ std::string fault_of_value(const Setting& setting, const std::string& value) {
 
 constexpr std::string_view jvm_trust_store_key = "javax.net.ssl.trustStore";
 
-// Whether leaving the setting unset admits more than any value does: all interfaces, or all of the system's
-// authorities.
+// Whether the setting is empty, and that is its most permissive value: listening on all interfaces, or trusting all of
+// the system's certificate authorities.
 bool is_open_without_value(const Setting& setting, const GivenValues& values, const Config& config) {
   const bool is_trust_store =
       setting.name == "ssl.quorum.trustStore.location" ||
@@ -177,7 +177,7 @@ void ProtectionCheck::note_ignored(const std::string& key, const GivenValue& val
   }
   if (!lines_.empty() && lines_.back().setting == find_setting("history.exclude") && key.starts_with('/')) {
     lines_.push_back({lines_.back().setting, key, {.text = key, .origin = value.origin}, Source::ignored_key});
-    return;  // The list goes on in the next line, without a backslash before the break.
+    return;  // The list was continued on a new line, but the previous line lacks the backslash.
   }
   GivenValue guessed = value;
   if (const Setting* const setting = history_setting_guessed_by(key, guessed.text)) {
@@ -220,7 +220,7 @@ std::string ProtectionCheck::fault_of(const Line& line, const Line* last, const 
   if (line.key == jvm_trust_store_key && !is_open_without_value(setting, values, config)) {
     return {};
   }
-  // An unset variable in a template leaves such a line.
+  // An empty value often comes from an unset template variable.
   if (&line == last && line.source == Source::file && is_open_without_value(setting, values, config)) {
     return fmt::format("{} is empty, which would {}; give it a value, or remove the line", setting.name,
                        setting.protection == Protection::address ? "open the port on all interfaces"

@@ -10,16 +10,17 @@
 
 namespace quorate::server {
 
-// Makes sure that every line which asks for protection is in force. It collects the lines that concern a setting with
-// a Protection, and compares each with the value that the server ends up with. A line can be lost through the spelling
-// of its value or its key, by being part of another line, or through a later line.
+// Makes sure that every line that asks for a protection takes effect. It collects the lines that concern a setting with
+// a Protection, and compares each with the final value. A line can fail to take effect because its key or value is
+// misspelled, because it became part of another line, or because a later line overrides it.
 class ProtectionCheck {
  public:
-  // A line or flag that gives a setting its value.
+  // Records a line or flag that gives a setting its value.
   void note_setting(const Setting& setting, const GivenValue& value, bool is_flag);
-  // A line or flag whose key sets nothing.
+  // Records a line or flag whose key is ignored.
   void note_ignored(const std::string& key, const GivenValue& value);
-  // Any value, in which a missing line break or a backslash at the end of a line may have hidden another line.
+  // Searches a value for another setting's line, which a missing line break or a trailing backslash may have joined to
+  // it.
   void note_value(const std::string& key, const GivenValue& value);
 
   // Adds an error for each line that is not in force, up to `errors_max`, in place of the warnings about it. Call it
@@ -35,7 +36,7 @@ class ProtectionCheck {
     Source source = Source::file;
   };
 
-  // `last` is the line that gives the setting its value, or null. An empty result: nothing is wrong.
+  // Describes what is wrong with `line`, or returns "". `last` is the line that gives the setting its value, or null.
   [[nodiscard]] static std::string fault_of(const Line& line, const Line* last, const GivenValues& values,
                                             const Config& config);
 

@@ -48,8 +48,8 @@ std::string findings_of(const ConfigReading& reading) {
   return text;
 }
 
-// A member of a cluster on which every port is open and every detail of TLS matters, with few restrictions. It lacks
-// the line for `except`.
+// Returns a permissive configuration for a cluster member, with every port open so that all TLS settings matter. The
+// line for `except` is left out.
 std::string lax_site(std::string_view except) {
   const KeysAndValues lines = {{"clientPort", "2181"},
                                {"server.1", "a:1:2"},
@@ -198,7 +198,7 @@ TEST(Protections, a_line_that_asks_for_nothing_more_is_no_error) {
   }
 }
 
-// Whoever adds a setting with such a name has to decide whether it protects.
+// A new setting whose name sounds like a protection must either have a Protection or be listed here.
 TEST(Protections, every_setting_that_sounds_like_one_is_marked) {
   const std::set<std::string_view> grant_or_fail_closed = {"ensembleAuthName",
                                                            "letAnySaslUserDoX",

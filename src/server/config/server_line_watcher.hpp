@@ -1,9 +1,9 @@
 #pragma once
 
-// Follows the server lines of a configuration file while the server runs (reloadServerLines, R-423). A thread of its
-// own reads the file once a second, so that a slow file system never holds a loop. A change counts once two reads in a
-// row agree, because an editor may write the file in place. A file that cannot be used is logged, and the previous
-// lines stay in force.
+// Follows the server lines of a configuration file while the server runs (reloadServerLines, R-423). A separate thread
+// reads the file once a second, so that a slow file system never blocks an event loop. A change counts once two reads
+// in a row agree, because an editor may write the file in place. An unusable file is logged, and the previous lines
+// stay in force.
 
 #include <condition_variable>
 #include <mutex>
@@ -19,8 +19,8 @@
 
 namespace quorate::server {
 
-// The lines that follow `before` if the file holds `text`; see node::reloaded_lines(). Errors: the text is
-// malformed, or its lines describe no cluster that the server could be restarted in.
+// Returns the server lines that replace `before` when the file contains `text` (see node::reloaded_lines()). Fails if
+// the text is malformed, or if the server could not be restarted with these lines.
 Result<std::vector<formats::ServerLine>> reload_server_lines(std::string_view text,
                                                              const std::vector<formats::ServerLine>& before,
                                                              bool allows_single_voter);

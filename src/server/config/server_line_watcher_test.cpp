@@ -1,4 +1,4 @@
-// Which edits of the server lines a running server takes up.
+// Tests which edits of the server lines a running server applies.
 
 #include "server/config/server_line_watcher.hpp"
 

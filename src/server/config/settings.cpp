@@ -19,7 +19,7 @@ bool any_spelling(const Setting& setting, Visit visit) {
   return visit(setting.name) || std::ranges::any_of(split_nonempty(setting.spellings, ' '), visit);
 }
 
-// Cells of a Markdown table: a vertical bar or an angle bracket would end or hide something.
+// Escapes the characters that have a special meaning in a Markdown table cell.
 std::string cell(std::string_view text) {
   std::string out;
   for (const char c : text) {
@@ -42,7 +42,7 @@ void list_spellings(std::string& names, const Setting& setting) {
   });
 }
 
-// Empty where only the integer type or the port numbers bound the value, which a reader expects anyway.
+// Returns "" for obvious ranges, such as that of an integer or a port number.
 std::string range_of(const Setting& setting) {
   if (setting.kind != Kind::integer && setting.kind != Kind::size) {
     return {};
@@ -170,7 +170,7 @@ bool is_numbered(std::string_view key, std::string_view family) {
 }
 
 std::string nearest_setting(std::string_view key) {
-  // Longer names forgive more slips; a distance beyond that suggests something else altogether.
+  // Longer keys may have more typos. Beyond this edit distance, the key probably means something else.
   std::size_t best = std::min<std::size_t>(2 + key.size() / 8, key.size() / 2 + 1);
   std::string_view nearest;
   if (key.size() > 200) {
@@ -178,7 +178,7 @@ std::string nearest_setting(std::string_view key) {
   }
   const auto consider = [&](std::string_view spelling) {
     if (key.size() > spelling.size() + best || spelling.size() > key.size() + best) {
-      return false;  // At least that far away.
+      return false;  // The difference in length alone exceeds the best distance.
     }
     const std::size_t away = edit_distance(lower(key), lower(spelling), /*counts_swaps_once=*/false);
     if (away < best || (away == best && nearest.empty())) {

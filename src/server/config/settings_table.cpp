@@ -1,4 +1,4 @@
-// The settings that have a meaning in Quorate, or will have one. Kept apart from the code that walks them.
+// The data of the settings table. The code that uses it is in settings.cpp.
 
 #include <array>
 #include <cstdint>

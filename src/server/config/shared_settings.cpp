@@ -7,7 +7,7 @@
 namespace quorate::server {
 namespace {
 
-// These name a server or its place, or suit its machine.
+// These may differ between members, because they depend on a server's identity, location or hardware.
 constexpr auto individual_settings = std::to_array<std::string_view>(
     {"myid", "peerType", "electionPriority", "clientLoops", "keeperAvailabilityZone", "admin.consoleHosts",
      "importZooKeeperData", "dynamicConfigFile", "treeMemoryLimitInMb", "audit.file"});

@@ -89,7 +89,7 @@ class TlsGroupReader {
                                      : supported("protocol", net::tls::is_supported_protocol);
   }
 
-  // Leaving a name out of a list permits less, so it is only a warning while another name remains.
+  // Drops the unsupported names from a list. That only makes it stricter, so it is an error only if no name remains.
   std::vector<std::string> supported(const std::string& key, bool (*is_supported)(std::string_view)) {
     std::vector<std::string> names;
     std::string others;
@@ -148,7 +148,7 @@ Result<net::tls::ContextPtr> load_tls_context(const TlsConfig& config) {
 }
 
 std::vector<std::string> tls_store_warnings(const TlsConfig& config, const net::tls::Context& context) {
-  constexpr std::size_t lines_max = 10;  // A copy of a system's authorities may have many that have expired.
+  constexpr std::size_t lines_max = 10;  // A copy of the system's CA bundle may hold many expired certificates.
   std::vector<std::string> lines = context.warnings();
   if (lines.size() > lines_max) {
     const std::size_t more = lines.size() - lines_max;

@@ -26,22 +26,22 @@ struct TlsConfig {
   bool allows_weak_algorithms = false;
   bool verifies_server_host = true;   // hostnameVerification
   bool verifies_client_host = false;  // clientHostnameVerification, which needs hostnameVerification too
-  bool reloads_on_change = true;      // Otherwise on SIGHUP only.
+  bool reloads_on_change = true;      // If false, the stores are reloaded only on SIGHUP.
   std::int32_t detection_timeout_ms = 5000;
 };
 
-// Reads the group that `needed_by` (the name of a setting that was given, such as "sslQuorum") turns on. Whatever
-// cannot be honoured is an error among the findings. Opens no file.
+// Reads the TLS keys with this prefix. `needed_by` names the setting that turned TLS on, such as "sslQuorum". Keys that
+// cannot be honoured are added to `findings` as errors. Opens no file.
 TlsConfig read_tls_config(const std::string& prefix, const std::string& needed_by, const GivenValues& values,
                           std::vector<Finding>& findings);
 
 // Reads the stores and makes a context of them. Errors name the setting and the file.
 Result<net::tls::ContextPtr> load_tls_context(const TlsConfig& config);
 
-// What in the stores of a loaded context will refuse or admit somebody unexpectedly, as lines for the log.
+// Returns log lines about store contents that would unexpectedly refuse or admit connections.
 std::vector<std::string> tls_store_warnings(const TlsConfig& config, const net::tls::Context& context);
 
-// For load_config(): adds an error if load_tls_context() fails, and otherwise the tls_store_warnings().
+// Adds an error if load_tls_context() fails, and otherwise the tls_store_warnings(). load_config() calls it.
 void check_tls_stores(const TlsConfig& config, std::vector<Finding>& findings);
 
 }  // namespace quorate::server

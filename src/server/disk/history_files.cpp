@@ -24,13 +24,14 @@ HistoryFiles::HistoryFiles(storage::Disk& disk, journal::JournalConfig config, s
   }
 }
 
-// If the rules cannot be stored, the next start finds those of an earlier one, which it does not trust.
+// A failure to store the rules is safe, because the next start recognizes the old rules as outdated.
 void HistoryFiles::begin(const history::StoredReplayRules& rules, history::FinalAclsConfig acls_config,
                          std::move_only_function<void(history::FinalAcls)> done) {
   const Result<void> made = disk_.make_directory(directory_);
   note(made ? journal::write_replay_rules(disk_, directory_, rules) : made);
   worker_.post([this, acls_config, done = std::move(done)]() mutable {
-    // Another cluster's files age from now on. The log's time may be far behind, and an empty log has none.
+    // Files left by another cluster start to age at this time. The wall clock is included because the log's time may be
+    // far behind, or unset if the log is empty.
     const std::int64_t now = std::max<std::int64_t>(now_, raw(net::wall_now()));
     history::FinalAcls acls = is_usable_ ? journal_.load_index(now, acls_config) : history::FinalAcls(acls_config);
     inbox_.post([then = std::move(done), loaded = std::move(acls)]() mutable { then(std::move(loaded)); });
@@ -47,7 +48,7 @@ void HistoryFiles::write(std::vector<std::shared_ptr<const history::Block>> bloc
     for (std::shared_ptr<const history::Block>& block : blocks) {
       note(is_usable_ ? journal_.append(*block) : Result<void>());
       unusable_through_ = is_usable_ ? 0 : block->span.last;
-      block.reset();  // So that the memory of a large delete is freed as it is written.
+      block.reset();  // Free a large delete's memory block by block.
       ++blocks_done_;
       if (net::monotonic_now() >= next_overtaking_) {
         run_search();
@@ -72,7 +73,7 @@ void HistoryFiles::find(wire::ChangesRequest request, history::SearchBounds boun
                         std::move_only_function<void(zk::ChangePage)> done) {
   const std::lock_guard lock(mutex_);
   search_ = [this, request = std::move(request), bounds = std::move(bounds), done = std::move(done)]() mutable {
-    constexpr std::int64_t search_ms_max = 50;  // Blocks that wait to be written are behind it.
+    constexpr std::int64_t search_ms_max = 50;  // A search delays the blocks that wait to be written.
     bounds.is_late = [end = after_ms(net::monotonic_now(), search_ms_max)] { return net::monotonic_now() >= end; };
     zk::ChangePage page = journal_.find(request, bounds);
     publish();
@@ -82,7 +83,7 @@ void HistoryFiles::find(wire::ChangesRequest request, history::SearchBounds boun
 }
 
 void HistoryFiles::run_search() {
-  constexpr std::int64_t writing_ms_min = 100;  // Between two searches that overtake blocks.
+  constexpr std::int64_t writing_ms_min = 100;  // The minimum time between two searches that overtake queued blocks.
   std::unique_lock lock(mutex_);
   Task search = std::exchange(search_, nullptr);
   lock.unlock();

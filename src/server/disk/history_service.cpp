@@ -47,7 +47,7 @@ std::unique_ptr<HistoryFiles> open_history_files(const HistoryConfig& config, st
 
 history::RecorderConfig recorder_config_of(const Config& config) {
   history::RecorderConfig made{.excluded = config.history.excluded, .journal_bytes = config.history.bytes_max};
-  // One set records two values of the largest size, and a few of those must be able to wait.
+  // One setData can record two values of the maximum size, and the buffer must hold more than one such change.
   made.unwritten_bytes_max = std::max(made.unwritten_bytes_max, 4 * config.frame_bytes_max);
   const std::uint64_t affordable = config.memory_bytes > 0 ? config.memory_bytes / 8 : UINT64_MAX;
   made.final_acls = {.bytes_max = std::max<std::size_t>(32U << 20, std::min(config.history.bytes_max / 2, affordable)),
@@ -55,7 +55,7 @@ history::RecorderConfig recorder_config_of(const Config& config) {
   return made;
 }
 
-// Whether the log holds no more after the journal's end than a killed process fails to write: a moment of one term.
+// Whether the journal is complete except for the tail that a killed process loses, which is a few seconds of one term.
 bool was_recorded_to_the_end(const replica::Replica& replica, const wire::JournalSpan& last_block) {
   constexpr std::int64_t unwritten_ms_max = 5000;
   const raft::Log& log = replica.core().log();
@@ -340,7 +340,8 @@ void HistoryService::stop() {
   }
 }
 
-// The files show a gap only once a later block has been written, which a failed or stalled disk never does.
+// Adds a gap for recent losses. The files show a gap only after a later block is written, which never happens on a
+// failed or stalled disk.
 journal::JournalSummary HistoryService::summary_with_losses() const {
   journal::JournalSummary summary = files_->summary();
   if (const std::int64_t lost = std::max(summary.failed_through, recorder_.dropped_through());
@@ -377,7 +378,7 @@ std::optional<admin::HistoryStatus> HistoryService::status() const {
   }
   const journal::JournalSummary summary = summary_with_losses();
   const wire::JournalSpan oldest = summary.oldest.value_or(recorder_.oldest());
-  // A cluster's first block has no time before it.
+  // A cluster's first block has no time_before, so its last_time is used.
   return admin::HistoryStatus{.bytes = summary.bytes,
                               .gaps = summary.gaps,
                               .oldest_zxid = oldest.first,

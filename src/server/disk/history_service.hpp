@@ -20,11 +20,12 @@
 
 namespace quorate::server {
 
-// A server's history: it records what the replica applies, has it written, and answers getChanges for all fronts and
-// for the HTTP API (H-301 to H-404). Only the main loop may call it, and it never waits for the disk.
+// Keeps a server's change history. It records the changes that the replica applies, has them written to the journal,
+// and answers getChanges for clients and the HTTP API (H-301 to H-404). Only the main loop may call it, and it never
+// waits for the disk.
 //
-// Requests for recent changes are answered from memory, for about a millisecond in each turn. The others go to the
-// journal's thread one at a time, so that they cannot crowd out its writes.
+// Requests for recent changes are answered from memory, for about a millisecond per loop iteration. Other requests go
+// to the journal's thread one at a time, so that they cannot crowd out its writes.
 class HistoryService {
  public:
   // Errors: unimplemented (history is off), bad_arguments, operation_timeout (too many wait, or it took too long).
@@ -34,23 +35,24 @@ class HistoryService {
   // The replica must not have applied an entry yet. If history is off, files of earlier runs still expire.
   HistoryService(const Config& config, storage::DataDirectory& directory, replica::Replica& replica, Inbox& inbox);
 
-  // `done` runs once, which may be now. Of `asked`, only the body and the logins are used.
+  // `done` runs once, possibly before this returns. Only the body and the logins of `asked` are used.
   void ask(replica::HistoryRequest asked, Receiver done);
-  // Hands sealed blocks to the thread, and answers waiting requests. True: it has answered one, or more are waiting.
+  // Passes sealed blocks to the journal's thread, and answers waiting requests. Returns true if it handled a request,
+  // or more are waiting.
   bool step();
   // Call it once a second.
   void tick(MonoTime now);
-  // The future is ready when all that has been applied is durable in the journal, or has failed to become so.
+  // The future is ready when all applied changes have been flushed to the journal, successfully or not.
   [[nodiscard]] std::future<void> flush();
-  // Erases this server's history as far as `erasure` or the log says (H-312). No request shows those changes any more.
-  // `done` runs when the files are rid of them too, or have failed to be; then it is tried again every ten seconds.
+  // Erases the changes that `erasure` or an erasure in the log covers (H-312). They are hidden from requests at once.
+  // `done` runs when they are removed from the files too, or that has failed. A failure is retried every ten seconds.
   void erase(const wire::Erasure& erasure, std::move_only_function<void(const Result<void>&)> done);
-  // Looks for a step of the time in the journal; see history::find_step().
+  // Searches the journal for a jump in time. See history::find_step().
   void find_step(const history::TimeStep& step, std::move_only_function<void(std::optional<std::int64_t>)> done);
   // Writes what is left, and waits for the thread. Nothing else may be called afterwards.
   void stop();
 
-  // nullopt if history is off.
+  // Returns nullopt if history is off.
   [[nodiscard]] std::optional<admin::HistoryStatus> status() const;
   [[nodiscard]] admin::HistoryReport report() const;
 
@@ -80,12 +82,13 @@ class HistoryService {
   std::uint64_t memory_bytes_;
   history::Recorder recorder_;
   history::ReplayGuard guard_;
-  wire::Erasure erasure_;                // Of the log and of erase(), as far as the files have been asked for it.
-  std::int64_t erased_until_ = 0;        // The newest erasure of the log that the files have carried out.
-  std::optional<MonoTime> erase_again_;  // After a failure.
+  wire::Erasure erasure_;                // The union of the erasures requested so far, by the log or by erase().
+  std::int64_t erased_until_ = 0;        // The zxid of the newest logged erasure that is complete on disk.
+  std::optional<MonoTime> erase_again_;  // When to retry a failed erasure.
   std::deque<Query> new_queries_;
-  std::deque<Query> file_queries_;                         // The first one is with the thread if `is_searching_`.
-  std::deque<std::move_only_function<void()>> postponed_;  // One search, and operators' calls.
+  std::deque<Query> file_queries_;  // If `is_searching_`, the journal's thread is working on the first one.
+  // Actions that wait for the recorder to catch up: at most one search result, and erasures.
+  std::deque<std::move_only_function<void()>> postponed_;
   bool is_searching_ = false;
   std::uint64_t overflows_logged_ = 0;
   std::size_t corrections_stored_ = 0;

@@ -1,7 +1,7 @@
 #pragma once
 
-// ServerStorage is the host's ThreadedStorage, with what only ZooKeeper has on disk: the history, and the snapshots
-// that an operator orders. Only the main loop may call this class.
+// Extends host::ThreadedStorage with the ZooKeeper layer's own disk work: the history, and the snapshots that an
+// operator requests. Only the main loop may call this class.
 
 #include <memory>
 

@@ -11,7 +11,7 @@ namespace {
 struct StorageRig : testing::OpenedReplica {
   StorageRig() { storage.log().stage(take_output()); }
 
-  // Runs the threads' reports until `is_done`, or until the test's deadline.
+  // Runs the tasks that the disk threads post, until `is_done` or the test's deadline.
   template <class Condition>
   void run_until(Condition is_done) {
     net::Poller poller;

@@ -1,8 +1,8 @@
 #pragma once
 
-// A snapshot that an operator has asked for. It must contain every write that any server acknowledged before the
-// request, so a read barrier comes first, and then a snapshot at or after the index that was applied when the barrier
-// passed. There is one order at a time. It lives on the main loop.
+// Takes a snapshot at an operator's request. It must contain every write that any server acknowledged before the
+// request. So it first waits for a read barrier, and then for a snapshot at or after the index applied by then. It
+// handles one request at a time. Main loop only.
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +19,7 @@ namespace quorate::server {
 
 struct OrderedSnapshot {
   std::string path;  // Open it at once, because it is deleted when there are newer ones.
-  Zxid zxid{};       // Of the last entry that it includes.
+  Zxid zxid{};       // The zxid of the last entry in the snapshot.
 };
 
 class SnapshotOrder {
@@ -36,7 +36,7 @@ class SnapshotOrder {
   // written.
   void place(Done done, std::function<void()> on_progress, MonoTime now);
   void end_barrier(std::uint64_t id, bool has_passed);
-  // Call it once a turn. True: a snapshot is due.
+  // Call it once per loop iteration. Returns true if a snapshot should be taken.
   [[nodiscard]] bool step(MonoTime now);
 
  private:
@@ -46,14 +46,14 @@ class SnapshotOrder {
   const host::Snapshotter& snapshotter_;
   const storage::DataDirectory& directory_;
   AskBarrier ask_barrier_;
-  Done done_;  // Empty: there is no order.
+  Done done_;  // Empty if no request is in progress.
   std::function<void()> on_progress_;
   std::uint64_t progress_ = 0;
   std::uint64_t barrier_ = 0;
   bool is_barrier_refused_ = false;
   MonoTime barrier_asked_{};
   MonoTime barrier_deadline_{};
-  std::optional<Index> wanted_;  // Once the barrier has passed.
+  std::optional<Index> wanted_;  // The index that the snapshot must include. Set once the barrier has passed.
   std::uint64_t failures_before_ = 0;
 };
 

@@ -58,7 +58,7 @@ std::vector<std::string> differences_after_switch(const Config& config, const tr
     lines.emplace_back(
         "there are TTL znodes, but extendedTypesEnabled is false here: no further ones could be created");
   }
-  // 1 ms is what the owners of orphaned ephemerals get.
+  // Ignore a timeout of 1 ms, which the import gives to the owners of orphaned ephemerals.
   if (survey.longest_timeout_ms > config.max_session_timeout_ms ||
       (survey.shortest_timeout_ms > 1 && survey.shortest_timeout_ms < config.min_session_timeout_ms)) {
     lines.push_back(fmt::format("sessions have had timeouts from {} to {} ms, and would get {} to {} ms here",

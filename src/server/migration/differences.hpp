@@ -1,6 +1,6 @@
 #pragma once
 
-// What clients would notice after the switch, because of ZooKeeper's data or its settings.
+// Finds the differences in data limits and settings that clients would notice after the switch from ZooKeeper.
 
 #include <string>
 #include <vector>
@@ -12,12 +12,11 @@
 
 namespace quorate::server {
 
-// One sentence each. `config` has a migration.
+// Returns one sentence per difference. config.migration must be set.
 [[nodiscard]] std::vector<std::string> differences_after_switch(const Config& config, const tree::Tree& tree,
                                                                 const wire::MigrationState::Survey& survey);
 
-// About clients that would go on using ZooKeeper's addresses, where nothing will answer (M-406). Empty if there are
-// none.
+// Returns a warning if clients may keep using ZooKeeper addresses where nothing will answer (M-406), and otherwise "".
 [[nodiscard]] std::string stranded_clients_warning(const Config& config,
                                                    const std::vector<migrate::Coordinator::ServerView>& servers);
 

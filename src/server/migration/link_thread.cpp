@@ -16,7 +16,7 @@
 namespace quorate::server {
 namespace {
 
-// What the threads of a link have for the main loop. It lives until the last of the three has let go.
+// Passes results from a link's two threads to the main loop. All three share ownership of it.
 class LinkExchange : public std::enable_shared_from_this<LinkExchange> {
  public:
   LinkExchange(Inbox& inbox, bool has_353_ttls) : inbox_(&inbox), has_353_ttls_(has_353_ttls) {}
@@ -45,7 +45,7 @@ class LinkExchange : public std::enable_shared_from_this<LinkExchange> {
     }
   }
 
-  // All that has not been taken is given up.
+  // Ends the link with an error, and discards the results that the main loop has not taken yet.
   void fail(Error error) {
     const std::lock_guard lock(mutex_);
     news_ = {.has_begun_snapshot = news_.has_begun_snapshot, .end = std::move(error)};
@@ -117,7 +117,7 @@ class LinkExchange : public std::enable_shared_from_this<LinkExchange> {
   Inbox* inbox_;  // Null once the link is closed.
   const bool has_353_ttls_;
   migrate::LinkNews news_;
-  bool is_building_ = false;  // The news has a copy that is not built yet.
+  bool is_building_ = false;  // `news_` holds a snapshot whose tree is still being built.
   bool has_woken_ = false;
   std::atomic<bool> is_ended_{false};
 };
@@ -128,7 +128,8 @@ migrate::QuorumAccess quorum_access(const MigrationConfig& config, std::size_t s
                                .sync_limit_ms = config.sync_limit_ms,
                                .snapshot_bytes_max = snapshot_bytes_max};
   if (config.tls) {
-    access.tls = [tls = *config.tls] { return load_tls_context(tls); };  // Certificates may be renewed meanwhile.
+    // Load on each use, because the certificates may have been renewed.
+    access.tls = [tls = *config.tls] { return load_tls_context(tls); };
     access.verifies_host = config.tls->verifies_server_host;
   }
   return access;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Links to ZooKeeper, each on a thread of its own, so that one is read at full speed whatever the main loop does
-// (M-106). A snapshot is turned into a tree on a second thread, while the first goes on answering the leader.
+// Runs each connection to ZooKeeper's leader on its own thread, so that it is read at full speed even if the main loop
+// is busy (M-106). A second thread builds the tree from a snapshot, while the first keeps answering the leader.
 
 #include <cstddef>
 #include <memory>
@@ -17,7 +17,8 @@ struct LinkLimits {
   bool has_353_ttls = false;
 };
 
-// A link wakes `inbox` when it has news, and must not outlive that. Closing it never waits for its threads.
+// A link wakes `inbox` when it has something to report, so it must not outlive `inbox`. Closing a link never waits for
+// its threads.
 [[nodiscard]] migrate::LinkOpener link_opener(std::shared_ptr<const MigrationConfig> config, LinkLimits limits,
                                               Inbox& inbox);
 

@@ -11,7 +11,7 @@
 namespace quorate::server {
 namespace {
 
-// Port 0 opens nothing. A family that the machine lacks is no error if the other works.
+// Opens nothing for port 0. If the machine lacks IPv4 or IPv6, the other is enough.
 Result<std::vector<net::Listener>> listen_at(const Result<std::vector<net::Address>>& addresses, std::uint16_t port,
                                              int backlog) {
   std::vector<net::Listener> listeners;
@@ -61,7 +61,7 @@ void MigrationPorts::update(wire::MigrationPhase phase, MonoTime now) {
   if (wanted == open_ || now < next_try_) {
     return;
   }
-  // The trial port must not become a second client port while the real one is taken.
+  // Close the trial port first, so that it does not act as a client port while the real one is still in use.
   if (open_ == Open::trial && clients_.replace_listeners({}, {})) {
     open_ = Open::none;
   }

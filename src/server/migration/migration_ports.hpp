@@ -1,8 +1,8 @@
 #pragma once
 
-// MigrationPorts opens the ports for clients on a server with migration.source: the trial port while the tree is a
-// copy, and the client ports once Quorate has taken over (M-207, M-306). On the same machine these are ZooKeeper's
-// until its process has gone, so it tries until it has them.
+// Opens the ports for clients on a server with migration.source: the trial port while the tree is a copy, and the
+// client ports once Quorate has taken over (M-207, M-306). A ZooKeeper on the same machine holds the client ports until
+// it exits, so opening them is retried until it succeeds.
 
 #include <cstdint>
 #include <string>
@@ -16,14 +16,15 @@ namespace quorate::server {
 
 class MigrationPorts {
  public:
-  // It may wait for the name service, so that the switch need not.
+  // Resolves the host names now, which may block, so that the switch does not wait for DNS.
   MigrationPorts(const Config& config, ClientService& clients);
 
-  // Call it every turn.
+  // Call it in every loop iteration.
   void update(wire::MigrationPhase phase, MonoTime now);
   // Why the ports that the phase calls for are not open; empty if they are.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
-  // For a sealer that forwards this client (M-405). Errors: refused, busy.
+  // Issues a ticket to a sealer that forwards this client (M-405). Fails with `refused` if the client port is not open,
+  // and with `busy` if too many tickets are unused.
   Result<std::string> issue_ticket(const net::Address& client, MonoTime now);
 
  private:

@@ -115,7 +115,7 @@ void MigrationService::log_state() {
   }
 }
 
-// At most one line a second, and only when something has changed.
+// Logs at most once a second, and only when something has changed.
 void MigrationService::log_link(MonoTime now) {
   if (!coordinator_ || now < said_.next_link_line) {
     return;

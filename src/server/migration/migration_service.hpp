@@ -1,8 +1,8 @@
 #pragma once
 
-// MigrationService is the main loop's part of a live migration, on a server with migration.source. It runs a
-// migrate::Coordinator for as long as this server leads, keeps the sealers' requests until there is an answer worth
-// sending, opens the ports, and logs what changes. It decides nothing about the migration itself.
+// The main loop's part of a live migration, on a server with migration.source. It runs a migrate::Coordinator while
+// this server leads, holds the sealers' long polls until there is a new order, opens the ports, and logs progress. It
+// makes no decisions about the migration itself.
 
 #include <cstdint>
 #include <functional>
@@ -20,13 +20,14 @@ namespace quorate::server {
 
 class MigrationService {
  public:
-  // Gets the order, or null if this server does not lead or has too many requests.
+  // Receives the order for the sealer, or null if this server does not lead or has too many requests.
   using SealerAnswer = std::function<void(const migrate::SealerOrder*)>;
 
   MigrationService(const Config& config, replica::Replica& replica, ClientService& clients, Inbox& inbox,
                    paxos::ClusterId cluster);
 
-  // Call it every turn, after entries were applied. True: the next turn must not wait.
+  // Call it in every loop iteration, after applying entries. Returns true if the next iteration must not wait for
+  // events.
   bool turn(MonoTime now);
   // Whether it has deadlines that an idle loop would miss.
   [[nodiscard]] bool is_busy() const;
@@ -44,7 +45,7 @@ class MigrationService {
     SealerAnswer answer;
     MonoTime deadline{};
   };
-  // What the log has said last.
+  // The state that was last logged, so that only changes are logged.
   struct Said {
     wire::MigrationPhase phase{};
     std::uint64_t ended_attempt = 0;
@@ -65,7 +66,7 @@ class MigrationService {
   const std::string cluster_id_;
   MigrationPorts ports_;
   std::unique_ptr<migrate::Coordinator> coordinator_;
-  Term term_{};  // Of the coordinator.
+  Term term_{};  // The term in which the coordinator was created.
   std::vector<Poll> polls_;
   Said said_;
 };

@@ -42,11 +42,11 @@ Result<bool> PeerHandshake::advance_login(host::PeerLink& link) {
   if (!is_inbound() && sasl_ == nullptr) {
     sasl_ = std::make_unique<PeerSasl>(config, PeerSasl::Role::connecting, link.outgoing());
   }
-  constexpr int reads_max = 32;  // Without a pause; the longest message takes five.
+  constexpr int reads_max = 32;  // The most reads in one call. The longest message takes five.
   for (int reads = 0; reads < reads_max; ++reads) {
     const net::Transfer got = link.receive();
     Result<bool> is_done = take_sasl(link);
-    (void)link.flush();  // If the connection has broken, a read says so.
+    (void)link.flush();  // The next read detects a broken connection.
     if (!is_done || *is_done) {
       return is_done;
     }

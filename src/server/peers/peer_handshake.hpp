@@ -1,7 +1,7 @@
 #pragma once
 
-// What comes before the greeting on a protected peer connection: TLS, then SASL, each if it is configured
-// (docs/internals/formats/peer.md).
+// The handshake that precedes the greeting on a protected peer connection: first TLS and then SASL, each if it is
+// configured (docs/internals/formats/peer.md).
 
 #include <cstddef>
 #include <memory>
@@ -19,9 +19,9 @@ class PeerSecurity;
 
 class PeerHandshake final : public host::TlsHandshake {
  public:
-  // For a connection that arrived from `source`. `security` and `limit` outlive the handshake.
+  // Accepts an inbound connection from `source`. `security` and `limit` must outlive the handshake.
   PeerHandshake(const PeerSecurity& security, net::tls::HandshakeLimit& limit, const net::Address& source);
-  // For a connection to `host`, which was found at `address`. `way`: see PeerSecurity::outbound_ways().
+  // Starts an outbound connection to `host`, which resolved to `address`. See PeerSecurity::outbound_ways() for `way`.
   PeerHandshake(const PeerSecurity& security, std::size_t way, std::string host, const net::Address& address);
   ~PeerHandshake() override;
   PeerHandshake(const PeerHandshake&) = delete;

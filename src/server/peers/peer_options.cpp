@@ -18,7 +18,8 @@ host::ImportDecision read_import_decision(const storage::DataDirectory& director
     const auto* ask = std::get_if<paxos::Ask>(&message.content);
     const std::optional<migrate::Note> said = note != nullptr ? migrate::decode_note(note->bytes.view()) : std::nullopt;
     const bool is_offer = said && said->kind == migrate::Note::Kind::offer;
-    // An empty server must not obey --found while the one that has the chosen copy is down.
+    // Also tell an empty server about the import, so that it does not obey --found while the server with the chosen
+    // copy is down.
     const bool may_found = ask != nullptr && !ask->cluster && !has_cluster;
     if (origin && (is_offer || may_found)) {
       return migrate::encode_note({.kind = migrate::Note::Kind::decision, .copy = *origin});

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the configuration and an import mean for the host's dealings with the other servers.
+// Builds the options for communicating with the other servers, including the answers about an import.
 
 #include "host/common/peer_options.hpp"
 #include "server/config/config.hpp"

@@ -7,7 +7,7 @@ namespace quorate::server {
 namespace {
 
 constexpr std::size_t sasl_header_bytes = PeerSasl::mark.size() + 3;
-constexpr int sasl_messages_max = 2;  // That each side receives in DIGEST-MD5.
+constexpr int sasl_messages_max = 2;  // The number of messages that each side receives in DIGEST-MD5.
 
 std::unexpected<Error> sasl_refusal(const std::string& why) {
   return failure(ErrorCode::refused, "SASL authentication failed: " + why);

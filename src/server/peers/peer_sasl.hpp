@@ -1,7 +1,7 @@
 #pragma once
 
-// One side of the SASL exchange between two servers, on bytes (docs/internals/formats/peer.md). It succeeds only when
-// the other side has proved that it knows the password, which holds for the accepting side too.
+// One side of the SASL exchange between two servers, without I/O (docs/internals/formats/peer.md). Authentication is
+// mutual: each side succeeds only when the other has proved that it knows the password.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,8 +24,8 @@ class PeerSasl {
   // `config` outlives the exchange. The connecting side appends its first message to `output`.
   PeerSasl(const PeerSaslConfig& config, Role role, std::string& output);
 
-  // Removes whole messages from the front of `input`, and appends the answers to `output`. True: authenticated, and the
-  // rest of `input` is not SASL. After an error, send `output` and close the connection.
+  // Removes whole messages from the front of `input`, and appends the answers to `output`. Returns true once the peer
+  // is authenticated, and the rest of `input` is then not SASL. After an error, send `output` and close the connection.
   Result<bool> take(ByteView& input, std::string& output);
 
  private:

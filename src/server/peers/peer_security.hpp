@@ -19,7 +19,7 @@ class ReloadingContext;
 
 class PeerSecurity final : public host::LinkSecurity {
  public:
-  // Errors: a key store or trust store cannot be used.
+  // Fails if a key store or trust store cannot be used.
   static Result<std::shared_ptr<const PeerSecurity>> open(PeerSecurityConfig config);
   PeerSecurity(const PeerSecurity&) = delete;
   PeerSecurity& operator=(const PeerSecurity&) = delete;
@@ -34,19 +34,20 @@ class PeerSecurity final : public host::LinkSecurity {
   }
 
   [[nodiscard]] const PeerSecurityConfig& config() const { return config_; }
-  // For a connection that arrives. Null: TLS is not accepted.
+  // Returns the TLS context for inbound connections, or null if TLS is not accepted.
   [[nodiscard]] net::tls::ContextPtr inbound_context() const;
   // There is at least one way to connect, and they are tried in order: each cluster secret, then plaintext if that is
   // allowed. With certificates there is no fallback.
   [[nodiscard]] std::size_t outbound_ways() const override;
-  // Null: that way is plaintext.
+  // Returns null if that way of connecting uses plaintext.
   [[nodiscard]] net::tls::ContextPtr outbound_context(std::size_t way) const;
 
  private:
   explicit PeerSecurity(PeerSecurityConfig config);
 
   PeerSecurityConfig config_;
-  std::vector<net::tls::ContextPtr> secret_contexts_;  // Each offers another secret, and accepts all of them.
+  // One per secret. Each offers its own secret, and accepts all of them.
+  std::vector<net::tls::ContextPtr> secret_contexts_;
   std::unique_ptr<ReloadingContext> certificates_;
 };
 

@@ -57,7 +57,7 @@ void AuditFormatter::append_time(std::string& out, WallTime time) {
 }
 
 void AuditFormatter::append_field(std::string& out, std::string_view name, std::string_view value) const {
-  constexpr std::size_t plain_bytes_max = 1024;  // escape_line() also cuts what is long.
+  constexpr std::size_t plain_bytes_max = 1024;  // Longer values go through escape_line(), which limits their length.
   if (value.empty()) {
     return;
   }

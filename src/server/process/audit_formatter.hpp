@@ -11,8 +11,8 @@
 
 namespace quorate::server {
 
-// Turns audit events into lines. As text it is ZooKeeper's line, so that the parsers that people have keep working. It
-// has to be quicker than the loop that produces the events, so it converts the time only once a second.
+// Formats audit events as lines. The text format is ZooKeeper's, so existing parsers keep working. Formatting must keep
+// up with the loop that produces the events, so the date is converted only once a second.
 class AuditFormatter {
  public:
   explicit AuditFormatter(LogFormat format) : format_(format) {}
@@ -25,10 +25,10 @@ class AuditFormatter {
   void append_field(std::string& out, std::string_view name, std::string_view value) const;
 
   LogFormat format_;
-  std::optional<std::int64_t> second_;  // The next two are of this one.
+  std::optional<std::int64_t> second_;  // The second for which date_ and zone_ are cached.
   std::string date_;
   std::string zone_;
-  SessionId session_{};  // Of the last event that had one.
+  SessionId session_{};  // The session for which session_text_ is cached.
   std::string session_text_;
 };
 

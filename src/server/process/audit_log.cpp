@@ -49,7 +49,7 @@ std::unexpected<Error> audit_file_failure(const std::string& path) {
 
 }  // namespace
 
-// Standard error, or the file that has the path now.
+// Writes to standard error or to a file, which is reopened after log rotation.
 class AuditOutput {
  public:
   explicit AuditOutput(std::string path) : path_(std::move(path)) {}
@@ -70,10 +70,10 @@ class AuditOutput {
     return {};
   }
 
-  // Standard error is shared with the server's log, and a pipe keeps only short writes in one piece.
+  // Standard error is shared with the server's log, and writes to a pipe are atomic only up to PIPE_BUF.
   [[nodiscard]] std::size_t bytes_a_write() const { return path_.empty() ? PIPE_BUF : std::size_t{256} << 10U; }
 
-  // Takes what it writes off `lines`.
+  // Removes the written bytes from the front of `lines`.
   Result<void> write(std::string_view& lines) {
     const int number = path_.empty() ? STDERR_FILENO : file_.number();
     std::string_view line_end = is_torn_ ? "\n" : "";
@@ -121,7 +121,7 @@ struct AuditLog::Queue {
   }
 
   void write(const std::vector<TimedAuditEvent>& batch, std::uint64_t overflow) {
-    complain(output.follow_rotation());  // If it fails, the former file is better than none.
+    complain(output.follow_rotation());  // If reopening fails, keep writing to the old file.
     for (const TimedAuditEvent& event : batch) {
       const std::size_t before = text.size();
       formatter.append(text, event.time, event.event);
@@ -152,18 +152,18 @@ struct AuditLog::Queue {
     text.erase(0, count);
   }
 
-  // True if it is an error.
+  // Logs `outcome` and returns true if it is an error.
   bool complain(const Result<void>& outcome) {
     if (!outcome && complaints.admit(net::monotonic_now())) {
       const std::lock_guard lock(mutex);
-      if (!is_stopping) {  // The server's log ends after this one.
+      if (!is_stopping) {  // During shutdown, the server's log may already be closed.
         log_error(outcome.error().message);
       }
     }
     return !outcome;
   }
 
-  // Of the thread alone.
+  // Used only by the writer thread.
   AuditOutput output;
   AuditFormatter formatter;
   std::string text;  // Lines that are not written yet.
@@ -173,7 +173,7 @@ struct AuditLog::Queue {
   std::mutex mutex;
   std::condition_variable changed;
   std::vector<TimedAuditEvent> events;
-  std::size_t bytes = 0;  // Of the events, and of those that are being written.
+  std::size_t bytes = 0;  // The size of the queued events and of the batch being written.
   std::uint64_t dropped = 0;
   bool is_stopping = false;
   bool is_closed = false;
@@ -205,7 +205,7 @@ AuditLog::~AuditLog() {
 void AuditLog::write(const replica::AuditEvent& event) {
   const std::size_t bytes = sizeof(TimedAuditEvent) + event.user.size() + event.znode.size() + event.acl.size();
   const std::lock_guard lock(queue_->mutex);
-  // An empty queue takes an event in any case, so the thread wakes up and reports what was dropped.
+  // An empty queue always accepts an event, so that the thread wakes up and reports the dropped ones.
   if (!queue_->events.empty() && queue_->bytes + bytes > queue_bytes_max) {
     ++queue_->dropped;
     return;

@@ -10,8 +10,9 @@
 
 namespace quorate::server {
 
-// The audit log (operations 9.8): one line an event, written by a thread of its own, so that a slow file or reader
-// never holds a loop. Events beyond the queue's limit are dropped, and a line says how many. Any thread may write.
+// The audit log (operations 9.8), with one line per event. A separate thread writes it, so that a slow file or reader
+// never blocks an event loop. Events beyond the queue's limit are dropped, and a line says how many. Any thread may
+// write.
 class AuditLog {
  public:
   static constexpr std::size_t queue_bytes_max = 32U << 20;
@@ -28,14 +29,15 @@ class AuditLog {
 
   // The fields may hold any bytes; they are escaped.
   void write(const replica::AuditEvent& event);
-  // serverStart, and serverStop if the server had started and stops in an orderly way. note_stop() flushes.
+  // These log serverStart and serverStop. The latter is logged only for an orderly stop after a start. note_stop()
+  // flushes.
   void note_start();
   void note_stop(bool is_orderly);
   // Waits until what is queued has been written, or for five seconds.
   void flush();
 
  private:
-  std::shared_ptr<Queue> queue_;  // Shared with the thread, which a stalled output may hold beyond this object's life.
+  std::shared_ptr<Queue> queue_;  // Shared with the writer thread, which may outlive this object if the output stalls.
   bool has_started_ = false;
 };
 

@@ -28,7 +28,7 @@ std::optional<EventLine> CounterLines::next(std::span<const tree::HighCounter> h
     }
     const std::string path = warned->first;
     warned = warnings_.erase(warned);
-    if (highest.size() == count) {  // Otherwise higher ones may only have displaced it.
+    if (highest.size() == count) {  // In a truncated list, it may just have been displaced by higher counters.
       return EventLine{.text = "the sequence counter of " + path + " is no longer near its limit"};
     }
   }

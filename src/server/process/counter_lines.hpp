@@ -17,12 +17,13 @@ namespace quorate::server {
 // becomes critical or wraps, and once an hour. It remembers only the counters of the last call.
 class CounterLines {
  public:
-  // `highest` lists the highest of `count` high counters. Call it once a second; further lines wait for later calls.
+  // Returns at most one line per call, so call it once a second. `count` counters are high, and `highest` lists the top
+  // ones.
   std::optional<EventLine> next(std::span<const tree::HighCounter> highest, std::size_t count, MonoTime now);
 
  private:
   struct Warning {
-    std::uint32_t threshold = 0;  // The highest of HighCounter's that the counter had reached.
+    std::uint32_t threshold = 0;  // The highest HighCounter threshold that the counter had reached.
     MonoTime at{};
   };
   std::map<std::string, Warning> warnings_;  // By path.

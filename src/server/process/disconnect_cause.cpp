@@ -19,7 +19,8 @@ std::string DisconnectCause::describe() const {
   if (facts_.is_removed) {
     return "this server was removed from the cluster";
   }
-  // Of two waits the longer one came first: a leader whose disk has stalled steps down, and then has no leader either.
+  // Report the longer wait, because it began first. For example, a leader with a stalled disk steps down, and then also
+  // has no leader.
   if (facts_.silence_us > noticeable_us_ && facts_.silence_us >= facts_.flush_us) {
     return fmt::format("no contact with {} for {:.1f} s", facts_.is_leader ? "a majority of the voters" : "a leader",
                        seconds(facts_.silence_us));

@@ -8,20 +8,20 @@
 
 namespace quorate::server {
 
-// Says why a cluster member disconnects clients whose sessions it cannot serve. A front only knows that its
-// deadline has passed; the main loop knows why, and leaves the facts here for the log lines of all client loops.
+// Explains why a cluster member disconnects clients whose sessions it cannot serve. A client loop knows only
+// that a deadline has passed. The main loop knows the cause, and stores it here for the client loops' log lines.
 class DisconnectCause {
  public:
   struct Facts {
     bool is_removed = false;
     bool is_leader = false;
     bool is_disk_full = false;
-    std::int64_t silence_us = 0;  // Since the leader was heard, or as the leader, a majority.
+    std::int64_t silence_us = 0;  // The time since the last contact with the leader or, on the leader, with a majority.
     std::int64_t flush_us = 0;    // For how long a write has been waiting for the disk.
     Index applied{};
     Index received{};   // The log's last entry.
-    Index durable{};    // The last one on disk.
-    Index committed{};  // As far as this server has heard.
+    Index durable{};    // The last entry on disk.
+    Index committed{};  // The highest commit index that this server has heard of.
   };
 
   DisconnectCause(std::string log_directory, std::int64_t heartbeat_ms);

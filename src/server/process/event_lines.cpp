@@ -17,7 +17,7 @@ std::string others(std::uint64_t count) {
 
 std::optional<EventLine> CloseLines::line_for(const replica::Front::Action& action, std::string_view host,
                                               std::uint16_t port, MonoTime now) {
-  ensure(action.close, "only a close has a reason");
+  ensure(action.close, "the action closes its connection");
   const std::optional<std::uint64_t> unsaid = limits_.at(std::to_underlying(action.reason)).admit(now);
   if (!unsaid) {
     return std::nullopt;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Which lines the log gets of what happens to clients: why a connection was closed, who expired, which quota is
-// exceeded. At most one line a second of each kind, with the number of those that it stands for.
+// Produces log lines about events such as closed connections, expired sessions and exceeded quotas. Each kind gets at
+// most one line a second, which says how many similar lines were suppressed.
 
 #include <array>
 #include <cstdint>
@@ -25,14 +25,15 @@ struct EventLine {
   std::string text;
 };
 
-// Why connections close: the client only sees the end.
+// Produces the log lines that say why connections were closed, since the client is not told the reason.
 class CloseLines {
  public:
   explicit CloseLines(std::size_t frame_bytes_max) : frame_bytes_max_(frame_bytes_max) {}
 
   // Lines about CloseReason::no_leader name this cause from now on. Keeps a reference to it.
   void explain_with(const DisconnectCause& cause) { cause_ = &cause; }
-  // `action` closes a connection from `host` and `port`; nothing if its kind has had its line this second.
+  // Returns the line for an `action` that closes a connection, or nothing if this reason was already logged this
+  // second.
   std::optional<EventLine> line_for(const replica::Front::Action& action, std::string_view host, std::uint16_t port,
                                     MonoTime now);
 
@@ -42,29 +43,30 @@ class CloseLines {
   std::array<host::LineLimit, replica::close_reasons> limits_;
 };
 
-// Counters that have moved since the last look become a line each; so a look a second is the limit.
+// Each method returns a log line if its subject has changed since the last call. Calling them once a second limits the
+// rate.
 class ChangeLines {
  public:
-  // What happened before, while the log was replayed, is no news.
+  // Sets the baseline, so that events from the log replay are not reported.
   void begin(const replica::ReplicaStats& replica, const tree::QuotaExcess& quota);
 
   std::optional<EventLine> expiries(const replica::ReplicaStats& replica);
   std::optional<EventLine> quotas(const tree::QuotaExcess& quota);
-  // One line when the budget begins to refuse, one when there is room again: a twentieth of it, so that the two do not
-  // take turns.
+  // Reports when the memory limit begins to refuse writes, and when 5% of it is free again. The margin keeps the two
+  // lines from alternating.
   std::optional<EventLine> memory(const replica::ReplicaStats& replica, std::size_t used, std::size_t limit);
-  // One when the log begins to refuse because it `is_too_long`.
+  // Reports when writes begin to be refused because the log is too long.
   std::optional<EventLine> log_length(const replica::ReplicaStats& replica, bool is_too_long);
-  // One when another server leads, or none for as long as two looks.
+  // Reports a new leader, or that there was no leader in two consecutive calls.
   std::optional<EventLine> leader(NodeId leader, NodeId self, Term term);
-  // one when no majority of the voters has the same state any more.
+  // Reports when no majority of the voters has the same state any more.
   std::optional<EventLine> dispute(const node::NodeStats& stats, const raft::Configuration& configuration);
-  // One when the log's time, which never goes back, is far ahead of the clock.
+  // Reports when the log's time, which never goes back, is far ahead of this machine's clock.
   std::optional<EventLine> clock(WallTime log_time, WallTime clock);
 
  private:
-  NodeId leader_{};       // At the last look, and
-  NodeId told_leader_{};  // whom the last line named.
+  NodeId leader_{};       // The leader at the last call.
+  NodeId told_leader_{};  // The leader that was last logged.
   std::uint64_t expired_ = 0;
   std::uint64_t quota_excesses_ = 0;
   std::uint64_t refused_for_memory_ = 0;

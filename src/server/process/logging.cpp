@@ -26,7 +26,7 @@ constexpr std::size_t queue_lines = 8192;
 // stall.
 constexpr std::size_t line_bytes_max = 3500;
 
-// Standard error, unless it stalls: then lines are dropped and counted until it takes one again.
+// Writes to standard error. While that is stalled, lines are dropped and counted.
 class PatientSink final : public spdlog::sinks::base_sink<std::mutex> {
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
@@ -46,7 +46,7 @@ class PatientSink final : public spdlog::sinks::base_sink<std::mutex> {
 
   bool is_writable() {
     pollfd wanted{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
-    // Patience once, then none until a line goes through: a stop must not wait for each of thousands of lines.
+    // Wait only for the first line of a stall, so that a shutdown does not wait for each of thousands of lines.
     const bool writable = ::poll(&wanted, 1, stalled_ ? 0 : 200) > 0 && (wanted.revents & POLLOUT) != 0;
     stalled_ = !writable;
     return writable;
@@ -72,7 +72,7 @@ struct Logging {
   LogFormat format = LogFormat::text;
 };
 
-// One a process, as standard error is; set before other threads start and cleared after they ended.
+// The process-wide logger. It is set before other threads start, and cleared after they have ended.
 Logging& logging() {
   static Logging one;
   return one;
@@ -97,7 +97,7 @@ std::string escape_line(std::string_view line, LogFormat format) {
   while (!line.empty() && out.size() < line_bytes_max) {
     const auto byte = static_cast<unsigned char>(line.front());
     const std::size_t length = character_bytes(line);
-    // C1 controls (U+0080 to U+009F) steer terminals as the ASCII ones do.
+    // Terminals interpret C1 control characters (U+0080 to U+009F) too.
     const bool control =
         byte < 0x20 || byte == 0x7F || (byte == 0xC2 && length == 2 && static_cast<unsigned char>(line[1]) < 0xA0);
     if (length == 0 || control) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// The server's log: lines on standard error, as text or as JSON. Lines are handed to a thread of its own over a bounded
-// queue: a reader of standard error that stalls costs lines, which are counted, never time (F-608).
+// The server's log, written to standard error as text or JSON. Lines pass through a bounded queue to a separate thread.
+// If the reader of standard error stalls, lines are dropped and counted, but the server is never delayed (F-608).
 
 #include <cstdint>
 #include <string>
@@ -14,19 +14,20 @@ namespace quorate::server {
 using host::LogLevel;
 enum class LogFormat : std::uint8_t { text, json };
 
-// Until then, and after stop_logging(), lines go nowhere.
+// Lines that are logged before this call or after stop_logging() are discarded.
 void start_logging(LogLevel level, LogFormat format);
-// Writes what is queued, as far as standard error takes it.
+// Writes the queued lines, unless standard error is stalled.
 void stop_logging();
 
-// Text from clients may stand in a line: control characters and what is not UTF-8 are escaped, lines are cut (S-504).
+// A line may contain text from clients. Control characters and invalid UTF-8 are escaped, and long lines truncated
+// (S-504).
 void log_at(LogLevel level, std::string_view line);
 void log_debug(std::string_view line);
 void log_info(std::string_view line);
 void log_warning(std::string_view line);
 void log_error(std::string_view line);
 
-// What a line becomes.
+// Escapes and truncates a line as the log functions do.
 std::string escape_line(std::string_view line, LogFormat format);
 
 }  // namespace quorate::server

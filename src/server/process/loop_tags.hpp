@@ -1,6 +1,6 @@
 #pragma once
 
-// The names of what a server's loops watch: the host's, and the connections of a front.
+// The poller tags of a server's event loops: those of src/host, and one for each client connection.
 
 #include "host/posix/loop_tags.hpp"
 #include "replica/common/mailbox.hpp"
@@ -12,7 +12,7 @@ using host::make_tag;
 using host::slot_of;
 using host::TagKind;
 
-// The tag of a connection of the front. A report about a former life of the slot does not match it.
+// The tag includes the slot's generation, so an event for an earlier connection in the same slot does not match.
 constexpr net::Tag tag_of(replica::ConnectionRef connection) {
   return make_tag(TagKind::connection, connection.slot, connection.life);
 }

@@ -24,8 +24,8 @@ namespace {
 
 std::atomic<std::uint16_t> noted_admin_port{0};
 
-// This process' own, and those that it lies in: each may set a limit (cgroups(7)). Version 2 has one tree for
-// everything, and its `controller` has no name; version 1 one for each.
+// Returns the directories of this process's cgroup and its ancestors, each of which may set a limit (cgroups(7)). Pass
+// an empty `controller` for version 2, which has a single hierarchy. Version 1 has one per controller.
 std::vector<std::string> control_groups(const std::string& controller = "") {
   const std::string root = controller.empty() ? "/sys/fs/cgroup" : "/sys/fs/cgroup/" + controller;
   std::vector<std::string> groups;
@@ -67,7 +67,8 @@ std::size_t usable_processors() {
   for (const std::string& group : control_groups()) {
     std::int64_t quota_us = 0;
     std::int64_t period_us = 0;
-    std::ifstream(group + "/cpu.max") >> quota_us >> period_us;  // "200000 100000": two; "max 100000": no limit.
+    // "200000 100000" means two processors, and "max 100000" no limit.
+    std::ifstream(group + "/cpu.max") >> quota_us >> period_us;
     limit_to(quota_us, period_us);
   }
   for (const std::string& group : control_groups("cpu")) {
@@ -88,12 +89,13 @@ std::uint64_t usable_memory() {
     limits.push_back(group + "/memory.limit_in_bytes");
   }
   for (const std::string& group : control_groups()) {
-    limits.push_back(group + "/memory.max");   // "max": no limit.
+    limits.push_back(group + "/memory.max");   // The value "max" means no limit.
     limits.push_back(group + "/memory.high");  // Above it the kernel throttles the process.
   }
   rlimit space{};
   if (::getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY) {
-    // Address space is taken ahead: stacks and pools, and about as much again as what is in use.
+    // The process needs more address space than memory: a fixed amount for stacks and pools, plus about twice the
+    // memory in use.
     constexpr std::uint64_t ahead = 256U << 20;
     bytes =
         std::min<std::uint64_t>(bytes, space.rlim_cur > 2 * ahead ? (space.rlim_cur - ahead) / 2 : space.rlim_cur / 4);
@@ -118,7 +120,7 @@ void fit_allocator_to_address_space() {
 }
 
 std::uint64_t open_descriptors() {
-  // Since Linux 6.2 the directory's size is their number (proc(5)); before, it has none.
+  // Since Linux 6.2, the directory's size is the number of open descriptors (proc(5)). Earlier kernels report 0.
   struct stat found{};
   if (::stat("/proc/self/fd", &found) == 0 && found.st_size > 0) {
     return static_cast<std::uint64_t>(found.st_size);
@@ -129,12 +131,12 @@ std::uint64_t open_descriptors() {
   while (directory && ::readdir(directory.get()) != nullptr) {
     ++count;
   }
-  return count > 3 ? count - 3 : 0;  // Not counted: the two dots, and the directory itself.
+  return count > 3 ? count - 3 : 0;  // Exclude ".", ".." and the descriptor of this directory.
 }
 
 namespace {
 
-// As the machine's own file says: a name service that cannot be reached would hold up all that the asking loop does.
+// Reads /etc/passwd directly, because an unreachable name service would block the calling event loop.
 void look_up_user(admin::EnvironmentStatus& into) {
   into.user_name = std::to_string(::getuid());
   const auto close = [](std::FILE* file) { (void)std::fclose(file); };

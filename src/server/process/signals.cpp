@@ -22,8 +22,8 @@ std::uint64_t hangup_count() {
 Signals::Signals() {
   (void)std::signal(SIGPIPE, SIG_IGN);
   (void)std::signal(SIGHUP, SIG_IGN);
-  (void)std::signal(SIGQUIT, SIG_IGN);  // Who administers ZooKeeper asks for a list of threads with it.
-  (void)std::signal(SIGXFSZ, SIG_IGN);  // A write beyond the limit of files' sizes fails, as on a full disk.
+  (void)std::signal(SIGQUIT, SIG_IGN);  // ZooKeeper operators send it for a thread dump, and expect no exit.
+  (void)std::signal(SIGXFSZ, SIG_IGN);  // A write beyond the file size limit then fails, as on a full disk.
   sigset_t wanted;
   ::sigemptyset(&wanted);
   ::sigaddset(&wanted, SIGTERM);
@@ -31,7 +31,7 @@ Signals::Signals() {
   ::sigaddset(&wanted, SIGHUP);  // A blocked signal is queued although it is ignored.
   (void)::pthread_sigmask(SIG_BLOCK, &wanted, nullptr);
   events_ = net::Descriptor(::signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK));
-  ensure(events_.is_open(), "a start takes the few descriptors it needs before clients can");
+  ensure(events_.is_open(), "a descriptor for signalfd is available at startup");
 }
 
 bool Signals::take_stop() {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Signals as input of the loop: SIGTERM and SIGINT ask for a stop; SIGHUP is counted; SIGPIPE means nothing here.
+// Delivers signals to the event loop. SIGTERM and SIGINT request a stop, SIGHUP is counted, and SIGPIPE is ignored.
 
 #include <cstdint>
 
@@ -8,15 +8,15 @@
 
 namespace quorate::server {
 
-// How often Signals::take_stop() has met SIGHUP, which asks for a reload of certificates and SASL users. Any thread may
-// call it.
+// The number of SIGHUPs that Signals::take_stop() has read. SIGHUP requests a reload of certificates and SASL users.
+// Any thread may call it.
 std::uint64_t hangup_count();
 
 class Signals {
  public:
-  // Blocks the signals for this thread and all that it starts from now on, so it stands before any thread.
+  // Blocks the signals in this thread and in all threads that it starts later. Construct it before starting any thread.
   Signals();
-  // True if a stop was asked for since the last call; the service manager is then told of it.
+  // Returns true, and notifies the service manager, if a stop was requested since the last call.
   bool take_stop();
   [[nodiscard]] int number() const { return events_.number(); }
 

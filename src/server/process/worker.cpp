@@ -12,7 +12,7 @@ namespace quorate::server {
 
 namespace {
 
-// False: the system has no more of them; then those that there are do it all.
+// Returns false if the system cannot create another thread. The existing threads then do all the work.
 bool add_thread(std::vector<std::thread>& threads, const std::function<void()>& work) {
   try {
     threads.emplace_back(work);
@@ -25,8 +25,8 @@ bool add_thread(std::vector<std::thread>& threads, const std::function<void()>& 
 }  // namespace
 
 void run_in_parallel(std::vector<std::function<void()>>& tasks) {
-  // The first one is the caller's own: what a start keeps is built there, out of one pool of memory. Each thread's
-  // would keep what it has free for itself.
+  // The calling thread runs the first task, which builds the long-lived data, so that all of it comes from one malloc
+  // arena. Free memory in the other threads' arenas would not be reused.
   std::atomic<std::size_t> next{1};
   const auto work = [&tasks, &next] {
     for (std::size_t mine = next++; mine < tasks.size(); mine = next++) {

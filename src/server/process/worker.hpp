@@ -1,6 +1,6 @@
 #pragma once
 
-// The server's threads beside its loops: the host's workers, and those that load data at a start.
+// The server's background threads: the workers of src/host, and the threads that load data at startup.
 
 #include <functional>
 #include <vector>
@@ -14,7 +14,7 @@ using host::run_tasks;
 using host::Task;
 using host::Worker;
 
-// Runs all tasks on as many threads as there are cores, and returns when all are done. For loading at start.
+// Runs the tasks on up to one thread per core, and returns when all are done. It is used to load data at startup.
 void run_in_parallel(std::vector<std::function<void()>>& tasks);
 
 }  // namespace quorate::server

@@ -1,6 +1,7 @@
 #pragma once
 
-// The data directory and the replica of a new standalone server, without a loop: the test takes the turns.
+// The data directory and the replica of a new standalone server. There is no event loop, so the test drives the
+// replica.
 
 #include <array>
 #include <cstdlib>

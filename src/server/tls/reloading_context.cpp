@@ -22,7 +22,8 @@ OpenContexts& open_contexts() {
   return contexts;
 }
 
-// Contents are compared, not times: a Kubernetes secret changes by the exchange of a symbolic link further up.
+// Contents are compared instead of modification times, because Kubernetes updates a secret by swapping a symbolic link
+// in the path.
 std::vector<auth::StoreContent> store_contents_of(const TlsConfig& config) {
   return {auth::read_store(config.key_store).value_or(auth::StoreContent{}),
           auth::read_store(config.trust_store).value_or(auth::StoreContent{})};
@@ -42,7 +43,7 @@ ReloadingContext::ReloadingContext(std::string name, TlsConfig config)
 
 Result<std::unique_ptr<ReloadingContext>> ReloadingContext::open(std::string name, TlsConfig config) {
   std::unique_ptr<ReloadingContext> self(new ReloadingContext(std::move(name), std::move(config)));
-  // Both before the load, so that no change during it is missed.
+  // Read the contents and the SIGHUP count before loading, so that a change during the load is not missed.
   std::vector<auth::StoreContent> seen = store_contents_of(self->config_);
   const std::uint64_t hangups = hangup_count();
   Result<net::tls::ContextPtr> context = load_tls_context(self->config_);

@@ -1,8 +1,8 @@
 #pragma once
 
-// A TLS context that follows its key store and trust store when they change, and on SIGHUP. A thread of its own reads
-// the files once a second, so that neither a slow file system nor the decryption of a store holds a loop. A store that
-// cannot be used is logged, and the last good context stays. Established connections are never affected.
+// A TLS context that is reloaded when its key store or trust store changes, and on SIGHUP. A separate thread reads the
+// files once a second, so that neither a slow file system nor decrypting a store blocks an event loop. An unusable
+// store is logged, and the last good context stays. Established connections are never affected.
 
 #include <condition_variable>
 #include <cstdint>
@@ -21,7 +21,7 @@ namespace quorate::server {
 
 struct CertificateStatus {
   std::string name;  // "client", "quorum", "admin" or "metrics".
-  // When the first certificate of the store expires, in seconds since 1970.
+  // The earliest expiry of a certificate in each store, in seconds since 1970.
   std::optional<std::int64_t> key_store_expiry;
   std::optional<std::int64_t> trust_store_expiry;
   std::uint64_t reloads = 0;
@@ -57,7 +57,7 @@ class ReloadingContext {
   std::thread thread_;
 };
 
-// Of every ReloadingContext of the process, for the metrics. Any thread may call it.
+// Returns the status of every ReloadingContext in the process, for the metrics. Any thread may call it.
 std::vector<CertificateStatus> certificate_statuses();
 
 }  // namespace quorate::server

@@ -9,9 +9,9 @@
 namespace quorate::server {
 namespace {
 
-// A line at the margin begins a schema, which also has the keys of each earlier one that it names with a plus. An
-// indented line is a key, its type and a description. A question mark after the key says that it may be absent, and one
-// after the type that it may be null. Brackets make an array.
+// An unindented line begins a schema, and "+Name" includes the keys of an earlier schema. An indented line gives a key,
+// its type and a description. A "?" after the key means that it may be absent, a "?" after the type means that it may
+// be null, and "[]" makes the type an array.
 constexpr std::string_view answer_table = R"(
 Error
   error               string         For programs, such as NoNode.

@@ -14,7 +14,7 @@ struct AnswerKey {
   // "string", "integer", "boolean", "hex" or "decimal" (strings of those digits), "object", the name of a schema, or
   // the values of a string as "a|b".
   std::string_view type;
-  bool is_array = false;  // Of that type.
+  bool is_array = false;  // The value is an array of `type`.
   bool may_be_null = false;
   std::string_view about;
 };

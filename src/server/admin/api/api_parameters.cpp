@@ -12,7 +12,7 @@
 namespace quorate::server {
 namespace {
 
-// jQuery and others add it to a URL to get past caches.
+// jQuery and other libraries add this parameter to a URL to bypass caches.
 constexpr std::string_view cache_buster = "_";
 
 struct GivenParameter {
@@ -24,11 +24,11 @@ struct GivenParameter {
 };
 using GivenForm = GivenParameter::Form;
 
-// Collects the members of one JSON object. It stops at a nested value and after more members than any route has, so
-// that depth and length cost nothing. What it has collected by then never passes the check.
+// Collects the members of one JSON object. To bound the cost of parsing, it stops at a nested value, or after more
+// members than any route has. The members collected in those cases always fail the parameter check.
 class FlatObjectReader final : public nlohmann::json::json_sax_t {
  public:
-  // nullopt: it is not a JSON object.
+  // Returns nullopt if `json` is not a JSON object.
   [[nodiscard]] static std::optional<std::vector<GivenParameter>> read(std::string_view json) {
     FlatObjectReader reader;
     const bool is_object = nlohmann::json::sax_parse(json, &reader) || reader.has_stopped_;
@@ -101,8 +101,8 @@ Result<std::vector<GivenParameter>> given_parameters(const net::http::Request& r
   return std::move(*body);
 }
 
-// What the value should have been, or empty if it is fine. A value counts by its text, whatever its JSON type. Null
-// means absent, but a script whose dry_run is null by mistake must not get the real thing.
+// Describes the expected value, or returns "" if the given one is valid. Only the value's text is checked, whatever its
+// JSON type. Null means absent, except for dry_run, where an accidental null must not cause a real change.
 std::string expected_instead(const ApiParameter& declared, const GivenParameter& given) {
   if (given.form == GivenForm::null && given.name != "dry_run") {
     return "";
@@ -142,7 +142,7 @@ bool is_in_effect(std::string_view condition, std::span<const GivenParameter> gi
   return condition.empty() ? found->value != parameter->neutral : found->value == condition;
 }
 
-// A sentence about the first wrong parameter, or empty.
+// Returns a sentence about the first wrong parameter, or "" if all are valid.
 std::string first_parameter_fault(std::span<const GivenParameter> given, std::span<const ApiParameter> declared) {
   for (std::size_t at = 0; at < given.size(); ++at) {
     const GivenParameter& each = given[at];

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a route under /api/v1/ takes, and the check that a request gives nothing else. A parameter that nobody reads is
-// dangerous: a delete with an ignored dry_run deletes.
+// Declares the parameters of the routes under /api/v1/, and rejects requests with any others. Ignoring a parameter is
+// dangerous: a delete that ignored dry_run would really delete.
 
 #include <cstdint>
 #include <optional>
@@ -22,21 +22,21 @@ struct ApiParameter {
   [[nodiscard]] static ApiParameter text(std::string_view name, std::string_view about);
   // `choices` are separated by spaces, and the first one is the default.
   [[nodiscard]] static ApiParameter choice(std::string_view name, std::string_view choices, std::string_view about);
-  // In JSON also a string.
+  // A JSON body may give the integer as a number or as a string.
   [[nodiscard]] static ApiParameter integer(std::string_view name, std::int64_t min, std::int64_t max,
                                             std::string_view about);
-  // An integer that answers give as a string, because ids exceed what many parsers keep exact.
+  // An integer that responses encode as a string, because many JSON parsers round numbers as large as ids.
   [[nodiscard]] static ApiParameter id(std::string_view name, std::int64_t min, std::int64_t max,
                                        std::string_view about);
   [[nodiscard]] static ApiParameter flag(std::string_view name, std::string_view about);
 
-  // A required text that is missing is the handler's to refuse, like one that is no path or no ACL.
+  // For a text parameter, the handler must reject a missing value itself, as it rejects an invalid path or ACL.
   [[nodiscard]] ApiParameter required() const;
   [[nodiscard]] ApiParameter by_default(std::string_view value) const;
-  // These two name the combinations in which the route would ignore it. `other` is "NAME" or "NAME=VALUE".
+  // These two reject combinations in which the route would ignore this parameter. `other` is "NAME" or "NAME=VALUE".
   [[nodiscard]] ApiParameter only_with(std::string_view other) const;
   [[nodiscard]] ApiParameter not_with(std::string_view other) const;
-  // With this value it counts as absent in combinations.
+  // Makes the checks of only_with() and not_with() treat the parameter as absent when it has this value.
   [[nodiscard]] ApiParameter off_at(std::string_view value) const;
 
   std::string_view name;
@@ -54,9 +54,9 @@ struct ApiParameter {
 };
 using ApiParameters = std::vector<ApiParameter>;
 
-// The parameters of `request` as text: the query of a GET, or the members of a POST's JSON object that are not null,
-// and then the defaults of the others.
-// Errors: invalid, with a message that names the wrong parameter and those that the route takes.
+// Returns the parameters of `request` as text, with defaults for the absent ones. They come from the query of a GET, or
+// from the non-null members of a POST's JSON object. Fails with `invalid` and a message that names the wrong parameter
+// and lists the valid ones.
 [[nodiscard]] Result<std::vector<net::http::Field>> read_parameters(const net::http::Request& request,
                                                                     std::span<const ApiParameter> declared);
 

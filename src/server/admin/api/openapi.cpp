@@ -34,9 +34,11 @@ class OpenApiWriter {
     json_.field("title", "Quorate").field("version", server_version).field("description", api_conventions).end();
     json_.key("paths").begin_object();
     std::string_view open_name;
-    for (const ApiRoute& route : api_routes()) {  // The methods of one name are neighbors.
+    for (const ApiRoute& route : api_routes()) {  // Routes with the same name are adjacent.
       if (route.name != open_name) {
-        open_name.empty() ? void() : json_.end();
+        if (!open_name.empty()) {
+          json_.end();
+        }
         json_.key(fmt::format("{}{}", api_prefix, route.name)).begin_object();
         open_name = route.name;
       }
@@ -52,7 +54,7 @@ class OpenApiWriter {
   }
 
  private:
-  // "postZnodeCreate"
+  // Returns a name such as "postZnodeCreate".
   static std::string operation_id(const ApiRoute& route) {
     std::string id = route.is_post ? "post" : "get";
     for (const std::string_view word : split_nonempty(route.name.substr(0, route.name.find('.')), '/')) {
@@ -74,10 +76,14 @@ class OpenApiWriter {
         .field("tags", std::vector{route.group})
         .field("summary", route.summary);
     write_description(json_, route.details);
-    route.is_post ? write_body(route) : write_query(route);
+    if (route.is_post) {
+      write_body(route);
+    } else {
+      write_query(route);
+    }
     json_.key("security").begin_array();
     if (!route.is_post || route.access == Access::anyone) {
-      json_.literal("{}");  // Anonymous.
+      json_.literal("{}");  // An empty requirement allows anonymous access.
     }
     for (const char* scheme : {"basic", "token", "scheme"}) {
       json_.literal(fmt::format(R"({{"{}": []}})", scheme));
@@ -144,7 +150,11 @@ class OpenApiWriter {
       json_.field("enum", split_nonempty(parameter.choices, ' '));
     }
     if (!parameter.fallback.empty()) {
-      is_string ? json_.key("default").value(parameter.fallback) : json_.key("default").literal(parameter.fallback);
+      if (is_string) {
+        json_.key("default").value(parameter.fallback);
+      } else {
+        json_.key("default").literal(parameter.fallback);
+      }
     }
   }
 
@@ -162,7 +172,7 @@ class OpenApiWriter {
     }
   }
 
-  // This and the next two write keys into an object that is open.
+  // This function and the next two add keys to the JSON object that is currently open.
   void write_reference(std::string_view schema) {
     json_.field("$ref", fmt::format("#/components/schemas/{}", schema));
     used_.insert(schema);
@@ -181,16 +191,22 @@ class OpenApiWriter {
     write_required(required);
   }
 
-  // A reference can have no keys beside it, so an object that may be null or has a description is spelled out.
+  // OpenAPI allows no keys beside $ref, so an object that may be null or has a description is written inline.
   void write_type(std::string_view type, bool may_be_null, bool is_alone) {
     if (const auto schema = std::ranges::find(schemas_, type, &AnswerSchema::name); schema != schemas_.end()) {
-      is_alone ? write_reference(type) : write_object(*schema);
+      if (is_alone) {
+        write_reference(type);
+      } else {
+        write_object(*schema);
+      }
     } else if (type.contains('|')) {
       json_.field("type", "string").key("enum").begin_array();
       for (const std::string_view value : split_nonempty(type, '|')) {
         json_.value(value);
       }
-      may_be_null ? json_.value(nullptr) : void();
+      if (may_be_null) {
+        json_.value(nullptr);
+      }
       json_.end();
     } else if (type == "hex" || type == "decimal") {
       json_.field("type", "string").field("pattern", type == "hex" ? "^0x[0-9a-f]+$" : "^[0-9]+$");
@@ -217,7 +233,7 @@ class OpenApiWriter {
     json_.end();
   }
 
-  // From the last to the first, because a schema refers only to earlier ones.
+  // Goes through the schemas in reverse, because writing one can mark earlier ones as used.
   void write_schemas() {
     json_.key("schemas").begin_object();
     for (auto schema = schemas_.rbegin(); schema != schemas_.rend(); ++schema) {

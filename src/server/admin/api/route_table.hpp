@@ -14,7 +14,7 @@ inline constexpr std::string_view api_prefix = "/api/v1/";
 
 // All texts are literals.
 struct ApiRoute {
-  std::string_view name;  // After the prefix.
+  std::string_view name;  // The path after api_prefix.
   bool is_post = false;
   std::string_view summary;
   std::string_view answer;  // The name of one of answer_schemas().
@@ -26,7 +26,7 @@ struct ApiRoute {
 
 [[nodiscard]] std::span<const ApiRoute> api_routes();
 
-// Null if no route has that name. The method decides only between two routes of one name.
+// Returns null if no route has that name. `prefers_post` matters only if a GET and a POST route share the name.
 [[nodiscard]] const ApiRoute* find_api_route(std::string_view name, bool prefers_post);
 
 }  // namespace quorate::server

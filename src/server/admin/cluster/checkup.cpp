@@ -29,7 +29,7 @@ bool has_open_peer_port(const Config& config) {
   if (security == nullptr) {
     return true;
   }
-  // A certificate that the other side need not present proves nothing.
+  // TLS authenticates peers only if they are required to present a certificate.
   const bool has_tls_login =
       !security->allows_plaintext &&
       (!security->certificates || security->certificates->client_auth == net::tls::ClientAuth::need);

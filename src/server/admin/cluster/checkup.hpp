@@ -6,7 +6,7 @@
 
 namespace quorate::server {
 
-// This server's checkup, without the part that MachineProbe finds. Main loop only.
+// Collects this server's facts for `quorate doctor`, except those that MachineProbe finds. Main loop only.
 [[nodiscard]] admin::Checkup checkup_of(const Config& config, const replica::Replica& replica);
 
 }  // namespace quorate::server

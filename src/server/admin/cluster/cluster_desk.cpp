@@ -33,7 +33,7 @@ admin::MemberAnswer unasked_member(const raft::Configuration& configuration, con
 
 }  // namespace
 
-// Inquiries begin at a random number, so that a report for an earlier start of this server matches none.
+// Inquiry numbers start at a random value, so that a late report meant for an earlier run of this server matches none.
 ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member)
     : config_(config),
       replica_(sources.replica),
@@ -45,7 +45,7 @@ ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& so
       reporter_(config, sources, leaders_, outages_.history()),
       last_number_(host::true_random() >> 32U) {}
 
-// This server is listed even if it is no member yet, or any more.
+// The list includes this server even if it is not currently a member.
 std::vector<admin::MemberAnswer> ClusterDesk::members() const {
   const raft::Configuration& configuration = replica_.core().configuration();
   std::vector<admin::MemberAnswer> answers;
@@ -156,7 +156,8 @@ void ClusterDesk::finish_surveys(MonoTime now) {
         pending.missing.erase(member.server);
       }
     }
-    // This server's own report always comes, and waiting for it keeps the tours of its fronts bounded.
+    // Wait for this server's own report even past the deadline. It always arrives, and waiting bounds the number of
+    // reports that the client loops are working on.
     if (!pending.missing.empty() && (now < pending.deadline || pending.missing.contains(config_.node))) {
       ++place;
       continue;
@@ -171,7 +172,7 @@ void ClusterDesk::finish_surveys(MonoTime now) {
 void ClusterDesk::explain_handover(NodeId successor, host::HandoverCause cause) {
   switch (cause) {
     case host::HandoverCause::shutdown:
-      return abdicate(admin::LeaderCause::shutdown, NodeId{});  // This holds whichever server is elected.
+      return abdicate(admin::LeaderCause::shutdown, NodeId{});  // The cause applies to any successor.
     case host::HandoverCause::requested:
       return abdicate(admin::LeaderCause::requested, successor);
     case host::HandoverCause::drained:
@@ -190,7 +191,7 @@ void ClusterDesk::abdicate(admin::LeaderCause cause, NodeId successor) {
   }
 }
 
-// The replica begins some handovers by itself; their causes are told from its state.
+// The replica starts some handovers by itself. Their causes are inferred from its state.
 void ClusterDesk::watch_leader(MonoTime now) {
   const raft::Core& core = replica_.core();
   leaders_.observe({.term = core.term(),
@@ -224,7 +225,7 @@ void ClusterDesk::announce_priority(MonoTime now) {
   }
 }
 
-// A voter of an older release sends no clock readings, but since 0.2.0 its reports have its time.
+// A voter of an older release sends no clock readings, but since 0.2.0 its status reports contain its time.
 void ClusterDesk::ask_old_clocks(MonoTime now) {
   if (now < ask_clocks_again_) {
     return;

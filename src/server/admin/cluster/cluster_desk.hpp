@@ -22,28 +22,29 @@
 
 namespace quorate::server {
 
-// Lets one server speak for the whole cluster: it asks the other members for their reports over the peer connections,
-// answers theirs, and keeps the history of leader changes and outages. Nothing in consensus depends on it: a message
-// that is lost or malformed only leaves a gap in an answer, or a leader unaware of a priority. Main loop only.
+// Lets one server report on the whole cluster. It asks the other members for their reports over the peer connections,
+// answers their inquiries, and keeps the history of leader changes and outages. Consensus does not depend on it: a lost
+// or malformed message only leaves a gap in an answer, or leaves the leader unaware of a priority. Main loop only.
 class ClusterDesk {
  public:
   static constexpr std::int64_t answer_ms_max = 750;  // A member that takes longer is reported as not answering.
-  static constexpr std::size_t pending_max = 64;      // Surveys and awaited outcomes; and as many reports for peers.
+  // Limits surveys plus await() callbacks. The same limit applies separately to reports being prepared for peers.
+  static constexpr std::size_t pending_max = 64;
 
   using Receiver = std::move_only_function<void(const admin::Survey&)>;
 
   ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member);
 
-  // Asks every member, and calls `receiver` in a later turn. Without room it is destroyed instead.
+  // Asks every member, and calls `receiver` in a later loop iteration. If has_room() is false, `receiver` is dropped.
   void survey(const admin::Inquiry& inquiry, Receiver receiver);
-  // Calls `is_over` in every turn until it returns true. Check has_room() first.
+  // Calls `is_over` in every loop iteration until it returns true. Check has_room() first.
   void await(std::move_only_function<bool()> is_over) { awaited_.push_back(std::move(is_over)); }
   [[nodiscard]] bool has_room() const { return surveys_.size() + awaited_.size() < pending_max; }
 
   // Tells the other members why this leader has started to transfer its leadership.
   void explain_handover(NodeId successor, host::HandoverCause cause);
 
-  // In every turn, after the peers were read.
+  // Call this in every loop iteration, after reading from the peers.
   void turn(MonoTime now);
 
  private:
@@ -68,17 +69,17 @@ class ClusterDesk {
   replica::Replica& replica_;
   const host::LogWriter& log_;
   host::Member& member_;
-  host::PeerService* const peers_;  // It is null on a standalone server.
+  host::PeerService* const peers_;  // Null on a standalone server.
   admin::LeaderHistory leaders_;
   OutageWatch outages_;
   MemberReporter reporter_;
-  std::map<std::uint64_t, Pending> surveys_;  // By the number of their inquiry.
+  std::map<std::uint64_t, Pending> surveys_;  // Keyed by inquiry number.
   std::uint64_t last_number_;
-  std::size_t reports_for_peers_ = 0;  // In progress.
+  std::size_t reports_for_peers_ = 0;  // Reports that are being prepared.
   std::vector<std::move_only_function<bool()>> awaited_;
-  MonoTime explained_until_{};  // The other members know why this leader is handing over.
-  Term announced_term_{};       // The leader of this term was told this server's priority,
-  MonoTime announce_again_{};   // and is told again then.
+  MonoTime explained_until_{};  // Until this time, the cause of the current handover is not announced again.
+  Term announced_term_{};       // The last term whose leader was told this server's priority.
+  MonoTime announce_again_{};   // When to repeat that announcement.
   MonoTime ask_clocks_again_{};
 };
 

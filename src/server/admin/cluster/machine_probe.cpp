@@ -16,7 +16,7 @@
 namespace quorate::server {
 namespace {
 
-// The source of an NFS or SMB mount, which is the same on every host that has it (proc_pid_mountinfo(5)).
+// Returns the source of an NFS or SMB mount, which is the same on every host that mounts it (proc_pid_mountinfo(5)).
 std::string remote_source_of(const std::string& device) {
   constexpr std::size_t source_bytes_max = 256;
   std::ifstream mounts("/proc/self/mountinfo");
@@ -62,7 +62,8 @@ admin::MachineReport examine_machine(const std::string& data_directory, const st
   admin::MachineReport report{.memory_bytes = usable_memory()};
   report.memory_free_bytes =
       std::min(host_available_bytes(), report.memory_bytes - std::min(report.memory_bytes, resident_bytes()));
-  // Unlike the host name, it is shared by the containers of a host, and differs between copies of a virtual machine.
+  // Unlike the host name, the boot id is shared by a host's containers, and differs between copies of a virtual
+  // machine.
   std::ifstream("/proc/sys/kernel/random/boot_id") >> report.kernel;
   add_disk_report("dataDir", data_directory, report.disks);
   add_disk_report("dataLogDir", log_directory, report.disks);

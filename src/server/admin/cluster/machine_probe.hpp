@@ -17,16 +17,16 @@ namespace quorate::server {
 // on a thread that starts with the first request. Main loop only.
 class MachineProbe {
  public:
-  static constexpr std::int64_t wait_ms_max = 500;  // Less than a survey waits for a report.
+  static constexpr std::int64_t wait_ms_max = 500;  // Shorter than a survey's timeout for a report.
 
   using Receiver = std::move_only_function<void(const std::optional<admin::MachineReport>&)>;
 
   // `inbox` is the main loop's, and outlives the probe.
   MachineProbe(const Config& config, Inbox& inbox) : config_(config), inbox_(inbox) {}
 
-  // Calls `receiver` in a later turn; with nullopt if the answer is late.
+  // Calls `receiver` in a later loop iteration. It gets nullopt if the probe takes longer than wait_ms_max.
   void ask(Receiver receiver, MonoTime now);
-  // In every turn.
+  // Checks the timeout. Call it in every loop iteration.
   void keep_time(MonoTime now);
 
  private:

@@ -30,7 +30,7 @@ namespace {
 
 constexpr std::size_t traffic_rows_max = 100;
 constexpr std::size_t watch_path_bytes_max = 512;
-// Of ends and clients together, this many rows fit into a status frame even if all their texts are at their limits.
+// This many ended sessions, each with its client, fit into a status frame even if all texts have their maximum length.
 constexpr std::size_t ends_max = 100;
 
 std::uint64_t unsigned_ms(WallTime time) {
@@ -83,7 +83,7 @@ std::vector<admin::HoldReport> hold_reports(replica::CapBudgets& budgets) {
   return reports;
 }
 
-// A report on its way from front to front. Only one loop has it at a time.
+// A report that is passed from one client loop to the next, each adding its part. Only one loop holds it at a time.
 class FrontTour {
  public:
   FrontTour(admin::Inquiry inquiry, NodeId self, const replica::EndedSessions& ended,
@@ -161,7 +161,7 @@ class FrontTour {
     add_clients(front, sessions);
   }
 
-  // A session may have been on several fronts; only its latest connection is kept.
+  // A session may have been connected to several client loops. Only its latest connection is kept.
   void add_clients(replica::Front& front, const std::vector<SessionId>& sessions) {
     for (const replica::SessionClient& client : front.clients_of(sessions)) {
       const auto known = std::ranges::find(report_.clients, client.session, &admin::ClientReport::session);
@@ -281,11 +281,11 @@ void MemberReporter::visit_fronts(const admin::Inquiry& inquiry, Receiver receiv
       [&inbox = sources_.inbox, task = std::move(finish)]() mutable { inbox.post(std::move(task)); });
 }
 
-// The finished point is picked up in whichever turn comes next, because posting it would keep an idle loop awake.
+// The finished load sample is polled for in a later iteration, because posting it would wake an idle main loop.
 void MemberReporter::keep_time(MonoTime now) {
   machine_.keep_time(now);
   if (!point_ && now >= next_point_) {
-    // Just after each full second, so that the points of all members line up.
+    // Sample just after each full second, so that the samples of all members line up.
     const std::uint64_t wall_ms = unsigned_ms(net::wall_now());
     next_point_ = after_ms(now, 1001 - static_cast<std::int64_t>(wall_ms % 1000));
     point_ = std::make_shared<Point>();
@@ -335,7 +335,7 @@ admin::MemberReport MemberReporter::describe_member(std::uint64_t load_seconds) 
     return port.has_commands && port.security == HttpPortConfig::Security::tls;
   });
   for (const raft::Progress& peer : core.peers()) {
-    if (peer.match() != Index{}) {  // Otherwise it has not answered in this term, and its position is unknown.
+    if (peer.match() != Index{}) {  // The position of a peer that has not answered in this term is unknown.
       report.lags.push_back({.server = peer.id(), .entries = raw(core.log().last().index) - raw(peer.match())});
     }
   }

@@ -20,8 +20,8 @@ namespace quorate::server {
 
 class HistoryService;
 
-// Answers inquiries about this server, and keeps its load history. Each client loop adds its part between two of its
-// turns, so none is paused. Main loop only.
+// Answers inquiries about this server, and keeps its load history. Each client loop adds its part of a report between
+// two iterations, so no loop has to be paused. Main loop only.
 class MemberReporter {
  public:
   struct Sources {
@@ -40,9 +40,9 @@ class MemberReporter {
   MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders,
                  const admin::OutageHistory& outages);
 
-  // Calls `receiver` in a later turn.
+  // Calls `receiver` in a later loop iteration.
   void report(const admin::Inquiry& inquiry, Receiver receiver);
-  // In every turn; it adds to the load history once a second.
+  // Call this in every loop iteration. It adds a point to the load history once a second.
   void keep_time(MonoTime now);
 
  private:
@@ -58,7 +58,7 @@ class MemberReporter {
   admin::LoadHistory load_;
   MachineProbe machine_{config_, sources_.inbox};
   MonoTime next_point_{};
-  std::shared_ptr<Point> point_;  // On its way through the fronts.
+  std::shared_ptr<Point> point_;  // The load sample that the client loops are filling in, or null.
 };
 
 }  // namespace quorate::server

@@ -20,7 +20,7 @@ OutageWatch::OutageWatch(const Config& config, const replica::Replica& replica, 
 void OutageWatch::turn(const host::PeerService* peers, MonoTime now) {
   constexpr std::int64_t look_interval_ms = 50;
   history_.keep_time(now);
-  // The end of an outage is seen at once, so that it cannot swallow the next one.
+  // During an outage, check on every call, so that it is not merged with one that follows shortly after.
   if (now < next_look_ && !history_.is_out()) {
     return;
   }
@@ -45,15 +45,19 @@ void OutageWatch::look_at_others(const host::PeerService& peers, MonoTime now) {
   for (const raft::Member& member : members) {
     if (member.id != config_.node) {
       others_.push_back(member.id);
-      peers.port().is_connected(member.id) ? history_.note_service(member.id, now)
-                                           : history_.note_outage(member.id, admin::OutageCause::unreachable, now);
+      if (peers.port().is_connected(member.id)) {
+        history_.note_service(member.id, now);
+      } else {
+        history_.note_outage(member.id, admin::OutageCause::unreachable, now);
+      }
     }
   }
 }
 
 void OutageWatch::look_at_self(MonoTime now) {
   using enum admin::OutageCause;
-  // After this long, the clients with the shortest timeout are disconnected, or the server is not ready.
+  // A stall counts as an outage once it would disconnect the clients with the shortest timeout, or make the
+  // server report that it is not ready.
   const std::int64_t patience_us =
       1000 * std::clamp(std::min<std::int64_t>(config_.min_session_timeout_ms / 2, config_.cluster.leader_silence_ms),
                         config_.cluster.silence_ms_min(), 2 * config_.cluster.election_ms);
@@ -71,7 +75,8 @@ void OutageWatch::look_at_self(MonoTime now) {
   } else if (log_.space() != node::DiskSpace::enough) {
     note(full_disk, 0);
   } else if (flush_us > patience_us || (unconfirmed_us > patience_us && flush_us > patience_us / 2)) {
-    note(stalled_disk, flush_us);  // Before the others, because a leader whose disk has stalled steps down.
+    // This is checked before no_leader, because a leader whose disk has stalled steps down.
+    note(stalled_disk, flush_us);
   } else if (unconfirmed_us > patience_us || !replica_.node().is_serving()) {
     note(silence_us > patience_us / 2 ? no_leader : unconfirmed, std::min(unconfirmed_us, 2 * patience_us));
   } else if (degradation.forced_name == describe(replica::Degradation::drained)) {

@@ -18,7 +18,7 @@ class OutageWatch {
   OutageWatch(const Config& config, const replica::Replica& replica, const host::LogWriter& log,
               const DegradationControl& degradation);
 
-  // In every turn. `peers` is null on a standalone server.
+  // Call this in every loop iteration. `peers` is null on a standalone server.
   void turn(const host::PeerService* peers, MonoTime now);
   void note_process_ended(NodeId server, MonoTime now) { history_.note_process_ended(server, now); }
 
@@ -34,7 +34,7 @@ class OutageWatch {
   const DegradationControl& degradation_;
   admin::OutageHistory history_;
   MonoTime next_look_{};
-  std::vector<NodeId> others_;  // The other members at the last look.
+  std::vector<NodeId> others_;  // The other members at the last check.
 };
 
 }  // namespace quorate::server

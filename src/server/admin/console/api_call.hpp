@@ -19,7 +19,7 @@ namespace quorate::server {
 // thread; the first answer counts. If the last copy is destroyed without an answer, the client gets status 503.
 class ApiCall {
  public:
-  // `parameters`: the query of a read, or the members of a change's JSON body as text.
+  // `parameters` holds the query of a GET, or the members of a POST's JSON body as text.
   ApiCall(std::vector<net::http::Field> parameters, Caller caller, const net::http::Responder& responder);
 
   [[nodiscard]] ApiCall with_caller(Caller caller) const;
@@ -28,10 +28,11 @@ class ApiCall {
   [[nodiscard]] const Caller& caller() const { return *caller_; }
   [[nodiscard]] std::optional<std::string_view> parameter(std::string_view name) const;
 
-  // The route's table has checked these two, and has filled in its defaults. `absent` is for a parameter without one.
+  // Integers and flags have already been validated against the route table, and have their defaults. `absent` is
+  // returned for a missing parameter that has no default.
   [[nodiscard]] std::int64_t integer(std::string_view name, std::int64_t absent = 0) const;
   [[nodiscard]] bool flag(std::string_view name) const { return parameter(name) == "true"; }
-  // It answers with status 400 and returns nullopt if the parameter is missing or no path.
+  // Answers with status 400 and returns nullopt if the parameter is missing or not a valid path.
   [[nodiscard]] std::optional<std::string> path(std::string_view name = "path") const;
 
   // See net::http::Responder.

@@ -24,7 +24,7 @@ class CallQueue {
  private:
   const char* thread_name_;
   std::atomic<std::size_t> waiting_{0};
-  std::unique_ptr<Worker> worker_;  // Last: its tasks use the rest.
+  std::unique_ptr<Worker> worker_;  // Declared last, because its tasks use the other members.
 };
 
 }  // namespace quorate::server

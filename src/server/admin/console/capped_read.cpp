@@ -12,7 +12,7 @@
 namespace quorate::server {
 namespace {
 
-// A cap on an address holds anonymous callers too.
+// A cap on an address applies to anonymous callers too.
 std::vector<tree::Identity> capped_credentials(const Caller& caller) {
   return caller.identity ? caller.credentials() : std::vector<tree::Identity>{{.scheme = "ip", .id = caller.ip}};
 }
@@ -44,7 +44,7 @@ void CappedRead::pay(LoopView& loop) {
   replica::CapTable::Positions caps = table.of_client(capped_credentials(call_.caller()));
   table.add_of_path(read_.path, read_.is_recursive, caps);
   if (history::is_within(read_.path, tree::members_path) && table.is_administrator(call_.caller().credentials())) {
-    caps.clear();  // S-218
+    caps.clear();  // An administrator can always read the configuration (S-218).
   }
   const MonoTime now = net::monotonic_now();
   replica::CapBudgets& budgets = loop.admin.cap_budgets();
@@ -83,7 +83,7 @@ void CappedRead::wait(LoopView& loop, const replica::CapTable& table, MonoTime n
   });
 }
 
-// The debt is posted before the answer leaves, so the caller's next request finds it.
+// The charge is posted before the answer is sent, so it already applies to the caller's next request.
 ApiCall CappedRead::with_charged_answer() {
   return call_.with_meter([&link = router_.loop(), paid = accounts_](std::size_t bytes) {
     link.post([accounts = paid, bytes](LoopView& loop) mutable {

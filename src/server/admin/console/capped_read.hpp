@@ -12,11 +12,12 @@
 
 namespace quorate::server {
 
-// Charges one API call that reads znodes to the caps of its caller and of its path, as if a client had opened a
-// connection for it (S-220). The call waits for its tokens, and the bytes of its answer become a debt of the buckets.
+// Charges one API call that reads znodes to the rate caps of its caller and its path, as if a client had opened a
+// connection for it (S-220). The call waits for its tokens. The size of its answer is charged to the token buckets
+// afterwards.
 class CappedRead : public std::enable_shared_from_this<CappedRead> {
  public:
-  // A waiting call holds one of the admin port's 64 connections, so beyond these it is refused with status 429.
+  // A waiting call holds one of the admin port's 64 connections, so a call that exceeds these limits gets status 429.
   static constexpr long waiting_max = 16;
   static constexpr std::int64_t wait_ms_max = 10'000;
 
@@ -30,7 +31,7 @@ class CappedRead : public std::enable_shared_from_this<CappedRead> {
   // The use count of `waiting`, less one, is the number of calls that wait.
   CappedRead(AdminRouter& router, ApiCall call, Read read, Handler handler, std::weak_ptr<void> waiting);
 
-  // Runs the handler on the HTTP thread once the call is paid for, or refuses the call.
+  // Runs the handler on the HTTP thread once the call has its tokens, or refuses the call.
   void start();
 
  private:
@@ -45,7 +46,7 @@ class CappedRead : public std::enable_shared_from_this<CappedRead> {
   const std::weak_ptr<void> waiting_;
   const MonoTime deadline_;
   // These two are used on the main loop only.
-  std::shared_ptr<void> place_;  // Among the waiting calls.
+  std::shared_ptr<void> place_;  // A reference to `waiting_` that counts this call as waiting.
   replica::CapAccounts accounts_;
 };
 

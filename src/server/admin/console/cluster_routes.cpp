@@ -23,21 +23,23 @@ namespace quorate::server {
 
 namespace {
 
-constexpr std::size_t session_looks_max = 5000;  // For one page of one server's sessions; about a millisecond.
+// The most sessions examined for one page of a listing. That takes about a millisecond.
+constexpr std::size_t session_looks_max = 5000;
 // Looking up every ancestor takes quadratic time, so longer paths are shown to the super user only.
 constexpr std::size_t checked_path_bytes_max = 4096;
 constexpr std::ptrdiff_t checked_path_depth_max = 32;
 constexpr std::int64_t commit_ms_max = 10'000;
 constexpr std::int64_t transfer_timeouts_max = 4;
 
-// The rule of `quorate members transfer`. By default only the super user may write that znode.
+// An operator is a login that may write /zookeeper/config, as for `quorate members transfer`. By default, only the
+// super user may.
 bool is_operator(const Caller& caller, const tree::Tree& tree) {
   const auto members = tree.find(tree::members_path);
   return caller.identity && members && caller.may(tree, members->acl, tree::permission::write);
 }
 
-// Whether the caller could have found the path by listing from the root. The ACL of an ancestor that is gone is
-// unknown, so it counts as closed.
+// Whether the caller could have found the path by listing from the root. A deleted ancestor counts as unreadable,
+// because its ACL is unknown.
 bool could_list(const Caller& caller, const tree::Tree& tree, std::string_view path) {
   if (path.size() > checked_path_bytes_max || std::ranges::count(path, '/') > checked_path_depth_max) {
     return false;
@@ -51,7 +53,7 @@ bool could_list(const Caller& caller, const tree::Tree& tree, std::string_view p
   return true;
 }
 
-// Surveys the cluster, and answers with what `write` makes of it on the main loop.
+// Turns a finished survey of the cluster into the call's answer. It runs on the main loop.
 using SurveyWriter = std::function<void(const admin::Survey&, const admin::Viewer&)>;
 void with_survey(LoopView& loop, const ApiCall& call, const admin::Inquiry& inquiry, SurveyWriter write) {
   loop.cluster.survey(inquiry, [&replica = loop.replica, call, then = std::move(write)](const admin::Survey& survey) {
@@ -100,7 +102,7 @@ admin::TrafficOrder order_parameter(const ApiCall& call) {
                                           names.begin());
 }
 
-// The caps in force, for a caller who could list them with a client.
+// Writes the active rate caps, or null if the caller may not read /zookeeper/config.
 void write_caps(JsonWriter& json, const Caller& caller, const tree::Tree& tree) {
   const auto members = tree.find(tree::members_path);
   if (!members || !caller.may(tree, members->acl, tree::permission::read)) {
@@ -216,7 +218,7 @@ void get_session(ConsoleApi& api, const ApiCall& call) {
   });
 }
 
-// A change in progress. Its outcome is both the answer and a line of the audit log.
+// An operator's change in progress. Its outcome is sent as the answer and written to the audit log.
 struct OperatorChange {
   const ConsoleApi& api;
   ApiCall call;
@@ -235,7 +237,7 @@ struct OperatorChange {
     api.audit(call.caller(), operation, true);
     call.reply(json);
   }
-  // False: it has been refused.
+  // Returns false after refusing the call.
   [[nodiscard]] bool may_begin(const LoopView& loop) const {
     if (!is_operator(call.caller(), loop.replica.tree())) {
       fail(403, "NoAuth", "This needs the super user, or another login that may write /zookeeper/config.");
@@ -272,7 +274,8 @@ void end_session(LoopView& loop, const OperatorChange& change, SessionId id) {
       change.fail(504, "Timeout", "The cluster has not committed the request in time. The session may still end.");
       return true;
     }
-    // Its client has reconnected meanwhile, which made the proposal void.
+    // If the client has reconnected meanwhile, the proposal names an old generation and has no effect, so propose
+    // again.
     if (present->generation != generation && replica.close_for_operator(id, change.call.caller().credentials())) {
       generation = present->generation;
     }
@@ -280,7 +283,7 @@ void end_session(LoopView& loop, const OperatorChange& change, SessionId id) {
   });
 }
 
-// Why the leader has not begun a transfer; empty if it has.
+// Returns why the leader has not begun the transfer, or "" if it has.
 std::string transfer_refusal(const admin::Survey& survey, NodeId leader) {
   const auto answer = std::ranges::find(survey.members, leader, &admin::MemberAnswer::server);
   if (answer != survey.members.end() && answer->reach == admin::MemberAnswer::Reach::older_release) {
@@ -319,7 +322,11 @@ void transfer_leadership(LoopView& loop, const OperatorChange& change, NodeId su
   loop.cluster.survey({.transfer_to = successor, .transfer_term = core.term()},
                       [&cluster = loop.cluster, change, is_over, leader = core.leader()](const admin::Survey& survey) {
                         const std::string refusal = transfer_refusal(survey, leader);
-                        refusal.empty() ? cluster.await(is_over) : change.fail(409, "Refused", refusal);
+                        if (refusal.empty()) {
+                          cluster.await(is_over);
+                        } else {
+                          change.fail(409, "Refused", refusal);
+                        }
                       });
 }
 
@@ -329,11 +336,16 @@ void answer_correction(const replica::Replica& replica, const OperatorChange& ch
   JsonWriter json;
   json.field("moved_ms", -error_ms).field("time_ms", raw(replica.node().clock().cluster_time()));
   json.field("feature_level", replica.node().state().feature_level()).key("since_ms");
-  error_ms == 0 ? json.value(nullptr) : json.value(corrections.cluster_time_of(raw(corrections.all().back().since)));
+  if (error_ms == 0) {
+    json.value(nullptr);
+  } else {
+    json.value(corrections.cluster_time_of(raw(corrections.all().back().since)));
+  }
   change.succeed(json);
 }
 
-// How far the cluster's time is ahead of the clocks, if it has to be corrected. Otherwise the call has been answered.
+// Returns how far the cluster's time is ahead of the voters' clocks. If no correction is needed or possible, it answers
+// the call and returns nullopt.
 std::optional<std::int64_t> error_to_correct(const replica::Replica& replica, const OperatorChange& change) {
   const std::optional<std::int64_t> error_ms = replica.node().clock().error_ms();
   // Without a leader the proposal would wait, and its time would be stale.
@@ -377,7 +389,8 @@ void propose_correction(replica::Replica& replica, ClusterDesk& cluster, const O
   });
 }
 
-// A time that is ahead has made a step, and the entries after it are the ones that were wrong.
+// If the cluster's time is ahead, it jumped forward at some point. This finds the jump, because only the entries after
+// it have wrong times.
 void correct_time(LoopView& loop, const OperatorChange& change) {
   const std::optional<std::int64_t> error_ms = error_to_correct(loop.replica, change);
   if (!error_ms) {

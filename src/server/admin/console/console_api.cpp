@@ -137,7 +137,11 @@ void ConsoleApi::run(const ApiRoute& route, const Handler& handler, const ApiCal
   const Caller& caller = call.caller();
   const std::optional<HttpRefusal> refusal = router_.login_rules().refusal(route.access, caller);
   if (!refusal && (caller.identity || !route.is_post)) {
-    fault.empty() ? run_within_caps(route, at_read_level(handler, call), call) : call.fail(400, "BadArguments", fault);
+    if (fault.empty()) {
+      run_within_caps(route, at_read_level(handler, call), call);
+    } else {
+      call.fail(400, "BadArguments", fault);
+    }
     return;
   }
   if (route.is_post) {
@@ -146,8 +150,8 @@ void ConsoleApi::run(const ApiRoute& route, const Handler& handler, const ApiCal
   refuse_call(call, refusal.value_or(HttpRefusal{401, "LoginRequired", "Log in to make changes."}));
 }
 
-// Every read with a path is charged, and so is a dry run. A change pays in its session, like any client. The routes
-// about the cluster stay free, because an operator needs them to find out what a cap is doing.
+// Reads with a path and dry runs are charged to the rate caps here. A real change is charged in its own session, like a
+// client's. The cluster routes are never charged, because an operator needs them to see what a cap is doing.
 void ConsoleApi::run_within_caps(const ApiRoute& route, const Handler& handler, const ApiCall& call) {
   const std::string_view name = route.name;
   const auto takes = [&route](std::string_view parameter) {
@@ -201,12 +205,20 @@ void ConsoleApi::describe_login(const ApiCall& call, std::string_view token) con
   if (!token.empty()) {
     json.field("token", token);
   }
-  caller.identity ? json.field("user", caller.user()) : json.field("user", nullptr);
+  if (caller.identity) {
+    json.field("user", caller.user());
+  } else {
+    json.field("user", nullptr);
+  }
   json.field("scheme", caller.identity ? std::string_view(caller.identity->scheme) : "world");
   json.field("super", caller.is_super());
   const std::optional<HttpRefusal> refusal = router_.login_rules().refusal(Access::znodes, caller);
   json.field("may_read", !refusal);
-  refusal ? json.field("reason", refusal->message) : json.field("reason", nullptr);
+  if (refusal) {
+    json.field("reason", refusal->message);
+  } else {
+    json.field("reason", nullptr);
+  }
   // The dialog offers the first scheme, which should be one that the login rules accept.
   std::vector<std::string_view> schemes = login_schemes(router_.config());
   const auto sufficient = std::ranges::find_if(schemes, [&](std::string_view scheme) {

@@ -13,9 +13,9 @@
 
 namespace quorate::server {
 
-// Serves the console's pages and dispatches /api/v1/. A handler runs on the HTTP thread, and only after the checks that
-// all routes share: the Host header, the login, enforced authentication, the parameters, for a change the origin, and
-// for a read the caps.
+// Serves the console's pages and dispatches /api/v1/. A handler runs on the HTTP thread, after the checks that all
+// routes share: the Host header, the login, enforced authentication and the parameters. Changes are also checked for
+// their origin, and reads against the rate caps.
 class ConsoleApi {
  public:
   using Handler = std::function<void(const ApiCall&)>;
@@ -23,16 +23,17 @@ class ConsoleApi {
   // The router owns the result.
   static ConsoleApi& install(AdminRouter& router);
 
-  // Serves a route of api_routes(), and refuses a request whose parameters do not fit that table. The caller of a POST
-  // is logged in; what the login may do is the handler's to check.
+  // Registers the handler for a route of api_routes(). Requests whose parameters do not match that table are refused. A
+  // POST reaches the handler only with a login, but the handler must check that login's permissions.
   void add(std::string_view name, Handler handler);
 
-  // What a task answers from. The tree includes its sessions, its history, and the ACLs that say what a caller may see.
+  // The data that a task reads. `tree` includes the sessions, the history, and the ACLs that decide what a caller may
+  // see.
   enum class Source : std::uint8_t { tree, status };
   // These two may be called from any thread. They answer with status 503 if the main loop cannot take the work, or if
   // it needs the tree and that is incomplete.
   void on_loop(const ApiCall& call, std::function<void(LoopView&)> task, Source source = Source::tree);
-  // For long work. Clients are served between two slices, so the tree may have changed.
+  // Runs long work in slices. Clients are served between slices, so the tree may change in between.
   void in_slices(const ApiCall& call, LoopScans::Slice slice, Source source = Source::tree);
 
   // Writes "console:OPERATION" to the server's log and the audit log. Any thread.
@@ -47,26 +48,27 @@ class ConsoleApi {
   // Calls `then` with the caller that the Authorization header names, or refuses the call.
   void identify(const net::http::Request& request, const ApiCall& call, const Handler& then);
   [[nodiscard]] Authenticator::Receiver with_caller(const ApiCall& call, const Handler& then) const;
-  // `fault` says what is wrong with the parameters. A caller who may not use the route is told that first.
+  // `fault` describes invalid parameters, or is empty. An authorization failure is reported in preference to it.
   void run(const ApiRoute& route, const Handler& handler, const ApiCall& call, const std::string& fault);
   void run_within_caps(const ApiRoute& route, const Handler& handler, const ApiCall& call);
-  // `handler`, behind the read barrier that the parameter read_level asks for.
+  // Wraps `handler` so that it waits for the read barrier that the parameter read_level requests.
   [[nodiscard]] Handler at_read_level(const Handler& handler, const ApiCall& call);
   void log_in(const net::http::Request& request, const ApiCall& call);
   void describe_login(const ApiCall& call, std::string_view token = {}) const;
 
   AdminRouter& router_;
-  std::shared_ptr<void> capped_calls_ = std::make_shared<char>();  // Each that waits for a cap holds a copy.
-  std::map<std::string_view, Handler> handlers_;  // Last: a handler may own a thread that uses the rest.
+  std::shared_ptr<void> capped_calls_ = std::make_shared<char>();  // Each call that waits for a rate cap holds a copy.
+  // Declared last, because a handler may own a thread that uses the other members.
+  std::map<std::string_view, Handler> handlers_;
 };
 
-// Whether the tree may be shown. If not, it has answered the call. Each task on the main loop has to ask again,
-// because a server can set its data aside without ending its process.
+// Returns true if the tree is complete and may be shown. Otherwise it refuses the call. Every task on the main
+// loop must check again, because a server can set its data aside while the process keeps running.
 [[nodiscard]] bool require_complete_tree(const LoopView& loop, const ApiCall& call);
 
 // ---- The groups of routes, each in a file of its own.
 
-// The routes that speak for all members: cluster, leader/*, sessions, session/* and traffic (docs/http-api.md).
+// The routes that cover the whole cluster: cluster, leader/*, sessions, session/* and traffic (docs/http-api.md).
 void add_cluster_routes(ConsoleApi& api);
 // GET doctor.
 void add_doctor_route(ConsoleApi& api);

@@ -32,7 +32,11 @@ class SizeWalk final : public TreeWalk {
   Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
              SliceTimer& /*timer*/) override {
     if (child.has_children || child.data.size() >= admin::LargeZnodes::bytes_min) {
-      may_read(tree, child.acl) ? measure(tree, child_path(parent, child.name)) : void(large_.is_complete = false);
+      if (may_read(tree, child.acl)) {
+        measure(tree, child_path(parent, child.name));
+      } else {
+        large_.is_complete = false;
+      }
     }
     return ++visits_ < visits_max ? Next::descend : Next::stop;
   }

@@ -14,10 +14,10 @@
 namespace quorate::server {
 namespace {
 
-// One request. It asks again until it has a change or its wait is over (H-604).
+// One long-poll request. It queries the history repeatedly until it finds a change or its wait time is over (H-604).
 class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
  public:
-  // `place` is null for a call that does not wait.
+  // `place` is the call's slot among the waiting requests. It is null for a call that does not wait.
   ChangesCall(ConsoleApi& api, FeedWaiters& waiters, ApiCall call, wire::ChangesRequest request,
               FeedWaiters::Token place)
       : api_(api),
@@ -43,7 +43,7 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
 
   void ask_now() {
     ask_for_changes(api_, call_, request_, [self = shared_from_this()](zk::ChangePage page, bool was_stale) {
-      // Encoding takes milliseconds, which the main loop does not have.
+      // Encode on the HTTP thread, because it would block the main loop for milliseconds.
       self->api_.router().service().post(
           [self, found = std::move(page), was_stale] { self->on_page(found, was_stale); });
     });
@@ -78,7 +78,7 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
   }
 
   void answer(const zk::ChangePage& page, bool is_stale) {
-    place_.reset();  // The client's next request may arrive before this object is gone.
+    place_.reset();  // Free the slot now, because the client's next request may arrive before this object is destroyed.
     JsonWriter json(JsonStyle::compact);
     json.field("cluster", page.cluster_id);
     json.field("state", page.state == PageState::more     ? "more"

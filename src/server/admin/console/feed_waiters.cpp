@@ -15,10 +15,10 @@ namespace {
 
 constexpr std::int64_t feed_tick_ms = 50;
 constexpr std::size_t feed_turns_max = 16;
-// A query that waits for the journal's disk must not hold up those that memory can answer.
+// A query's turn lapses after this time, so that queries that wait for the disk do not delay those served from memory.
 constexpr std::int64_t feed_turn_ms_max = 250;
 
-// `changed` is in history::PathOrder.
+// `changed` must be sorted by history::PathOrder.
 bool concerns_sleeper(const std::vector<std::string_view>& changed, const FeedWaiters::Sleeper& sleeper) {
   const auto first = std::ranges::lower_bound(changed, std::string_view(sleeper.path), history::PathOrder());
   return first != changed.end() &&
@@ -27,7 +27,8 @@ bool concerns_sleeper(const std::vector<std::string_view>& changed, const FeedWa
 
 }  // namespace
 
-// Without further connections, half of the ordinary ones are left to probes and the console.
+// If there are few or no extra connections for long polls, waiters may use half of the ordinary ones. The other half
+// stays free for probes and the console.
 std::size_t FeedWaiters::places() const {
   return std::max(service_.limits().long_polls_max, service_.limits().connections_max / 2);
 }
@@ -83,7 +84,7 @@ void FeedWaiters::keep_ticking() {
   });
 }
 
-// It asks as the super user, and only the paths of its page are looked at.
+// Runs the shared query as the super user. That is safe, because its result only decides which requests to wake.
 void FeedWaiters::ask_for_all() {
   if (sleepers_.empty()) {
     return;
@@ -111,7 +112,7 @@ void FeedWaiters::ask_for_all() {
   }
 }
 
-// After a failure or a gap, each request finds out for itself what that means for it.
+// After a failure or a gap in the history, all covered requests are woken to run their own queries.
 void FeedWaiters::on_shared_page(const std::optional<zk::ChangePage>& page) {
   if (!page || page->state == zk::ChangePage::State::not_kept) {
     wake_if([](const Sleeper& sleeper) { return sleeper.is_covered; });

@@ -16,16 +16,15 @@
 
 namespace quorate::server {
 
-// The requests of the HTTP feed that wait for a change (H-604). They cost the main loop one query between them: it
-// lists the paths that have changed, and only the requests that those concern are woken to ask for themselves, with
-// their own permissions. A few ask at a time, so that a change which wakes all of them holds up no other request. HTTP
-// thread only.
+// Holds the HTTP feed requests that wait for a change (H-604). One shared query on the main loop lists the changed
+// paths. Only the affected requests are then woken, and each runs its own query with its own permissions. Only a few of
+// these queries run at a time, so a change that wakes all waiters does not delay other requests. HTTP thread only.
 class FeedWaiters {
  public:
-  // A place or a turn, which lasts until the token is destroyed on any thread.
+  // A place (the right to wait) or a turn (the right to run a query). Destroy the token, on any thread, to release it.
   using Token = std::shared_ptr<void>;
 
-  // A request that has read all that the server has.
+  // A request that has read all changes so far, and waits for more.
   struct Sleeper {
     std::string path;
     bool is_recursive = false;
@@ -33,23 +32,24 @@ class FeedWaiters {
     zk::Position from;
     MonoTime until;
     std::function<bool()> has_hung_up;
-    // Nothing that concerns the request lies between its own position and the one that it is given.
+    // Resumes the request at `from`. No change between the request's old position and `from` affects it.
     std::function<void(zk::Position from)> wake;
-    bool is_covered = false;  // By the shared query in progress.
+    bool is_covered = false;  // The shared query in progress includes this request.
   };
 
   FeedWaiters(net::http::Service& service, LoopLink& loop) : service_(service), loop_(loop) {}
 
   // How many requests may wait.
   [[nodiscard]] std::size_t places() const;
-  // Null if there is none. Sleepers whose clients have hung up are dropped to make room.
+  // Reserves a place to wait, or returns null if all are taken. Sleepers whose clients have hung up are dropped first.
   [[nodiscard]] Token take_place();
 
-  // Calls `ask`, now or later, which makes one query and passes the token to end_turn() when it has the page.
+  // Calls `ask` as soon as a query may run. `ask` makes one query, and passes the token to end_turn() when it has the
+  // page.
   void in_turn(std::function<void(Token)> ask);
   void end_turn(Token turn);
 
-  // Wakes it at `until`, when its path may have changed, or when the server cannot tell.
+  // Wakes the sleeper at its deadline, when its path may have changed, or when the server cannot tell whether it has.
   void sleep(Sleeper sleeper);
 
  private:
@@ -61,17 +61,19 @@ class FeedWaiters {
   void give_turns();
   void keep_ticking();
   void ask_for_all();
-  // nullopt: the query has failed.
+  // `page` is nullopt if the query failed.
   void on_shared_page(const std::optional<zk::ChangePage>& page);
   void wake_if(const std::function<bool(const Sleeper&)>& is_due);
 
   net::http::Service& service_;
   LoopLink& loop_;
-  const Token places_ = std::make_shared<char>();  // Each place is a copy.
+  // Each waiting request holds a copy, so the use count gives their number.
+  const Token places_ = std::make_shared<char>();
   std::vector<Sleeper> sleepers_;
   std::deque<std::function<void(Token)>> queue_;
   std::vector<Turn> turns_;
-  std::weak_ptr<void> shared_query_;  // It expires with the query, also if the main loop ends.
+  // Expires when the shared query finishes, or is dropped because the main loop ends.
+  std::weak_ptr<void> shared_query_;
   bool is_ticking_ = false;
 };
 

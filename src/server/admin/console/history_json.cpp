@@ -127,7 +127,8 @@ void write_sides(JsonWriter& json, const zk::ZnodeImage* before, const zk::Znode
   if (before->has_data && after->has_data && std::max(before->data.size(), after->data.size()) > data_bytes_max) {
     write_differences(json, before->data, after->data);
   }
-  if (before->acl != after->acl && !before->acl.empty() && !after->acl.empty()) {  // An empty one is withheld.
+  // An empty ACL means that it is hidden from the caller.
+  if (before->acl != after->acl && !before->acl.empty() && !after->acl.empty()) {
     json.key("acl_removed").begin_object();
     write_entries(json, history::entries_missing_in(before->acl, after->acl));
     json.end();

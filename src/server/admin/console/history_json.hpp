@@ -1,6 +1,6 @@
 #pragma once
 
-// What the routes about history share: their way to the journal, and their answers (docs/http-api.md).
+// Helpers that the history routes share, to query the journal and to write JSON answers (docs/http-api.md).
 
 #include <cstddef>
 #include <functional>
@@ -13,20 +13,20 @@
 
 namespace quorate::server {
 
-// Asks for a page as the call's caller, from any thread. `then` runs on the main loop. It is destroyed without having
-// run if the call has been refused instead, or if the loop ends. `was_stale`: the server had no leader or was catching
-// up when it was asked.
+// Requests a page of changes with the caller's permissions. Any thread may call it. `then` runs on the main loop, and
+// is never called if the call is refused or the loop ends. `was_stale` is true if the server had no leader or was
+// catching up at the time of the query.
 void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request,
                      std::move_only_function<void(zk::ChangePage, bool was_stale)> then, bool may_refuse = true);
-// The same for a worker thread, which waits. nullopt: it has failed, and has refused the call if it may.
+// The blocking form, for worker threads. On failure it returns nullopt, and refuses the call if `may_refuse` is set.
 [[nodiscard]] std::optional<zk::ChangePage> await_changes(ConsoleApi& api, const ApiCall& call,
                                                           const wire::ChangesRequest& request, bool may_refuse = true);
 
-// The keys "before" and "after", each an object or null. Data beyond `data_bytes_max` is cut off, so further keys say
-// where the two differ (H-520).
+// Writes the keys "before" and "after", each an object or null. Data beyond `data_bytes_max` is truncated, and extra
+// keys then show where the two values differ (H-520).
 void write_sides(JsonWriter& json, const zk::ZnodeImage* before, const zk::ZnodeImage* after,
                  std::size_t data_bytes_max);
-// The keys of a change, into an object that is open.
+// Writes the keys of a change into the JSON object that is currently open.
 void write_change(JsonWriter& json, const zk::Change& change, std::size_t data_bytes_max);
 
 }  // namespace quorate::server

@@ -30,10 +30,11 @@ void write_run(JsonWriter& json, const history::Run& run, std::size_t data_bytes
   json.end();
 }
 
-// A run whose beginning has not been reached in time is left out, because undoing it would restore only a part.
+// If time runs out before the first change of a run (a group of related changes) is read, the run is left out, because
+// undoing it would restore only a part.
 void list_history(ConsoleApi& api, const ApiCall& call, HistoryListing listing) {
   constexpr std::int64_t reading_ms_max = 5000;
-  constexpr std::size_t data_bytes_max = 16U << 20;  // Of all rows together.
+  constexpr std::size_t data_bytes_max = 16U << 20;  // The total for all rows.
   const MonoTime deadline = after_ms(net::monotonic_now(), reading_ms_max);
   history::RunGrouper grouper;
   JsonWriter json(JsonStyle::compact);
@@ -76,8 +77,11 @@ void queue_history(ConsoleApi& api, CallQueue& queue, const ApiCall& call) {
         .only_deletions = call.flag("deletions"),
         .rows_max = static_cast<std::size_t>(call.integer("limit"))};
     queue.add(call, [&api, call, listing](MonoTime too_late) {
-      net::monotonic_now() < too_late ? list_history(api, call, listing)
-                                      : call.fail(503, "Busy", "The server is busy. Try again.");
+      if (net::monotonic_now() < too_late) {
+        list_history(api, call, listing);
+      } else {
+        call.fail(503, "Busy", "The server is busy. Try again.");
+      }
     });
   }
 }

@@ -16,13 +16,14 @@ namespace {
 
 constexpr int loop_check_ms = 50;
 
-// A loop that has ended answers nothing and may keep its sockets open, and the process waits for the calling thread.
+// Every wait must check this. A stopped loop never answers but may keep its sockets open, and the process cannot exit
+// while this thread waits.
 bool is_loop_running(LoopLink& loop) {
   return loop.vitals(net::monotonic_now()).stage == admin::Stage::running;
 }
 
 zk::Options local_options(std::size_t request_bytes_max) {
-  constexpr std::size_t request_bytes_min = 1024;  // The library's.
+  constexpr std::size_t request_bytes_min = 1024;  // The client library's minimum.
   return {.servers = "localhost",
           .session_timeout = zk::Duration(LocalSession::timeout_ms),
           .call_timeout = zk::Duration(LocalSession::timeout_ms),
@@ -73,7 +74,7 @@ void LocalSession::drive_until(const std::function<bool()>& is_done) {
   }
 }
 
-// A refusal closes the server's end, which the handshake notices.
+// If the server refuses the connection, it closes its end of the socket pair, and the handshake fails.
 void LocalSession::connect(client::ConnectionId connection) {
   connection_ = connection;
   std::array<int, 2> ends{};

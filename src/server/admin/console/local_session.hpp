@@ -19,7 +19,7 @@ namespace quorate::server {
 // session on the calling thread, which it blocks, so it belongs on a worker thread.
 class LocalSession {
  public:
-  static constexpr std::int32_t timeout_ms = 10'000;  // Of the session, and of each request.
+  static constexpr std::int32_t timeout_ms = 10'000;  // The timeout of the session and of each request.
 
   // `request_bytes_max` is the server's jute.maxbuffer.
   LocalSession(LoopLink& loop, Caller caller, std::size_t request_bytes_max);
@@ -27,13 +27,14 @@ class LocalSession {
   LocalSession(const LocalSession&) = delete;
   LocalSession& operator=(const LocalSession&) = delete;
 
-  // False: the server gives no session now. A new session has been through the log, so this server then has all that
-  // was acknowledged before.
+  // Returns false if the server grants no session at present. Creating a session goes through the log, so afterwards
+  // this server has applied every write that was acknowledged earlier.
   [[nodiscard]] bool open();
   [[nodiscard]] client::Session& session() { return session_; }
 
-  // Calls `start`, and drives the session until the callback has run. Errors: those of the callback; connection_loss
-  // if the server stops first, and then what `start` has begun must be destroyed before the session is used again.
+  // Calls `start`, drives the session until the callback has run, and returns the callback's result. Fails with
+  // connection_loss if the server stops first. In that case, destroy the started operation before using the session
+  // again.
   template <class T>
   [[nodiscard]] zk::Result<T> run(const std::function<void(zk::Callback<T>)>& start) {
     const auto result = std::make_shared<std::optional<zk::Result<T>>>();
@@ -58,8 +59,8 @@ class LocalSession {
   bool has_been_refused_ = false;
 };
 
-// Runs `task` on the main loop and waits for it, unless the tree is incomplete. After false it may still run,
-// so it must own what it uses.
+// Runs `task` on the main loop and waits for it. Returns false if the tree is incomplete, the wait times out or
+// the loop ends. The task may still run after that, so it must own everything that it uses.
 [[nodiscard]] bool run_on_loop(LoopLink& loop, std::function<void(LoopView&)> task);
 
 }  // namespace quorate::server

@@ -12,7 +12,7 @@
 namespace quorate::server {
 namespace {
 
-// What precedes the sequence number in the names that the libraries give to contenders.
+// The text that a client library puts before the sequence number in a contender's name.
 struct ContenderMark {
   std::string_view ending;
   std::string_view library;
@@ -37,8 +37,8 @@ const ContenderMark* mark_of(std::string_view name) {
   return found == contender_marks.end() ? nullptr : found;
 }
 
-// A semaphore's contender takes the lock P/locks, adds a lease to P/leases, and keeps the lock until there is a slot
-// for that lease. So every lease holds, except one that is newer than its session's place at the head of the lock.
+// A contender for the semaphore P takes the lock P/locks, adds a lease to P/leases, and keeps the lock until a slot is
+// free. So every lease is granted, except one that the current holder of P/locks created after it queued for that lock.
 void join_semaphore(LockState& leases, LockState& waiters) {
   std::ranges::for_each(waiters.contenders, [](LockContender& each) { each.holds = false; });
   if (!waiters.contenders.empty()) {
@@ -94,7 +94,8 @@ class LockSurvey::Line final : public TreeWalk {
 
  private:
   using Place = std::pair<std::int64_t, std::string>;
-  static constexpr std::size_t znodes_a_contender = 3;  // At most, in Quorate's layout.
+  // The most znodes that Quorate's lock recipe creates for one contender.
+  static constexpr std::size_t znodes_a_contender = 3;
 
   Next visit(const tree::Tree& /*tree*/, std::string_view parent, const tree::ChildView& child,
              SliceTimer& /*timer*/) override {
@@ -103,7 +104,8 @@ class LockSurvey::Line final : public TreeWalk {
       return Next::sibling;
     }
     ++znodes_;
-    // Each q_ name either has a bare companion or is one itself.
+    // A contender should count once. Each name with the prefix q_ accounts for one extra znode: either itself, or its
+    // companion without the prefix.
     companions_ += child.name.starts_with("q_") ? 1U : 0U;
     if (const ContenderMark* mark = mark_of(child.name); mark != nullptr && kind_ == "lock") {
       kind_ = mark->kind;
@@ -166,7 +168,7 @@ bool LockSurvey::advance(const tree::Tree& tree, SliceTimer& timer) {
   return is_discovering_ || !unread_.empty();
 }
 
-// True: sessions are left.
+// Returns true if sessions remain to be examined.
 bool LockSurvey::discover(const tree::Tree& tree, SliceTimer& timer) {
   const tree::SessionTable& sessions = tree.sessions();
   while (timer.spend(0)) {

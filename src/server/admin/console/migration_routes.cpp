@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* no_migration = "this server has no migration.source";
 
-// What anybody who may use the console may know. It names no znode.
+// Writes the part of the status that every console user may see. It names no znode.
 void write_migration_summary(JsonWriter& json, LoopView& loop) {
   static constexpr std::array<std::string_view, 5> phases{"none", "copying", "following", "switching", "done"};
   const wire::MigrationState& state = loop.replica.migration();
@@ -127,10 +127,10 @@ std::optional<migrate::SwitchOptions> switch_options_of(const net::http::Request
                                 .timeout_ms = *timeout_ms};
 }
 
-// Acts on the leader. An empty one only asks for the status.
+// An action that runs on the leader. It is null for a command that only reports the status.
 using MigrationAction = std::function<Result<void>(migrate::Coordinator&, const migrate::SwitchOptions&, MonoTime)>;
 
-// Every command answers with the status that follows it.
+// Every command answers with the migration status after its action.
 void add_migration_command(AdminRouter& router, std::string_view name, const MigrationAction& action) {
   const auto handle = [&router, name, action](const net::http::Request& request,
                                               const net::http::Responder& responder) {
@@ -179,7 +179,8 @@ void answer_sealer(AdminRouter& router, const net::http::Request& request, const
   }
 }
 
-// Names this server's client ports. If the body is a client's address, it also issues a ticket for that (M-405).
+// Answers with this server's client ports. If the body holds a client's address, it also issues a forwarding ticket for
+// that client (M-405).
 void answer_forwarder(AdminRouter& router, const net::http::Request& request, const net::http::Responder& responder) {
   constexpr std::string_view name = "migration_forward";
   const Result<net::HostPort> named = net::parse_host_port(request.body, 0);

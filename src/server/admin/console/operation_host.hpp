@@ -15,15 +15,15 @@
 
 namespace quorate::server {
 
-// Runs the state machines of src/subtree for one call of the console, in a session with the caller's identity, and
-// words their warnings and errors for the answer. It blocks, as LocalSession does.
+// Runs the state machines of src/subtree for one console call, in a session with the caller's identity, and turns their
+// warnings and errors into the answer. It blocks the calling thread, as LocalSession does.
 class OperationHost final : private subtree::Host {
  public:
-  // `session` may be one that an earlier call of the same caller has left.
+  // Pass `session` to reuse the session of an earlier call by the same caller.
   OperationHost(ConsoleApi& api, ApiCall call, std::unique_ptr<LocalSession> session = nullptr);
 
-  // False: the call has been refused, because it has waited until `too_late` or the server takes no changes. Then
-  // nothing else may be called.
+  // Refuses the call and returns false if `too_late` has passed or the server accepts no changes. No other method may
+  // be called after a failure.
   [[nodiscard]] bool open(MonoTime too_late);
   [[nodiscard]] subtree::Context& context() { return *context_; }
   // Nothing else may be called afterwards.
@@ -38,13 +38,13 @@ class OperationHost final : private subtree::Host {
     return run<void>([&machine](zk::Callback<void> done) { machine.start(std::move(done)); });
   }
 
-  // The ACL of an existing znode with its password hashes, whatever the caller may read. Errors: no_node, and
+  // Returns a znode's ACL with its password hashes, regardless of the caller's permissions. Fails with no_node, or with
   // connection_loss if the main loop does not answer.
   [[nodiscard]] zk::Result<zk::Acl> whole_acl_of(const std::string& path);
 
   // Adds the key "warnings", and answers the call.
   void reply(JsonWriter& json) const;
-  // `addition` is empty, or sentences with a space before them.
+  // `addition` is appended to the message, so it must be empty or begin with a space.
   void fail(const zk::Error& error, std::string_view addition = {}) const;
 
  private:
@@ -57,7 +57,7 @@ class OperationHost final : private subtree::Host {
   std::vector<std::string> warnings_;
 };
 
-// A message of the pure modules as a sentence.
+// Capitalizes an internal error message and appends a full stop.
 [[nodiscard]] std::string as_sentence(std::string message);
 
 }  // namespace quorate::server

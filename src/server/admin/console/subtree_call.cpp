@@ -23,7 +23,8 @@ zk::Result<dump::DumpImages> images_of_dump(std::string_view text, const Subtree
     text.remove_prefix(piece.size());
     return std::string(piece);
   };
-  // Every znode's path begins with the root's, and no record is shorter than this.
+  // Estimate the memory for paths before parsing. Each record takes at least this many bytes of text, and gets the
+  // root's path as a prefix.
   constexpr std::size_t record_bytes_min = 12;
   const auto records_max =
       std::min<std::size_t>(static_cast<std::size_t>(std::ranges::count(text, '{')), text.size() / record_bytes_min);

@@ -15,21 +15,21 @@ class SubtreeCall {
  public:
   struct Wanted {
     std::string path{};
-    std::int64_t czxid = -1;  // Of `path` as the caller saw it; -1: any.
-    bool with_acls = true;    // Otherwise a new znode gets the ACL of its parent.
+    std::int64_t czxid = -1;  // The czxid that `path` must have, or -1 for any.
+    bool with_acls = true;    // If false, a new znode gets the ACL of its parent.
     bool is_dry_run = false;
   };
 
   SubtreeCall(ConsoleApi& api, ApiCall call, Wanted wanted);
 
-  // As OperationHost::open().
+  // See OperationHost::open().
   [[nodiscard]] bool open(MonoTime too_late) { return host_.open(too_late); }
 
   // These return whether they have succeeded.
   bool import_dump(std::string_view text, bool overwrites);
   bool copy(const std::string& to);
   bool move(const std::string& to);
-  // `aversion` is compared with that of the root.
+  // `aversion` is the expected ACL version of the subtree's root.
   bool set_acl(const zk::Acl& acl, std::int32_t aversion, bool is_recursive);
 
  private:

@@ -18,7 +18,7 @@
 namespace quorate::server {
 namespace {
 
-// Each connection to the admin port may hold one export that its client does not read.
+// Bounds memory use, because every admin connection may buffer one export that its client does not read.
 constexpr std::size_t export_bytes_max = 8U << 20;
 
 // Copies a subtree out of the tree.
@@ -26,7 +26,7 @@ class ExportWalk final : public TreeWalk {
  public:
   ExportWalk(const std::string& root, const Caller& caller) : TreeWalk(root, caller), reader_(caller) {}
 
-  // True: there is more to do.
+  // Returns true if there is more to do.
   bool proceed(const tree::Tree& tree, SliceTimer& timer) {
     if (found.empty() && (!take(tree, root(), timer) || found.empty())) {
       return false;
@@ -59,7 +59,7 @@ class ExportWalk final : public TreeWalk {
     bytes_ = 0;
   }
 
-  // False: the walk must end.
+  // Copies one znode. Returns false if the walk must end.
   bool take(const tree::Tree& tree, const std::string& path, SliceTimer& timer) {
     const std::optional<tree::ZnodeView> view = tree.find(path);
     const std::optional<tree::ZnodeState> state = tree.state_of(path);

@@ -7,9 +7,9 @@
 
 namespace quorate::server {
 
-// The most that one call of the console takes.
+// Limits on the subtree that one console call may handle.
 inline constexpr std::size_t console_znodes_max = 50'000;
-inline constexpr std::size_t console_subtree_bytes_max = 16U << 20;  // Of paths, values and ACLs.
+inline constexpr std::size_t console_subtree_bytes_max = 16U << 20;  // Counts paths, values and ACLs.
 
 // Answers a call with the dump of a subtree, apart from /zookeeper if `root` is "/". It reads this server's tree in
 // slices and with the caller's permissions, so it needs no quorum, and is not a snapshot. It blocks.

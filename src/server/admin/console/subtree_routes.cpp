@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t edited_acl_entries_max = 1000;
 
-// Runs these calls one after the other, because each may hold a whole subtree in memory.
+// Runs subtree calls one at a time, because each may hold a whole subtree in memory.
 class SubtreeQueue {
  public:
   explicit SubtreeQueue(ConsoleApi& api) : api_(api) {}
@@ -49,18 +49,22 @@ class SubtreeQueue {
   void add_export(const ApiCall& call) {
     if (const std::optional<std::string> path = call.path()) {
       calls_.add(call, [this, call, root = *path, with_acls = !call.flag("no_acl")](MonoTime too_late) {
-        net::monotonic_now() < too_late ? export_subtree(api_, call, root, with_acls)
-                                        : call.fail(503, "Unavailable", "The server is busy. Try again.");
+        if (net::monotonic_now() < too_late) {
+          export_subtree(api_, call, root, with_acls);
+        } else {
+          call.fail(503, "Unavailable", "The server is busy. Try again.");
+        }
       });
     }
   }
 
  private:
   ConsoleApi& api_;
-  CallQueue calls_{"subtrees"};  // Last: its tasks use the rest.
+  CallQueue calls_{"subtrees"};  // Declared last, because its tasks use the other members.
 };
 
-// One entry on each line, because an id may contain commas. It refuses the call if it returns nullopt.
+// Parses an ACL with one entry per line, since an id may contain commas. On error it refuses the call and returns
+// nullopt.
 std::optional<zk::Acl> acl_parameter(const ApiCall& call) {
   zk::Acl acl;
   std::string fault;
@@ -110,7 +114,7 @@ void show_whole_acl(const ApiCall& call, const std::string& path, const tree::Tr
   call.reply(json);
 }
 
-// A browser hashes only on HTTPS and localhost, and does not know the server's algorithm.
+// The server does the hashing, because a browser can hash only on HTTPS or localhost, and does not know the algorithm.
 void hash_password(const ApiCall& call, const Config& config) {
   const std::string_view user = call.parameter("user").value_or("");
   const std::string_view password = call.parameter("password").value_or("");

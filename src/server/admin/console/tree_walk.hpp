@@ -18,7 +18,7 @@ class SliceTimer {
  public:
   explicit SliceTimer(MonoTime until) : until_(until) {}
 
-  // Counts an item for which `bytes` were read. False: the time is over, from now on.
+  // Counts an item for which `bytes` were read. Returns false once the time slice is over.
   bool spend(std::size_t bytes);
   [[nodiscard]] bool is_over() const { return is_over_; }
 
@@ -40,11 +40,11 @@ class TreeWalk {
   TreeWalk(const TreeWalk&) = delete;
   TreeWalk& operator=(const TreeWalk&) = delete;
 
-  // True: the time is over, and there is more to do.
+  // Returns true if the time slice has ended with work left.
   bool advance(const tree::Tree& tree, SliceTimer& timer);
 
   [[nodiscard]] const std::string& root() const { return root_; }
-  // Why the root cannot be listed: no_node or no_auth. Otherwise ok.
+  // Returns no_node or no_auth if the root cannot be listed, and ok otherwise.
   [[nodiscard]] tree::Status status() const { return status_; }
   [[nodiscard]] bool is_complete() const { return is_complete_; }
 
@@ -54,7 +54,7 @@ class TreeWalk {
   // `descend` is obeyed if the child has children and the caller may read it. `stop` ends the walk incomplete.
   virtual Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
                      SliceTimer& timer) = 0;
-  // The walk starts again: forget what was found.
+  // Called when the walk restarts. It must discard the results so far.
   virtual void forget() = 0;
 
   [[nodiscard]] bool may_read(const tree::Tree& tree, tree::AclId acl) const {
@@ -63,17 +63,18 @@ class TreeWalk {
 
  private:
   bool resume(const tree::Tree& tree);
-  // Goes on in the current directory. False: the walk has ended.
+  // Continues with the children of directory_. Returns false when the walk has ended.
   bool step(const tree::Tree& tree, SliceTimer& timer);
   [[nodiscard]] std::string position() const { return after_.empty() ? directory_ : child_path(directory_, after_); }
 
   const std::string root_;
   const Caller caller_;
-  const std::vector<tree::Identity> credentials_;  // Views of caller_.
+  const std::vector<tree::Identity> credentials_;  // These point into caller_.
   std::string directory_;
-  std::string after_;  // The child of directory_ that was visited last; empty: none.
+  std::string after_;  // The child of directory_ that was visited last, or empty.
   bool is_paused_ = false;
-  Zxid position_czxid_{};  // A znode that was created anew under the same name has another place among its siblings.
+  // Detects that the znode at the position was recreated during a pause, which moves it among its siblings.
+  Zxid position_czxid_{};
   int restarts_ = 0;
   tree::Status status_ = tree::Status::ok;
   bool is_complete_ = false;

@@ -99,7 +99,8 @@ bool UndoCall::make_plan(MonoTime too_late) {
     default:
       call_.fail(400, "BadArguments", as_sentence(planned.error().message));
   }
-  return planned && !has_failed_read_;  // Even a read that was only for advice has refused the call.
+  // Any failed read has already refused the call, even if the plan did not depend on it.
+  return planned && !has_failed_read_;
 }
 
 void UndoCall::show_plan(MonoTime too_late) {

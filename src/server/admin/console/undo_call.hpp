@@ -16,13 +16,13 @@ class UndoCall {
 
   UndoCall(ConsoleApi& api, ApiCall call, const Wanted& wanted);
 
-  // Both refuse a call that has waited until `too_late`.
+  // This and apply() refuse the call if `too_late` has passed.
   void show_plan(MonoTime too_late);
   // Refuses if the plan is no longer the one that `fingerprint` names.
   void apply(MonoTime too_late, std::uint64_t fingerprint);
 
  private:
-  // False: the call has been refused.
+  // Returns false after refusing the call.
   bool make_plan(MonoTime too_late);
   // Reads the history once more, and writes what still differs.
   void write_outcome(JsonWriter& json);
@@ -33,7 +33,7 @@ class UndoCall {
   const std::string path_;
   MonoTime deadline_{};
   bool has_failed_read_ = false;
-  bool is_applied_ = false;  // From then on, a failed read must not refuse the call.
+  bool is_applied_ = false;  // Once the undo is applied, a failed read must not refuse the call.
   history::UndoSearch search_;
 };
 

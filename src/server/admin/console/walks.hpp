@@ -1,6 +1,6 @@
 #pragma once
 
-// The walks behind the Data page: a page of children, a search, and a batch of a recursive delete.
+// The tree walks behind the console's Data page: listing a page of children, and searching.
 
 #include <cstddef>
 #include <optional>
@@ -13,7 +13,7 @@
 
 namespace quorate::server {
 
-inline constexpr std::size_t listed_bytes_max = 1U << 20;  // Of the names or paths in one answer.
+inline constexpr std::size_t listed_bytes_max = 1U << 20;  // The total size of the names or paths in one answer.
 
 // The first children in byte order whose names follow `after`. The tree keeps no such order, so each page reads all
 // names and keeps the smallest; in return a page needs no state on the server, and no change can invalidate `after`.
@@ -61,7 +61,7 @@ class TreeSearch final : public TreeWalk {
   const std::size_t limit_;
   std::vector<Match> matches_;
   std::size_t match_bytes_ = 0;
-  std::size_t visits_ = 0;  // This and the next go on counting after a restart.
+  std::size_t visits_ = 0;  // This and data_bytes_ are not reset when the walk restarts.
   std::size_t data_bytes_ = 0;
 };
 

@@ -22,7 +22,7 @@ class Walks : public tree::TickingTree {
     ASSERT_EQ(tree.create(next(), {.path = path, .data = "", .acl = tree::open_list}).status, tree::Status::ok);
   }
   void drop(const std::string& path) { ASSERT_EQ(tree.remove(next(), {.path = path}).status, tree::Status::ok); }
-  // The shortest slice there is: its time is over when the clock is first read.
+  // Runs the shortest possible slice, which ends at the first check of the clock.
   bool slice(TreeWalk& walk) {
     SliceTimer timer(MonoTime{});
     return walk.advance(tree, timer);

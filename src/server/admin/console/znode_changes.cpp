@@ -38,12 +38,13 @@ class ChangeQueue {
 
  private:
   ConsoleApi& api_;
-  std::unique_ptr<LocalSession> paused_;  // Of a delete that is not done. It expires unless that goes on.
-  std::string paused_key_;                // Whose delete of what it is.
-  CallQueue calls_{"console"};            // Last: its tasks use the rest.
+  // The session of an unfinished delete. It expires unless the delete is continued.
+  std::unique_ptr<LocalSession> paused_;
+  std::string paused_key_;      // Identifies the caller and the path of that delete.
+  CallQueue calls_{"console"};  // Declared last, because its tasks use the other members.
 };
 
-// It refuses the call if it returns nullopt.
+// Returns the value given as data or data_hex. On error it refuses the call and returns nullopt.
 std::optional<std::string> data_parameter(const ApiCall& call, bool is_required) {
   const std::optional<std::string_view> text = call.parameter("data");
   const std::optional<std::string_view> hex = call.parameter("data_hex");

@@ -82,8 +82,16 @@ void write_acl(JsonWriter& json, tree::AclView acl) {
 void write_bytes(JsonWriter& json, std::optional<std::string_view> data) {
   std::string storage;
   const bool is_text = data && as_utf8(*data, storage) == *data;
-  is_text ? json.field("data", *data) : json.field("data", nullptr);
-  data && !is_text ? json.field("data_hex", bytes_to_hex(*data)) : json.field("data_hex", nullptr);
+  if (is_text) {
+    json.field("data", *data);
+  } else {
+    json.field("data", nullptr);
+  }
+  if (data && !is_text) {
+    json.field("data_hex", bytes_to_hex(*data));
+  } else {
+    json.field("data_hex", nullptr);
+  }
 }
 
 void write_data(JsonWriter& json, std::optional<std::string_view> data, bool is_null) {

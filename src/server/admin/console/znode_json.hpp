@@ -1,6 +1,6 @@
 #pragma once
 
-// What the routes about znodes share in their answers.
+// Helpers that the znode routes share to write their JSON answers.
 
 #include <cstdint>
 #include <optional>
@@ -19,19 +19,19 @@ namespace quorate::server {
 // Answers with ZooKeeper's name for `status`, which is not ok, and a sentence about `path`.
 void fail_with(const ApiCall& call, tree::Status status, std::string_view path, std::string_view addition = {});
 
-// The key "stat".
+// Writes the key "stat".
 void write_stat(JsonWriter& json, const tree::Stat& stat);
 
-// An array of names such as "read".
+// Writes the permission bits as an array of names such as "read".
 void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits);
-// The keys "acl", without password hashes, and "acl_entries".
+// Writes the keys "acl", without password hashes, and "acl_entries".
 void write_acl(JsonWriter& json, tree::AclView acl);
-// The keys "data", if it is UTF-8, and "data_hex", if it is not. Both are null without data.
+// Writes UTF-8 data under the key "data", and any other data under "data_hex". Both keys are null without data.
 void write_bytes(JsonWriter& json, std::optional<std::string_view> data);
-// The same, and "data_null", which tells a null value from one that is withheld.
+// Like write_bytes(), but adds "data_null", which distinguishes a null value from one that is withheld.
 void write_data(JsonWriter& json, std::optional<std::string_view> data, bool is_null);
 
-// This server has no leader or has not caught up, so what it reads may be out of date.
+// Returns true if this server has no leader or has not caught up, so that its reads may be out of date.
 [[nodiscard]] bool is_stale(const LoopView& loop);
 
 }  // namespace quorate::server

@@ -22,7 +22,7 @@ std::string_view kind_of(const tree::Stat& stat, const tree::Expiry& expiry) {
   return expiry.is_container ? "container" : expiry.ttl_ms > 0 ? "ttl" : "persistent";
 }
 
-// As getACL, it needs the permission to read or to administer; the data needs the first.
+// Like getACL, this needs the read or the admin permission. The data is included only with the read permission.
 void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, LoopView& loop) {
   const tree::Tree& tree = loop.replica.tree();
   const std::optional<tree::ZnodeView> znode = tree.find(path);
@@ -38,7 +38,11 @@ void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, L
   JsonWriter json;
   json.field("path", path);
   json.field("kind", kind_of(znode->stat, expiry));
-  expiry.ttl_ms > 0 ? json.field("ttl_ms", expiry.ttl_ms) : json.field("ttl_ms", nullptr);
+  if (expiry.ttl_ms > 0) {
+    json.field("ttl_ms", expiry.ttl_ms);
+  } else {
+    json.field("ttl_ms", nullptr);
+  }
   write_stat(json, znode->stat);
   write_acl(json, tree.acls().entries(znode->acl));
   write_permissions(json, "granted", granted);
@@ -49,9 +53,13 @@ void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, L
   if ((granted & tree::permission::read) != 0) {
     data = history::head_of(znode->data, shown_data_bytes_max);
   }
-  data ? json.field("descendants", tree.count_descendants(path).value_or(0)) : json.field("descendants", nullptr);
+  if (data) {
+    json.field("descendants", tree.count_descendants(path).value_or(0));
+  } else {
+    json.field("descendants", nullptr);
+  }
   json.field("data_truncated", data && data->size() < znode->data.size());
-  // Encoding a large value takes milliseconds, which the main loop does not have.
+  // Encode on the HTTP thread, because a large value would block the main loop for milliseconds.
   api.router().service().post(
       [call, answer = std::move(json), value = std::move(data), has_null = is_null(znode->data)]() mutable {
         write_data(answer, value, has_null);
@@ -79,7 +87,11 @@ void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree
     json.end();
   }
   json.end();
-  page.has_more() ? json.field("next", *page.names().rbegin()) : json.field("next", nullptr);
+  if (page.has_more()) {
+    json.field("next", *page.names().rbegin());
+  } else {
+    json.field("next", nullptr);
+  }
   json.field("complete", page.is_complete());
   call.reply(json);
 }
@@ -107,8 +119,11 @@ void walk_then_answer(ConsoleApi& api, const ApiCall& call, const std::shared_pt
     if (walk->advance(loop.replica.tree(), timer)) {
       return true;
     }
-    walk->status() == tree::Status::ok ? answer(call, *walk, loop.replica.tree())
-                                       : fail_with(call, walk->status(), walk->root());
+    if (walk->status() == tree::Status::ok) {
+      answer(call, *walk, loop.replica.tree());
+    } else {
+      fail_with(call, walk->status(), walk->root());
+    }
     return false;
   });
 }

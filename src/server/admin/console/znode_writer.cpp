@@ -43,7 +43,7 @@ bool ZnodeWriter::open(MonoTime too_late) {
   return is_open;
 }
 
-// It looks at the tree, because a caller who may change a znode need not be allowed to read it.
+// Reads the tree directly instead of through the session, because the caller may lack the read permission.
 bool ZnodeWriter::is_created_by(Zxid czxid) {
   czxid_ = raw(czxid);
   const auto is_other = std::make_shared<bool>(false);
@@ -110,7 +110,7 @@ std::unique_ptr<LocalSession> ZnodeWriter::take_paused_session() {
   return is_paused_ ? host_.take_session() : nullptr;
 }
 
-// The paths have been checked, so a large request that the library calls invalid is too large.
+// The paths are known to be valid, so bad_arguments for a large request means that it exceeds the size limit.
 void ZnodeWriter::refuse(const zk::Error& error, std::size_t data_bytes, std::string_view addition) {
   api_.audit(call_.caller(), operation_, false, path_);
   const std::size_t limit = api_.router().config().frame_bytes_max;

@@ -13,18 +13,18 @@ namespace quorate::server {
 class ZnodeWriter {
  public:
   enum class NewAcl : std::uint8_t { parent, open, creator };
-  static constexpr std::int64_t deleting_ms = 1000;  // One call deletes for so long, and then reports its progress.
+  static constexpr std::int64_t deleting_ms = 1000;  // One call deletes for this long, and then reports its progress.
 
-  // `operation` names the change in the audit log. `session` is as for OperationHost.
+  // `operation` names the change in the audit log. `session` is the session of an earlier call to reuse, or null.
   ZnodeWriter(ConsoleApi& api, ApiCall call, std::string_view operation, std::string path,
               std::unique_ptr<LocalSession> session);
 
-  // False: the call has been refused, and nothing else may be called. A change that has waited until `too_late` is
-  // refused, because its client may have given up.
+  // Returns false after refusing the call, and then no other method may be called. A change is refused once `too_late`
+  // has passed, because its client may have given up.
   [[nodiscard]] bool open(MonoTime too_late);
 
-  // A znode that was deleted and created again starts at version 0, so a version does not tell it from the one that the
-  // caller has seen. False: it has another czxid, and the call has been refused.
+  // Refuses the call and returns false if the znode has another czxid. A version check cannot detect that a znode was
+  // deleted and recreated, because the new znode starts again at version 0.
   [[nodiscard]] bool is_created_by(Zxid czxid);
 
   void create(const std::string& data, zk::CreateMode mode, NewAcl acl);
@@ -32,8 +32,8 @@ class ZnodeWriter {
   // Refuses if the znode has another version or more than `descendants_max` descendants.
   void remove(std::int32_t version, std::int64_t descendants_max);
 
-  // The session of a delete that is not done, and otherwise null. If the next call goes on in it, the history shows
-  // one command.
+  // Returns the session if a delete is unfinished, and null otherwise. If the next call continues the delete in that
+  // session, the history shows both parts as one command.
   [[nodiscard]] std::unique_ptr<LocalSession> take_paused_session();
 
  private:
@@ -43,7 +43,7 @@ class ZnodeWriter {
   ConsoleApi& api_;
   const ApiCall call_;
   const std::string_view operation_;
-  std::string path_;  // After a create, with its sequence number.
+  std::string path_;  // After a sequential create, it includes the sequence number.
   std::int64_t czxid_ = -1;
   bool is_paused_ = false;
   OperationHost host_;

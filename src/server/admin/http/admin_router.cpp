@@ -44,7 +44,11 @@ std::vector<std::string> own_host_names(const Config& config) {
 
 Response command_response(std::string_view command, JsonWriter& data, std::string_view error) {
   data.field("command", command);
-  error.empty() ? data.field("error", nullptr) : data.field("error", error);
+  if (error.empty()) {
+    data.field("error", nullptr);
+  } else {
+    data.field("error", error);
+  }
   return net::http::json_response(200, data.finish());
 }
 
@@ -119,10 +123,14 @@ void AdminRouter::run_for_super_user(const AdminCommand& command, const Request&
       refuse(command.names.front(), *kept, responder, decision.status, decision.error);
     }
   };
-  is_password ? authenticator_.in_turn(request, decision.status != 200, conclude) : conclude();
+  if (is_password) {
+    authenticator_.in_turn(request, decision.status != 200, conclude);
+  } else {
+    conclude();
+  }
 }
 
-// Scrapers reach a server under any name, so only a browser is held to the names that the console accepts.
+// The Host header is checked only for browsers, because monitoring tools may reach a server under any name.
 void AdminRouter::run_for_clients(const AdminCommand& command, const Request& request, const Responder& responder) {
   if (web::is_from_browser(request) && !has_known_host(request)) {
     refuse(command.names.front(), request, responder, 403,

@@ -28,10 +28,11 @@ namespace quorate::server {
 // A command under admin.commandURL.
 struct AdminCommand {
   std::vector<std::string_view> names;  // The primary name, then aliases. They must be literals.
-  std::string_view method = "GET";      // A GET command also takes POST, and HEAD unless it is the super user's.
+  // A GET command also accepts POST. It accepts HEAD too, unless it requires the super user.
+  std::string_view method = "GET";
   Access access = Access::super_user;
   net::http::Handler handler;
-  bool is_audited = true;  // False for a command of the super user that is polled and changes nothing by itself.
+  bool is_audited = true;  // False for super user commands that are polled and change nothing by themselves.
 };
 
 // The answer of a command: the keys in `data`, then "command" and "error", which is null if `error` is empty.
@@ -50,12 +51,12 @@ class AdminRouter {
   AdminRouter(const AdminRouter&) = delete;
   AdminRouter& operator=(const AdminRouter&) = delete;
 
-  // For anyone, on the admin port. See net::http::Router for the form of `path`.
+  // Adds a route to the admin port that needs no login. See net::http::Router for the form of `path`.
   void add_open(std::string method, std::string path, net::http::Handler handler);
   void add_command(const AdminCommand& command);
-  // For anyone, on the admin port and the metrics ports.
+  // Adds a route that needs no login to the admin port and the metrics ports.
   void add_to_all_ports(const std::string& path, const net::http::Handler& handler);
-  // Lists a route that a handler of add_open() dispatches and guards itself.
+  // Records a route in routes() only. An add_open() handler must dispatch it and check its access.
   void note_route(const std::string& path, Access access) { routes_[path] = access; }
   // Says which requests to the admin port may wait for an event; see net::http::Port.
   void set_long_polls(RequestTest is_long_poll) { is_long_poll_ = std::move(is_long_poll); }
@@ -66,7 +67,7 @@ class AdminRouter {
   // Collects a status snapshot without pausing any loop, and passes it to `then` on the HTTP thread. While no loop
   // runs, the snapshot says that the server is not serving, and has only the version and the environment.
   void with_status(const admin::Parts& parts, const StatusReceiver& then);
-  // The same from the main loop.
+  // The same, for callers that are already on the main loop.
   void with_status(LoopView& view, const admin::Parts& parts, const StatusReceiver& then);
 
   [[nodiscard]] const Config& config() const { return reading_.config; }
@@ -76,9 +77,9 @@ class AdminRouter {
   [[nodiscard]] LoopScans& scans() { return scans_; }
   [[nodiscard]] const LoginRules& login_rules() const { return login_rules_; }
   [[nodiscard]] Authenticator& authenticator() { return authenticator_; }
-  // When the last backup was sent, in seconds since 1970; 0: none yet. Any thread may use it.
+  // When the last backup was sent, in seconds since 1970, or 0 if none was. Any thread may use it.
   [[nodiscard]] const std::shared_ptr<std::atomic<std::int64_t>>& backup_seconds() const { return backup_seconds_; }
-  // Whether the Host header names this server, which it does not after DNS rebinding.
+  // Whether the Host header names this server. This check defeats DNS rebinding.
   [[nodiscard]] bool has_known_host(const net::http::Request& request) const;
 
   void route(bool is_admin_port, const net::http::Request& request, const net::http::Responder& responder) const;
@@ -104,7 +105,7 @@ class AdminRouter {
   host::LineLimit refusal_lines_;
   net::http::Router admin_routes_;
   net::http::Router metrics_routes_;
-  std::map<std::string_view, AdminCommand> commands_;  // Under each of their names.
+  std::map<std::string_view, AdminCommand> commands_;  // Each command appears under its name and under each alias.
   std::map<std::string, Access> routes_;
   RequestTest is_long_poll_;
   std::shared_ptr<std::atomic<std::int64_t>> backup_seconds_ = std::make_shared<std::atomic<std::int64_t>>(0);
@@ -116,7 +117,7 @@ class AdminRouter {
 void add_admin_commands(AdminRouter& router);
 // /metrics, /livez, /readyz and /startupz, on every HTTP port. The probes never wait for the main loop.
 void add_monitoring_routes(AdminRouter& router);
-// The admin command `snapshot` (operations 3.3): has a snapshot written and streams its file to the super user.
+// The admin command `snapshot` (operations 3.3), which takes a snapshot and streams its file to the super user.
 void add_snapshot_command(AdminRouter& router);
 // The admin commands of `quorate migrate`.
 void add_migration_commands(AdminRouter& router);

@@ -15,19 +15,20 @@ namespace quorate::server {
 
 namespace {
 
-constexpr int http_backlog = 2048;  // All followers of the change feed may connect at once.
+constexpr int http_backlog = 2048;  // All clients of the change feed may connect at once.
 constexpr std::int64_t http_retry_ms = 1000;
 constexpr std::int64_t http_warning_interval_ms = 600'000;
 constexpr std::int64_t http_name_poll_ms = 20;
 
-// All addresses or none, so that a client never reaches two different servers under one name. An address that this
-// machine does not have, such as that of IPv6, is left out.
+// Fails if the port is in use on any of the addresses, so that one host name never leads to two different servers.
+// Addresses that this machine lacks, such as IPv6 ones, are skipped.
 Result<std::vector<net::Listener>> open_http_listeners(const std::vector<net::Address>& addresses) {
   std::vector<net::Listener> listeners;
   Error trouble{.code = ErrorCode::not_found, .message = "the host has no address"};
   for (net::Address address : addresses) {
     if (!listeners.empty()) {
-      address.set_port(listeners.front().address().port());  // Port 0 is chosen once.
+      // If the system chose the port, use the same one on all addresses.
+      address.set_port(listeners.front().address().port());
     }
     Result<net::Listener> listener = net::Listener::open(address, http_backlog);
     if (listener) {

@@ -19,8 +19,8 @@
 
 namespace quorate::server {
 
-// The HTTP ports of a server process, on a thread of their own. It starts before the data is loaded, so that the probes
-// answer at every stage. A port that cannot be opened is a warning and is tried again every second.
+// Serves the HTTP ports on a dedicated thread. It starts before the data is loaded, so that the probes answer at every
+// stage. If a port cannot be opened, it logs a warning and retries every second.
 class AdminServer {
  public:
   // Fails only if the key stores for HTTPS cannot be loaded. Without a configured port, no thread is started.
@@ -47,7 +47,7 @@ class AdminServer {
   LoopLink link_;
   net::http::Service service_;
   AdminRouter router_;
-  std::vector<MonoTime> next_warnings_;  // By port.
+  std::vector<MonoTime> next_warnings_;  // Indexed like the configured ports.
   host::LineLimit complaints_;
   std::thread thread_;
 };

@@ -56,9 +56,9 @@ void Authenticator::identify(const net::http::Request& request, const Receiver& 
   }
 }
 
-// Basic names no scheme, so the password chooses between SASL and digest, as one attempt. A proxy in front of the port
-// may have a login of its own, whose header it passes on. So a user whom the cluster does not know is anonymous, unless
-// the server requires a login.
+// HTTP Basic does not name a ZooKeeper scheme, so the password is tried for both SASL and digest, which counts as one
+// attempt. A proxy in front of the port may pass on the header of its own login. Therefore an unknown user is treated
+// as anonymous, unless the server requires a login.
 void Authenticator::verify_basic(const net::http::Request& request, const std::string& secret, const Receiver& then) {
   const Caller anonymous{.ip = request.peer_host};
   const std::string user = secret.substr(0, secret.find(':'));
@@ -114,7 +114,8 @@ void Authenticator::verify_by_acls(const Caller& caller, std::size_t bytes, Unkn
     if (!has_room(caller.ip, bytes)) {  // Other attempts have failed during the lookup.
       then(std::unexpected(too_many_logins));
     } else if (found && *found == Match::named) {
-      // A guesser can put its guesses into an ACL, so further passwords of one user count even if they are accepted.
+      // An attacker can put guessed passwords into an ACL, so additional passwords of one user are throttled even when
+      // they are accepted.
       wait_until(passwords_.digest_turn(caller.ip, id, now), bytes, [then, caller] { then(caller); });
     } else if (found && *found == Match::unknown_user && unknown == UnknownUser::anonymous) {
       then(Caller{.ip = caller.ip});

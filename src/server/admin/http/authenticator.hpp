@@ -25,39 +25,41 @@ namespace quorate::server {
 // The scheme of the Authorization header in lower case, and what follows it.
 [[nodiscard]] std::pair<std::string, std::string_view> authorization_of(const net::http::Request& request);
 
-// The "user:password" of HTTP Basic. nullopt also for a browser, which sends by itself what it has once sent to a proxy
-// in front of the port, even for a foreign page.
+// Returns the "user:password" of HTTP Basic, if any. It is ignored in requests from browsers, because a browser that
+// has logged in to a proxy in front of this port resends the credentials automatically, even for another site's page.
 [[nodiscard]] std::optional<std::string> basic_secret_of(const net::http::Request& request);
 
-// Finds out who sent a request to the admin port, and makes the password attempts of an address that has failed too
-// often wait for their turn. Certificates and tokens never wait. HTTP thread only.
+// Authenticates requests to the admin port. Password attempts from an address with too many failures are delayed.
+// Certificates and tokens are never delayed. HTTP thread only.
 class Authenticator {
  public:
   using Outcome = std::expected<Caller, HttpRefusal>;
-  // Is called on the HTTP thread, at once or later.
+  // Called on the HTTP thread, at once or later.
   using Receiver = std::function<void(const Outcome&)>;
 
-  static constexpr std::int64_t failures_budget = 10;  // Of one address.
-  // The failures that fit into it are fewer than the port's connections.
+  static constexpr std::int64_t failures_budget = 10;  // Failures that one address may have before it is delayed.
+  // The longest delay. It is short enough that one address's delayed attempts cannot occupy all of the port's
+  // connections.
   static constexpr std::int64_t wait_ms_max = 10'000;
-  static constexpr std::size_t waiting_bytes_max = 64U << 20;  // Of the requests that wait, from all addresses.
+  static constexpr std::size_t waiting_bytes_max = 64U << 20;  // The total size of all delayed requests.
 
   Authenticator(const Config& config, net::http::Service& service, LoopScans& scans, const LoginRules& rules)
       : config_(config), service_(service), lookups_(service, scans), rules_(rules) {}
 
-  // By the Authorization header. Without one, the caller is anonymous.
+  // Identifies the caller by the Authorization header. Without one, the caller is anonymous.
   void identify(const net::http::Request& request, const Receiver& then);
-  // By `secret`, which is "user:password", or by the request's certificate.
+  // Identifies the caller by `secret`, which is "user:password", or by the request's certificate.
   void verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
               const Receiver& then);
   [[nodiscard]] LoginTable& logins() { return logins_; }
 
-  // For a password that is checked elsewhere: ask has_room() before the check, and act on its result in `then`.
+  // These two throttle a password that is checked elsewhere. Call has_room() before the check and in_turn() after it,
+  // and act on the check's result only in `then`.
   [[nodiscard]] bool has_room(const net::http::Request& request);
   void in_turn(const net::http::Request& request, bool is_failure, std::function<void()> then);
 
  private:
-  // What becomes of a digest login whose user no ACL names.
+  // How to treat a digest login whose user appears in no ACL.
   enum class UnknownUser : std::uint8_t { refused, anonymous };
 
   void verify_basic(const net::http::Request& request, const std::string& secret, const Receiver& then);

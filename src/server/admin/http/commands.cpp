@@ -33,7 +33,8 @@ void add_status_command(AdminRouter& router, const admin::StatusCommand& command
       {.names = command.names, .access = shows_paths ? Access::znodes : Access::anyone, .handler = handler});
 }
 
-// The answer waits for a status snapshot, which passes through every client loop after the change has.
+// The answer waits for a status snapshot taken after the change. That ensures that every client loop has seen the
+// change.
 void change_then_answer(AdminRouter& router, std::string_view name, const Responder& responder,
                         std::function<void(LoopView&)> change,
                         void (*write)(const admin::Snapshot&, JsonWriter&) = nullptr) {
@@ -74,7 +75,8 @@ void add_trace_mask_command(AdminRouter& router) {
   router.add_command({.names = {"set_trace_mask", "stmk"}, .access = Access::super_user, .handler = handler});
 }
 
-// Both show the settings as check-config does, with secrets hidden; the file's text could hold some under any key.
+// Both commands show the parsed settings with secrets hidden, as check-config does. The raw file is not shown, because
+// any key in it could hold a secret.
 void add_settings_commands(AdminRouter& router) {
   const auto initial = [&router](const Request& /*request*/, const Responder& responder) {
     std::string text;
@@ -136,7 +138,7 @@ void add_degradation_commands(AdminRouter& router) {
       if (wanted == replica::Degradation::drained) {
         hand_over_leadership(loop);
       }
-      router.loop().report(loop);  // So that /readyz agrees with the answer.
+      router.loop().report(loop);  // Publish the new level now, so that /readyz agrees with the answer.
     };
     change_then_answer(router, "set_degradation", responder, change, write_degradation);
   };

@@ -14,7 +14,7 @@ class DigestScan {
  public:
   explicit DigestScan(std::string id) : id_(std::move(id)) {}
 
-  // nullopt: the clock has passed `until`; call it again.
+  // Returns nullopt if `until` has passed before the scan is finished. Call it again to continue.
   std::optional<DigestLookups::Match> proceed(const tree::AclTable& acls, MonoTime until) {
     const tree::Identity wanted{.scheme = "digest", .id = id_};
     while (next_ < acls.id_end()) {
@@ -68,7 +68,8 @@ void DigestLookups::start_queued() {
     scans_.start(
         [conclude, scan = DigestScan(lookup->id)](LoopView& loop, MonoTime until) mutable {
           if (!loop.replica.is_complete()) {
-            conclude(std::unexpected(LoopScans::incomplete));  // Its ACLs may still name a password that was replaced.
+            // An incomplete tree's ACLs may still name a replaced password.
+            conclude(std::unexpected(LoopScans::incomplete));
             return false;
           }
           const std::optional<Match> finding = scan.proceed(loop.replica.tree().acls(), until);

@@ -16,14 +16,14 @@
 
 namespace quorate::server {
 
-// Finds out whether some ACL names a digest identity. Requests with the same password share one scan of the ACLs, and
-// only a few scans run at a time, so that a crowd of callers is neither refused nor keeps listings out. HTTP thread
-// only.
+// Finds out whether any ACL names a digest identity. Requests with the same password share one scan of the ACLs. Only a
+// few scans run at a time and the rest are queued, so a burst of logins is not refused and does not crowd out other
+// scans, such as listings. HTTP thread only.
 class DigestLookups {
  public:
   enum class Match : std::uint8_t { unknown_user, other_password, named };
   using Outcome = std::expected<Match, HttpRefusal>;
-  // It is destroyed without a call if the main loop ends.
+  // It is never called if the main loop ends first.
   using Receiver = std::function<void(const Outcome&)>;
 
   static constexpr std::size_t running_max = 4;
@@ -46,8 +46,8 @@ class DigestLookups {
   net::http::Service& service_;
   LoopScans& scans_;
   std::map<std::string, std::shared_ptr<Lookup>> queued_;
-  std::deque<std::string> order_;                         // Of `queued_`.
-  std::map<std::string, std::weak_ptr<Lookup>> running_;  // Each belongs to its scan.
+  std::deque<std::string> order_;                         // The keys of `queued_`, oldest first.
+  std::map<std::string, std::weak_ptr<Lookup>> running_;  // Each lookup is owned by its scan.
 };
 
 }  // namespace quorate::server

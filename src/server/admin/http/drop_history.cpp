@@ -18,9 +18,10 @@
 namespace quorate::server {
 namespace {
 
-// One drop_history. It has the erasure committed, waits for this server's files, and then asks the other members until
-// they have erased theirs. If the cluster cannot commit it, this server erases its own history all the same. A server
-// without other members needs no log entry, and so no higher feature level. Main loop only.
+// Carries out one drop_history command. It commits the erasure through the log, waits until this server's files are
+// erased, and then polls the other members until they have erased theirs. If the cluster cannot commit, this server
+// still erases its own history. A cluster's only member needs no log entry, and so no higher feature level. Main loop
+// only.
 class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
  public:
   HistoryDrop(LoopView& loop, std::int64_t before_ms, net::http::Responder responder)
@@ -39,7 +40,7 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
     is_proposed_ = !others_.empty() && replica_.propose_erasure(before_ms_);
   }
 
-  // Call it in every turn until it returns true.
+  // Call it in every loop iteration until it returns true.
   bool advance() {
     const bool is_late = net::monotonic_now() >= deadline_;
     if (stage_ == Stage::committing && (!is_proposed_ || is_committed() || is_late)) {
@@ -143,7 +144,7 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
     responder_.send(std::move(response));
   }
 
-  // Every answer says what has become of the feature level.
+  // Every answer reports whether the feature level has risen.
   net::http::Response finish(JsonWriter& json, std::string warning, std::string_view error) {
     const bool has_level = replica_.node().state().feature_level() >= formats::corrections_level;
     const bool is_raised = is_proposed_ && level_before_ < formats::corrections_level && has_level;
@@ -168,13 +169,14 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
   const net::http::Responder responder_;
   const std::int64_t before_ms_;
   const std::uint32_t level_before_;
-  const wire::Erasure asked_at_;  // What it covers of the entries that had been applied at its start.
+  // The range to erase, limited to the entries that were applied when the command began.
+  const wire::Erasure asked_at_;
   std::vector<NodeId> others_;
   std::vector<NodeId> confirmed_;
   Stage stage_ = Stage::committing;
   MonoTime deadline_ = after_ms(net::monotonic_now(), wait_ms);
   MonoTime ask_again_{};
-  std::int64_t until_ = 0;  // The zxid of the committed erasure. 0: there is none.
+  std::int64_t until_ = 0;  // The zxid of the committed erasure, or 0 if there is none.
   bool is_proposed_ = false;
   bool is_asking_ = false;
   bool has_pending_ = true;  // A member that is connected has not confirmed.
@@ -185,7 +187,7 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
 void add_drop_history_command(AdminRouter& router) {
   const auto handler = [&router](const net::http::Request& request, const net::http::Responder& responder) {
     const std::optional<std::int64_t> time = parse_integer(request.parameter("before_ms").value_or(""), false);
-    // A time in seconds would erase nothing, and report success.
+    // Reject a value that looks like seconds, because it would erase nothing and still report success.
     if (time.value_or(-1) < 0 || (*time >= 1'000'000'000 && *time < 10'000'000'000)) {
       responder.send(command_response("drop_history", 400, "before_ms must be a time in milliseconds since 1970"));
       return;

@@ -18,7 +18,7 @@ class FreshReads {
 
   // Asks the replica for a read barrier, whose outcome is to be passed to end_barrier() with the same id.
   using AskBarrier = std::function<void(std::uint64_t id, bool by_lease)>;
-  // False: no leader has confirmed that this server is up to date.
+  // `is_fresh` is false if no leader has confirmed that this server is up to date.
   using Done = std::function<void(bool is_fresh)>;
 
   explicit FreshReads(AskBarrier ask_barrier) : ask_barrier_(std::move(ask_barrier)) {}
@@ -37,7 +37,7 @@ class FreshReads {
 
   AskBarrier ask_barrier_;
   std::uint64_t last_id_ = 0;
-  std::map<std::uint64_t, Read> reads_;  // By the id of their barrier, and so oldest first.
+  std::map<std::uint64_t, Read> reads_;  // Keyed by barrier id, so the oldest read comes first.
 };
 
 }  // namespace quorate::server

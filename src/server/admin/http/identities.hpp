@@ -13,19 +13,19 @@
 
 namespace quorate::server {
 
-// Those of digest, sasl and x509 that this server can check over HTTP.
+// Returns the schemes, out of digest, sasl and x509, that this server can check over HTTP.
 [[nodiscard]] std::vector<std::string_view> login_schemes(const Config& config);
 
-// The identity that `secret` ("user:password") or the subject of a verified certificate stands for; nullopt: none.
-// Every digest secret stands for one, so a digest identity other than the super user's still needs DigestLookups.
+// Returns the identity for `secret` ("user:password") or for the subject of a verified certificate, or nullopt if there
+// is none. Any digest secret yields an identity, so check it with DigestLookups unless it is the super user's.
 [[nodiscard]] std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, std::string_view scheme,
                                                                         std::string_view secret,
                                                                         const std::string& subject);
 
 struct SuperUserCheck {
-  int status = 200;        // Otherwise 401 or 403.
-  std::string_view error;  // In ZooKeeper's words.
-  std::string user = {};   // Of an accepted request.
+  int status = 200;        // 200, 401 or 403.
+  std::string_view error;  // ZooKeeper's error text.
+  std::string user = {};   // Set if the request is accepted.
 };
 // Whether the header "Authorization" of `request` proves that it comes from the super user. Unlike in ZooKeeper, the
 // ACL of the root grants nothing here, because it is usually open.

@@ -33,7 +33,8 @@ std::optional<HttpRefusal> LoginRules::refusal_of_certificate(const net::http::R
   return std::nullopt;
 }
 
-// What a host name stands for is known only once the port is open. Until then it counts as loopback.
+// If the plaintext port is bound to a host name, its address is unknown until the port is open. Until then it counts as
+// loopback.
 bool LoginRules::remote_clients_need_certificates() const {
   const bool needs_certificate = config_.client_tls && config_.client_tls->port != 0 &&
                                  config_.client_tls->tls.client_auth == net::tls::ClientAuth::need;

@@ -11,16 +11,16 @@
 
 namespace quorate::server {
 
-// Whom a route of the admin port serves. Every route states one.
+// The callers that may use a route of the admin port. Every route declares its level.
 enum class Access : std::uint8_t {
-  anyone,      // It must show no path and no data of a znode.
-  clients,     // The same, but only for callers that the client port would serve.
-  znodes,      // It shows or changes znodes. Where remote clients need a login, so does every caller.
+  anyone,      // No login is needed. The route must show no znode path or data.
+  clients,     // Callers that the client port would serve. The route must show no znode path or data.
+  znodes,      // The route shows or changes znodes. If remote clients need a login, every caller needs one.
   super_user,  // An admin command that changes the server or copies its data.
 };
 
-// Applies the client port's login rules to callers of the admin port, so that it is no way around enforced
-// authentication, or around a client port that admits only clients with certificates.
+// Applies the client port's login rules to callers of the admin port, so that they cannot bypass enforced
+// authentication or a requirement for client certificates.
 class LoginRules {
  public:
   LoginRules(const Config& config, const LoopLink& loop) : config_(config), loop_(loop) {}
@@ -28,11 +28,11 @@ class LoginRules {
   // Whether a rule asks for certificates, and the request came with one that the client port trusts. The admin port
   // has another trust store.
   [[nodiscard]] bool has_client_certificate(const net::http::Request& request) const;
-  // Why the request's certificate is no x509 login; nullopt if it is one, or if there is none. ACLs and the super
-  // user's setting name the subjects of clients, so where the client port takes certificates, it must accept this one
-  // too.
+  // Returns a refusal if the request has a certificate that is not valid as an x509 login. ACLs and the super user
+  // setting name the subjects of client certificates, so if the client port accepts certificates, it must trust this
+  // one too.
   [[nodiscard]] std::optional<HttpRefusal> refusal_of_certificate(const net::http::Request& request) const;
-  // nullopt: the caller may use a route of `access`, which is not Access::super_user.
+  // Returns nullopt if the caller may use a route of this level. `access` must not be Access::super_user.
   [[nodiscard]] std::optional<HttpRefusal> refusal(Access access, const Caller& caller) const;
 
  private:

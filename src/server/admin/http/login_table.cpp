@@ -10,7 +10,7 @@
 namespace quorate::server {
 namespace {
 
-// The prefix is needed because digest_id() repeats whatever precedes the first colon.
+// The colon is needed because digest_id() copies the text before the first colon into its result unhashed.
 std::string token_hash(std::string_view token) {
   return replica::digest_id(fmt::format(":{}", token), "SHA-256");
 }
@@ -28,7 +28,7 @@ std::string LoginTable::add(const replica::VerifiedIdentity& identity, MonoTime 
   return token;
 }
 
-// A script that logs in again and again ends its own logins and not those of others.
+// Evicts from the identity with the most logins, so that a script that logs in repeatedly cannot log others out.
 void LoginTable::make_room() {
   std::map<std::string, std::int64_t> counts;
   for (const auto& [hash, login] : logins_) {

@@ -15,7 +15,8 @@ namespace quorate::server {
 // The console's logins on this server, by their bearer tokens. They are not replicated and end with the process.
 class LoginTable {
  public:
-  static constexpr std::size_t logins_max = 1024;  // Beyond it, the oldest login of the most frequent identity ends.
+  // At this limit, the identity with the most logins loses its oldest one.
+  static constexpr std::size_t logins_max = 1024;
   static constexpr std::int64_t lifetime_ms = 8LL * 3600 * 1000;
 
   // Returns a new token.

@@ -32,7 +32,7 @@ struct ClientPorts {
   net::tls::ContextPtr tls = {};      // Null without TLS for clients.
 };
 
-// What a task may use while it runs on the main loop. Reading the tree there needs no lock.
+// The parts of the server that a task may use while it runs on the main loop. Reading the tree there needs no lock.
 struct LoopView {
   const Config& config;
   replica::Replica& replica;
@@ -50,31 +50,32 @@ struct LoopView {
   Inbox& inbox;
   const MonoTime& now;
   FreshReads& fresh_reads;
-  // Serves a connection as if the client port had accepted it. False: a limit on connections refuses it.
+  // Serves a connection as if the client port had accepted it. Returns false if a connection limit is reached.
   std::function<bool(NewClient&&)> admit_client = {};
 };
 
 // Connects the HTTP thread, which lives as long as the process, with the main loop, which exists only once the data is
-// loaded and may be replaced. Tasks travel one way and the facts for the probes the other. Any thread may use it.
+// loaded and may be replaced. It carries tasks to the loop, and the loop's health back to the probes. Any thread may
+// use it.
 class LoopLink {
  public:
   using LoopTask = std::move_only_function<void(LoopView&)>;
-  // Waiting for a loop that is stalled. Each connection to the admin port may have one or two.
+  // Limits the tasks that queue up while the loop is stalled. Each admin connection may have one or two.
   static constexpr std::size_t tasks_max = 4096;
 
-  // Runs `task` at the start of a turn. False: no loop runs, or too many tasks wait; the task is destroyed. It is also
-  // destroyed without running if the loop ends first.
+  // Runs `task` at the start of a loop iteration. Drops the task and returns false if no loop runs or too many tasks
+  // are queued. The task is also dropped if the loop ends first.
   bool post(LoopTask task);
   [[nodiscard]] admin::Vitals vitals(MonoTime now) const;
-  // As last reported. Empty while no loop runs.
+  // Returns the state as of the last report(), or an empty one while no loop runs.
   [[nodiscard]] ClientPorts client_ports() const;
 
-  // ---- For the server.
+  // ---- Called by the server.
 
-  // Any stage but `running`. It detaches the loop.
+  // Sets the stage, which must not be `running`, and detaches the loop.
   void enter(admin::Stage stage);
   void attach(const LoopView& view);
-  // On the attached loop, at least twice a second.
+  // Publishes the loop's health. The attached loop must call it at least twice a second.
   void report(const LoopView& view);
 
  private:

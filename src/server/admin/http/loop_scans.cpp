@@ -20,7 +20,7 @@ void LoopScans::start(Slice slice, Refuse refuse) {
   proceed(std::make_shared<Scan>(Scan{.slice = std::move(slice), .refuse = std::move(refuse), .count = count_}));
 }
 
-// Scans share the time of one slice, and pause as long, so that together they take at most half of the main loop.
+// All scans share one time slice, and then pause for the same time, so they use at most half of the main loop's time.
 void LoopScans::proceed(const std::shared_ptr<Scan>& scan) {
   const bool is_posted = loop_.post([this, scan](LoopView& loop) {
     const std::int64_t share_us = slice_ms * 1000 / (scan->count.use_count() - 1);

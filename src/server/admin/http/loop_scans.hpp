@@ -15,19 +15,20 @@ namespace quorate::server {
 // have changed.
 class LoopScans {
  public:
-  // Runs on the main loop, and should return once the clock has passed `until`. True: call it again.
+  // Runs on the main loop, and should return once the clock has passed `until`. It returns true to be called again.
   using Slice = std::function<bool(LoopView& loop, MonoTime until)>;
   using Refuse = std::function<void(const HttpRefusal&)>;
 
   static constexpr std::int64_t slice_ms = 1;
-  static constexpr std::size_t scans_max = 16;  // In progress at a time.
+  static constexpr std::size_t scans_max = 16;  // The most scans in progress at a time.
   static constexpr HttpRefusal no_loop{503, "Unavailable", "This server is starting, stopping or stalled."};
   static constexpr HttpRefusal incomplete{
       503, "Unavailable", "This server's data is incomplete until it has caught up. Ask another server."};
 
   LoopScans(net::http::Service& service, LoopLink& loop) : service_(service), loop_(loop) {}
 
-  // Any thread. `refuse` is called on that thread or the HTTP thread if the main loop cannot take the work.
+  // Any thread may call it. If the main loop cannot take the work, `refuse` is called on the calling or the HTTP
+  // thread.
   void start(Slice slice, Refuse refuse);
 
  private:

@@ -31,7 +31,7 @@ std::vector<std::string> all_parameters(const Request& request, std::string_view
   return values;
 }
 
-// `constant` has what does not change while the process runs.
+// Adds the current measurements to `constant`, which holds the values that never change.
 admin::ProcessStatus measure_process(admin::ProcessStatus constant) {
   rusage usage{};
   rlimit files{};
@@ -45,8 +45,8 @@ admin::ProcessStatus measure_process(admin::ProcessStatus constant) {
   return constant;
 }
 
-// The space on the disks of the data. A failing disk can block the question, so a thread of its own asks it, and a
-// scrape shows the answer to the one before.
+// Measures the free space on the data disks. A failing disk can block that call, so it runs on a separate thread, and
+// each scrape shows the measurement that the previous scrape started.
 class DiskGauge {
  public:
   using Disks = std::vector<admin::ProcessStatus::Disk>;
@@ -54,7 +54,7 @@ class DiskGauge {
   explicit DiskGauge(const Config& config)
       : data_(config.data_directory), log_(config.log_directory), disks_(measure()) {}
 
-  // On the HTTP thread.
+  // Called on the HTTP thread.
   Disks read() {
     if (!worker_) {
       worker_.emplace("disk-space", Worker::Priority::background);
@@ -89,10 +89,10 @@ class DiskGauge {
 
   std::string data_;
   std::string log_;
-  std::mutex mutex_;  // For the next two.
+  std::mutex mutex_;  // Guards disks_ and is_asking_.
   Disks disks_;
   bool is_asking_ = false;
-  std::optional<Worker> worker_;  // From the first scrape on.
+  std::optional<Worker> worker_;  // Created by the first scrape.
 };
 
 void add_metrics_route(AdminRouter& router) {

@@ -7,8 +7,8 @@ namespace quorate::server {
 // Why the admin port does not serve a request. The console's API and the commands each put it into their own JSON.
 struct HttpRefusal {
   int status = 0;
-  std::string_view code;     // For programs, such as "LoginRequired".
-  std::string_view message;  // A literal.
+  std::string_view code;     // A machine-readable code, such as "LoginRequired".
+  std::string_view message;  // Must be a string literal.
 };
 
 }  // namespace quorate::server

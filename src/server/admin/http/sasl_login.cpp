@@ -24,7 +24,7 @@ namespace quorate::server {
 
 namespace {
 
-// Values under random handles, which expire after a minute. When it is full, the oldest one goes.
+// Stores values under random handles that expire after a minute. When the table is full, the oldest entry is dropped.
 template <class Value>
 class HandleTable {
  public:
@@ -64,7 +64,7 @@ class HandleTable {
   std::deque<Entry> entries_;
 };
 
-// Of the whole process, because both the admin commands and the console accept them.
+// Tickets are process-wide, because both the admin commands and the console accept them.
 struct SaslTickets {
   std::mutex mutex;
   HandleTable<replica::VerifiedIdentity> table;
@@ -101,7 +101,7 @@ class HttpSaslLogin {
     return net::http::text_response(429, "Too many logins have failed or are in progress.\n");
   }
 
-  // On the worker.
+  // Runs on the worker thread.
   Result<std::string> step(std::string_view body) {
     const std::string_view given = body.substr(0, body.find('\n'));
     std::optional<auth::SaslExchange> exchange = exchanges_.take(given);
@@ -141,15 +141,19 @@ class HttpSaslLogin {
     };
     // Neither a Kerberos ticket nor the request for a challenge is a guess at a password.
     const bool is_guess = !config_->server.kerberos && (!answer || request.body != "\n");
-    is_guess ? router_.authenticator().in_turn(request, !answer, reply) : reply();
+    if (is_guess) {
+      router_.authenticator().in_turn(request, !answer, reply);
+    } else {
+      reply();
+    }
   }
 
   AdminRouter& router_;
   std::shared_ptr<const SaslConfig> config_;
   std::size_t waiting_ = 0;
   host::LineLimit lines_;
-  HandleTable<auth::SaslExchange> exchanges_;              // The worker's.
-  Worker worker_{"admin-sasl", Worker::Priority::normal};  // Last: its tasks use the rest.
+  HandleTable<auth::SaslExchange> exchanges_;              // Used only on the worker thread.
+  Worker worker_{"admin-sasl", Worker::Priority::normal};  // Declared last, because its tasks use the other members.
 };
 
 }  // namespace

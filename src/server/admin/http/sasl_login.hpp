@@ -1,7 +1,7 @@
 #pragma once
 
-// SASL logins on the admin port (docs/http-api.md). The client port's exchange runs over HTTP, so Kerberos works and no
-// password is sent. It ends with a ticket, which stands for the identity in one request within a minute.
+// SASL logins on the admin port (docs/http-api.md). The same SASL exchange as on the client port runs over HTTP, so
+// Kerberos works and no password is sent. It yields a ticket, which authenticates one request within the next minute.
 
 #include <optional>
 #include <string_view>
@@ -20,7 +20,8 @@ inline constexpr std::string_view ticket_scheme = "ticket";
 // Adds nothing if the server has no SASL logins.
 void add_sasl_login(AdminRouter& router);
 
-// Who sent "Authorization: SCHEME SECRET". nullopt unless that is a valid ticket, which this call uses up.
+// Returns the identity for "Authorization: SCHEME SECRET" and consumes the ticket. Returns nullopt if it is no valid
+// ticket.
 [[nodiscard]] std::optional<replica::VerifiedIdentity> ticket_holder(std::string_view scheme, std::string_view secret);
 
 }  // namespace quorate::server

@@ -20,9 +20,9 @@ namespace {
 using net::http::BodySink;
 using net::http::Responder;
 
-constexpr std::uint64_t snapshot_piece_bytes = 256U << 10;  // All that a download holds in memory.
+constexpr std::uint64_t snapshot_piece_bytes = 256U << 10;  // The most that a download holds in memory.
 
-// The open file keeps its content when newer snapshots take its place. The reading thread alone uses it.
+// A download in progress, used only on the reading thread. The open file stays readable even if the snapshot is purged.
 struct SnapshotDownload {
   std::unique_ptr<storage::File> file;
   std::uint64_t bytes = 0;
@@ -34,7 +34,7 @@ struct SnapshotDownload {
     const Result<std::size_t> got = file->read(sent, piece);
     if (!got || *got != piece.size()) {
       log_warning("cannot send the snapshot: " + (got ? "the file ends early" : got.error().message));
-      return;  // The unused sink resets the connection.
+      return;  // Dropping the sink without sending resets the connection.
     }
     sent += piece.size();
     if (sent == bytes) {
@@ -115,7 +115,7 @@ class SnapshotCommand {
 
   AdminRouter& router_;
   std::atomic<MonoTime> next_allowed_{};
-  std::optional<Worker> reader_;  // From the first request on.
+  std::optional<Worker> reader_;  // Created by the first request.
 };
 
 }  // namespace

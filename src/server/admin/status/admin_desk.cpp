@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::size_t unpaused_words_max = 64;
 
-// Metrics need no login, so they name only paths that a client without one could list.
+// Metrics are served without a login, so they name only paths that an anonymous client could list.
 void gather_high_counters(const Config& config, const tree::Tree& tree, admin::Metrics& metrics) {
   const bool needs_login = !config.enforced_schemes.empty() ||
                            (config.client_tls && config.client_tls->tls.client_auth == net::tls::ClientAuth::need);
@@ -43,7 +43,7 @@ void reset_front(replica::Front& front, admin::Effect effect) {
   }
 }
 
-// One value, if what it measures took place.
+// Returns a histogram with this single value, or an empty one if there is no value.
 Histogram once(const std::optional<std::uint64_t>& value) {
   Histogram histogram;
   if (value) {
@@ -131,11 +131,11 @@ void AdminDesk::answer(std::uint32_t front, const replica::FourLetterWord& reque
   wall_ = wall;
   const Clients& asking = fronts_[front];
   if (!asking.front.awaits_word(request.connection)) {
-    return;  // Who has gone meanwhile costs nothing.
+    return;  // The client has disconnected meanwhile.
   }
   const std::string_view name(request.word.data(), request.word.size());
   const std::optional<admin::Word> word = admin::recognise(name);
-  // Without its argument a word comes only if it is not allowed anyway.
+  // A word that is not whitelisted is passed on without its argument, so only an allowed word must have one.
   if (!word || (whitelist_.allows(*word) && request.rest.size() < admin::argument_bytes(*word))) {
     asking.front.answer_admin(request.connection, "");
     return;
@@ -179,7 +179,7 @@ void AdminDesk::collect(const admin::Parts& parts, Receiver receiver) {
         std::make_unique<Collection>(FrontReport(parts, net::monotonic_now(), net::wall_now()), std::move(receiver)));
 }
 
-// It is called on the loop before `front`, and reads only what does not change after the start.
+// This runs on the previous client loop's thread, so it may read only members that never change after startup.
 void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection) {
   if (front < fronts_.size()) {
     fronts_[front].loop.post([this, front, passed = std::move(collection)]() mutable {
@@ -195,7 +195,7 @@ void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection)
   });
 }
 
-// It is called on the loop before `front`.
+// This runs on the previous client loop's thread, or on the main loop if `front` is 0.
 void AdminDesk::visit_from(std::size_t front, FrontVisitor visitor, Task done) {
   if (front == fronts_.size()) {
     done();
@@ -284,7 +284,7 @@ void AdminDesk::gather_server(admin::ServerStatus& into) const {
   into.degradation = sources_.degradation.status(now_);
 }
 
-// Walks all ACLs, so only for who asks.
+// This walks all ACLs, so it is called only when metrics are requested.
 void AdminDesk::gather_memory(admin::ServerStatus& into) const {
   const tree::Tree& tree = sources_.replica.tree();
   into.memory = {.resident_bytes = resident_bytes(),
@@ -336,7 +336,7 @@ void AdminDesk::gather_sessions(admin::Snapshot& into) const {
   admin::GatherBudget budget;
   const tree::SessionTable& sessions = sources_.replica.tree().sessions();
   if (sources_.peers && role_in(sources_.replica) != admin::Role::leader) {
-    // When a session expires is the leader's to know.
+    // Only the leader knows when a session expires.
     const tree::Session* session = sessions.find_first();
     for (; session != nullptr && budget.spend(32); session = sessions.find_after(session->id)) {
       into.sessions.push_back({.id = session->id, .timeout_ms = session->timeout_ms, .expires = std::nullopt});
@@ -391,7 +391,7 @@ void AdminDesk::gather_configuration(admin::ConfigurationStatus& into) const {
   into.min_session_timeout_ms = config_.min_session_timeout_ms;
   into.max_session_timeout_ms = config_.max_session_timeout_ms;
   into.listen_backlog = config_.listen_backlog;
-  into.server = NodeId{0};  // A server that runs alone says 0 (operations 2.5).
+  into.server = NodeId{0};  // A standalone server reports the id 0 (operations 2.5).
   if (sources_.peers) {
     into.server = config_.node;
     into.ensemble = ensemble_configuration(sources_.replica, config_);
@@ -406,7 +406,7 @@ void AdminDesk::gather_directories(admin::DirectoryStatus& into) const {
     into.snapshot_seconds = raw(sources_.storage.snapshotter().newest_time()) / 1000;
   }
   if (config_.data_directory == config_.log_directory) {
-    // One directory for both: both say the same (operations 2.2).
+    // If data and log share a directory, both sizes report the total (operations 2.2).
     into.data_bytes += into.log_bytes;
     into.log_bytes = into.data_bytes;
   }

@@ -1,7 +1,8 @@
 #pragma once
 
-// Answers four-letter words: gathers what a word shows from front, replica, log and system, lets admin write it down,
-// and does what the word asks for besides. The admin server gets its snapshots here too. Main loop only.
+// Answers four-letter words. It gathers the status from the client loops, the replica, the log and the system, has
+// src/admin format it, and carries out side effects such as resets. It also supplies the admin server's status
+// snapshots. Main loop only.
 
 #include <cstddef>
 #include <cstdint>
@@ -34,7 +35,7 @@ class AdminDesk {
     ClientService& clients;
     ServerStorage& storage;
     const StartFigures& start;
-    host::PeerService* peers;  // Null for a server that runs alone.
+    host::PeerService* peers;  // Null on a standalone server.
     const DegradationControl& degradation;
     Inbox& inbox;
     paxos::ClusterId cluster;
@@ -42,19 +43,19 @@ class AdminDesk {
   };
   AdminDesk(const Config& config, const Sources& sources);
 
-  // Takes a word that a client loop has handed over. It is answered in this turn or a later one.
+  // Takes a four-letter word from a client loop. It is answered in this loop iteration or a later one.
   void take(std::uint32_t front, replica::FourLetterWord request);
-  // Answers the waiting words, for a few milliseconds at most. Call it once a turn.
-  // True: it has answered some, and the replies are still to be sent.
+  // Answers waiting four-letter words for a few milliseconds at most. Call it once per loop iteration. Returns true if
+  // it has produced replies that still have to be sent.
   [[nodiscard]] bool answer_words(MonoTime now);
-  // When answer_words() has to be called again, if words wait.
+  // When answer_words() must be called again, or nullopt if no word is waiting.
   [[nodiscard]] std::optional<MonoTime> deadline() const;
 
-  // Lets each client loop add its part between two of its turns, then calls `receiver` on the main loop.
+  // collect() lets each client loop add its status between two iterations, and then calls `receiver` on the main loop.
   using Receiver = std::function<void(const std::shared_ptr<const admin::Snapshot>&)>;
   void collect(const admin::Parts& parts, Receiver receiver);
-  // Runs `visitor` on each front in turn, on that front's loop and between two of its turns, then `done` on the last of
-  // those loops.
+  // visit_fronts() runs `visitor` on one client loop after the other, between two iterations of that loop. It then runs
+  // `done` on the last loop.
   using FrontVisitor = std::function<void(replica::Front&)>;
   void visit_fronts(FrontVisitor visitor, Task done) { visit_from(0, std::move(visitor), std::move(done)); }
   // Each client loop resets its statistics before it runs any task that is posted later.
@@ -65,7 +66,7 @@ class AdminDesk {
   void count_delay_by_cap() { ++delays_by_caps_; }
 
  private:
-  // Of one loop.
+  // The parts of one client loop.
   struct Clients {
     replica::Front& front;
     const ClientPort& port;
@@ -79,10 +80,10 @@ class AdminDesk {
     FrontReport report;
     Receiver receiver;
   };
-  // Other loops than the caller's stand still meanwhile.
+  // All client loops must be paused during this call.
   void answer(std::uint32_t front, const replica::FourLetterWord& request, MonoTime now, WallTime wall);
-  // Answers in a later turn, without pausing anything: for the words that monitoring sends all the time. False: this
-  // word needs answer(), or too many are in progress.
+  // Answers the words that monitoring sends often, in a later iteration and without pausing the client loops. Returns
+  // false if this word needs answer(), or if too many are in progress.
   [[nodiscard]] bool answer_unpaused(std::uint32_t front, const replica::FourLetterWord& request);
   void visit(std::size_t front, std::unique_ptr<Collection> collection);
   void visit_from(std::size_t front, FrontVisitor visitor, Task done);
@@ -98,12 +99,12 @@ class AdminDesk {
 
   const Config& config_;
   Sources sources_;
-  std::vector<Clients> fronts_;  // By their numbers.
+  std::vector<Clients> fronts_;  // Indexed by client loop number.
   admin::Whitelist whitelist_;
   MonoTime started_;
   std::int64_t trace_mask_ = 306;
   std::uint64_t delays_by_caps_ = 0;
-  std::size_t unpaused_words_ = 0;  // In progress.
+  std::size_t unpaused_words_ = 0;  // The words that answer_unpaused() is working on.
   std::deque<WaitingWord> words_;
   MonoTime next_pause_{};  // The client loops are not paused again before this.
   MonoTime now_{};

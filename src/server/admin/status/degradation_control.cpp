@@ -33,7 +33,7 @@ DegradationControl::Cause DegradationControl::automatic(MonoTime now) const {
     return {drained, "the log's disk is full, and other servers accept writes"};
   }
   if (!config_.cluster.is_alone() && !has_service(replica_, config_.cluster, now)) {
-    // A server that cannot flush cannot keep up with a leader either, although it hears one.
+    // A server with a full disk may still hear the leader but cannot keep up, so the disk is reported as the cause.
     return {drained, log_.space() == node::DiskSpace::none ? "the log's disk is full" : "no contact with a leader"};
   }
   if (is_disk_full) {

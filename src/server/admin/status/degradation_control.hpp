@@ -12,20 +12,20 @@
 
 namespace quorate::server {
 
-// The degradation level of a server (HA-04): the higher of the level that an operator has set and the one that its
-// condition implies. The fronts enforce the first. The second names what the connection limits, the log and the leader
-// contact already enforce, so it ends as soon as its cause does. Main loop only.
+// A server's degradation level (HA-04) is the higher of the level that an operator has set and an automatic level. The
+// client loops enforce the operator's level. The automatic level only reports restrictions that are enforced elsewhere,
+// because of connection limits, a full disk or lost leader contact. It ends as soon as its cause does. Main loop only.
 class DegradationControl {
  public:
   DegradationControl(const Config& config, const replica::Replica& replica, const host::LogWriter& log,
                      ClientService& clients)
       : config_(config), replica_(replica), log_(log), clients_(clients) {}
 
-  // Each client loop obeys it before it runs any task that is posted later.
+  // Sets the operator's level. Each client loop applies it before any task that is posted later.
   void force(replica::Degradation level);
   // The disk is full here while other servers still write, so clients are being disconnected.
   void set_moving_clients(bool is_moving) { is_moving_clients_ = is_moving; }
-  // Once a second. Logs changes.
+  // Logs changes of the level. Call it once a second.
   void tick(MonoTime now);
 
   [[nodiscard]] admin::DegradationStatus status(MonoTime now) const;

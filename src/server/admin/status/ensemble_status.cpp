@@ -60,7 +60,7 @@ admin::LeaderStatus leader_status(const replica::Replica& replica, const host::P
     if (member == nullptr || !peers.port().is_connected(peer.id())) {
       continue;
     }
-    ++status.learners;  // All that learn from this server, as ZooKeeper counts them.
+    ++status.learners;  // As in ZooKeeper, both followers and observers count as learners.
     const bool is_synced = peer.state() == raft::ProgressState::replicate;
     if (member->role == raft::MemberRole::voter) {
       status.synced_followers += is_synced ? 1U : 0U;

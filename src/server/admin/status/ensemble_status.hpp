@@ -1,6 +1,6 @@
 #pragma once
 
-// What a member of a cluster says of its role and its peers (operations 2.4, 2.5, 2.9).
+// The status that a cluster member reports about its role and its peers (operations 2.4, 2.5, 2.9).
 
 #include <optional>
 
@@ -14,7 +14,7 @@ namespace quorate::server {
 
 [[nodiscard]] admin::Role role_in(const replica::Replica& replica);
 [[nodiscard]] bool has_contact(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now);
-// This server is caught up, and was in contact with a leader a moment ago: a change of leader does not show.
+// Whether this server has caught up and had recent contact with a leader. It stays true during a quick leader change.
 [[nodiscard]] bool has_service(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now);
 [[nodiscard]] admin::EnsembleStatus ensemble_status(const replica::Replica& replica, const host::PeerService& peers,
                                                     const ClusterConfig& cluster, MonoTime now);

@@ -20,7 +20,7 @@ void FrontReport::add(replica::Front& front, const ClientPort& port) {
   watch_count_ += front.watches().watch_count();
   drop_probability_ = std::max(drop_probability_, front.connection_drop_probability());
   if (parts_.metrics) {
-    watch_bytes_ += front.watches().bytes();  // It walks all connections, so only on request.
+    watch_bytes_ += front.watches().bytes();  // This walks all connections, so it is done only on request.
   }
   if (parts_.watch_summary) {  // A path counts once for each loop that watches it.
     watch_summary_.watchers += front.watches().data_watcher_count();

@@ -12,15 +12,15 @@
 
 namespace quorate::server {
 
-// What the fronts of a server contribute to a status snapshot. Each front is added in turn, on its own loop or while
-// that is paused; the lists of all fronts share one budget.
+// The client loops' part of a status snapshot. The loops are added one at a time, each on its own thread or while it is
+// paused. The limits on the size of the lists apply to all loops together.
 class FrontReport {
  public:
   FrontReport(const admin::Parts& parts, MonoTime now, WallTime wall) : parts_(parts), now_(now), wall_(wall) {}
 
   // The tree's watches must not change meanwhile.
   void add(replica::Front& front, const ClientPort& port);
-  // Fills the fields of `into` that come from fronts, Snapshot::metrics excepted.
+  // Fills the fields of `into` that come from the client loops, except Snapshot::metrics.
   void move_into(admin::Snapshot& into);
 
   [[nodiscard]] const admin::Parts& parts() const { return parts_; }
