@@ -1,6 +1,6 @@
 #pragma once
 
-// Which cluster a server is meant to be in, as its operator has said.
+// The operator's settings for the cluster that a server should belong to.
 
 #include <cstdint>
 #include <memory>
@@ -11,33 +11,33 @@
 
 namespace quorate::host {
 
-// Server lines that may change while the server runs. Any thread may ask.
+// Supplies server lines that may change while the server runs. It is thread-safe.
 class ServerLineSource {
  public:
   virtual ~ServerLineSource() = default;
-  // The lines in force, ascending by id. They lack this server's own once it is to leave.
+  // Returns the current lines, sorted by id. This server's own line is missing if it should leave the cluster.
   [[nodiscard]] virtual std::vector<formats::ServerLine> lines() const = 0;
-  // The same, but always with the line that this server was started with, which a restart within the process needs.
+  // Like lines(), but always includes this server's own line from its start. An in-process restart needs that line.
   [[nodiscard]] virtual std::vector<formats::ServerLine> lines_for_start() const = 0;
 };
 
 struct ClusterOptions {
-  // The server lines, ascending by id; empty: this server runs alone. They found a cluster and locate its members
-  // who is one, its log says (design chapter 5).
+  // The server lines, sorted by id, or empty for a standalone server. They are used to bootstrap a cluster and to
+  // locate its members. The membership itself comes from the log (design chapter 5).
   std::vector<formats::ServerLine> servers;
   bool listens_everywhere = false;                  // quorumListenOnAllIPs
   bool reconfig_moves = true;                       // reconfigMovesServers
   bool allows_single_voter = false;                 // standaloneEnabled=false
   bool is_told_to_found = false;                    // `quorate serve --found`
-  bool only_joins = false;                          // It never helps to found an empty cluster.
-  std::int64_t heartbeat_ms = 100;                  // T_hb of the Raft rules.
-  std::int64_t election_ms = 1000;                  // T_el
+  bool only_joins = false;                          // This server never takes part in bootstrapping an empty cluster.
+  std::int64_t heartbeat_ms = 100;                  // The heartbeat interval, T_hb in the Raft rules.
+  std::int64_t election_ms = 1000;                  // The election timeout, T_el.
   std::shared_ptr<const ServerLineSource> watcher;  // Null if the lines cannot change.
 
   [[nodiscard]] bool is_alone() const { return servers.empty(); }
   // Null if no line has this id.
   [[nodiscard]] const formats::ServerLine* find(NodeId id) const;
-  // Whether the server would get other lines if it started again.
+  // Returns whether the server ids that are listed now differ from those in `servers`.
   [[nodiscard]] bool has_new_lines() const;
 };
 

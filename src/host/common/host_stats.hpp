@@ -1,6 +1,6 @@
 #pragma once
 
-// What the disk classes and the peer port have counted since the start.
+// Statistics of the disk classes and the peer port, counted since the server started.
 
 #include <cstdint>
 #include <string>
@@ -14,7 +14,7 @@ namespace quorate::host {
 struct LogStats {
   Histogram flush_us;
   Histogram batch_entries;
-  std::uint64_t slow_flushes = 0;  // Over the warning threshold.
+  std::uint64_t slow_flushes = 0;  // Flushes that took longer than the warning threshold.
 };
 
 struct SnapshotStats {
@@ -23,7 +23,7 @@ struct SnapshotStats {
   Histogram took_us;
 };
 
-// Damage in files or in memory, which the start or the scrubbers have found.
+// Damage in files or in memory that was found at startup or by the scrubbers.
 struct RepairStats {
   std::uint64_t found = 0;
   std::uint64_t repaired = 0;
@@ -31,8 +31,9 @@ struct RepairStats {
   std::uint64_t file_passes = 0;
   std::uint64_t file_bytes = 0;
   std::uint64_t state_checks = 0;
-  std::string wait;           // What an incomplete log is waiting for, as a clause. Empty if the log is complete.
-  std::string accepted_loss;  // How this server went on after one, for a day.
+  std::string wait;  // What an incomplete log is waiting for, as a clause. Empty if the log is complete.
+  // Describes how this server continued after an accepted data loss. It is cleared after a day.
+  std::string accepted_loss;
   WallTime accepted_loss_ends{};
 
   void note_found(std::string fault) {

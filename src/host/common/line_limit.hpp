@@ -7,10 +7,10 @@
 
 namespace quorate::host {
 
-// At most one line a second of one kind: what clients can make happen must not be able to fill a disk with it (S-504).
+// Limits one kind of log line to one per second, so that clients cannot fill the disk by provoking it (S-504).
 class LineLimit {
  public:
-  // How many lines were kept back since the last one; nullopt: this one is kept back too.
+  // Returns nothing if this line must be suppressed, and otherwise how many were suppressed since the last logged one.
   std::optional<std::uint64_t> admit(MonoTime now);
 
  private:

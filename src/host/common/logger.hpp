@@ -8,7 +8,7 @@ namespace quorate::host {
 
 enum class LogLevel : std::uint8_t { debug, info, warning, error };
 
-// Where the lines for the operator go. By default they go nowhere. Any thread may write one.
+// The destination of the operator's log. The default sink discards all lines. Any thread may log.
 struct Logger {
   std::function<void(LogLevel level, std::string_view line)> sink = [](LogLevel, std::string_view) {};
 

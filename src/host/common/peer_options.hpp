@@ -17,33 +17,35 @@ namespace quorate::host {
 
 class LinkSecurity;
 
-// What an application says in the bootstrap protocol if it can start a cluster from imported data.
+// The application's input to the bootstrap protocol, if it can start a cluster from imported data.
 struct ImportDecision {
-  bool has_imported = false;  // The cluster starts from an import, so this server must not help to found another.
-  // The paxos::ImportNote that answers `message`, if any. `has_cluster`: this server belongs to one.
+  // The cluster starts from an import, so this server must not help to bootstrap another cluster.
+  bool has_imported = false;
+  // Returns the paxos::ImportNote that answers `message`, if any. `has_cluster` says whether this server already
+  // belongs to a cluster.
   std::function<std::optional<Blob>(const paxos::FoundingMessage& message, bool has_cluster)> answer = nullptr;
 };
 
-// How a server deals with the others.
+// Settings for a server's communication with its peers.
 struct PeerOptions {
   NodeId node{};
   ClusterOptions cluster = {};
-  std::shared_ptr<const LinkSecurity> security = {};  // Null: plaintext, without authentication.
-  bool reconfig_enabled = false;                      // These three are those of node::MembershipSettings.
+  std::shared_ptr<const LinkSecurity> security = {};  // If null, links are plaintext and unauthenticated.
+  bool reconfig_enabled = false;                      // See node::MembershipSettings for this flag and the next two.
   bool has_acl_schemes = false;
   bool has_keeper_extensions = false;
   std::uint32_t supported_level = formats::known_feature_level();  // The simulator lowers it to run an older release.
-  std::function<std::uint64_t()> random = nullptr;                 // Different in every process. It must be set.
+  std::function<std::uint64_t()> random = nullptr;  // Required. It must return different numbers in every process.
   std::function<ImportDecision(const storage::DataDirectory&)> read_import = nullptr;
   Logger logger = {};
 };
 
-// What a start goes on doing while it waits for other servers.
+// Callbacks that run while a starting server waits for other servers.
 struct WaitHooks {
-  int stop_descriptor = -1;  // It becomes readable when should_stop() is worth asking; -1: there is none.
+  int stop_descriptor = -1;  // Becomes readable when should_stop() should be called. -1 means no descriptor.
   std::function<bool()> should_stop = [] { return false; };
-  std::function<void()> on_waiting = [] {};                    // From here on the start depends on the others.
-  std::function<void(MonoTime now)> attend = [](MonoTime) {};  // Several times a second.
+  std::function<void()> on_waiting = [] {};                    // Called when the wait for other servers begins.
+  std::function<void(MonoTime now)> attend = [](MonoTime) {};  // Called several times a second.
 };
 
 }  // namespace quorate::host

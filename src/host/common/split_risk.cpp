@@ -33,7 +33,7 @@ bool may_remain(const std::vector<NodeId>& voters, const std::vector<NodeId>& li
   return outside + std::min(inside, minority) > voters.size() / 2;
 }
 
-// The initial members are left out, because a log that has no other ones is too short to tell anything.
+// Omits the initial configuration, because a log that holds no later one is too short to serve as evidence.
 std::map<raft::LogId, KnownConfiguration> known_configurations(const MemberEvidence& evidence) {
   std::map<raft::LogId, KnownConfiguration> known;
   for (const raft::StoredConfiguration& kept : evidence.kept) {

@@ -1,8 +1,8 @@
 #pragma once
 
-// Decides whether going on after a loss could leave two clusters. The successor starts when a majority of the
-// listed voters has left. That ends the old cluster only if the other servers are no quorum of its real voters, which a
-// lost entry may have changed.
+// Decides whether continuing after a data loss could leave two running clusters. The successor cluster starts
+// when a majority of the listed voters has left the old one. The old cluster is dead only if the remaining servers are
+// not a quorum of its actual voters, and a lost entry may have changed those voters.
 
 #include <optional>
 #include <span>
@@ -16,23 +16,25 @@ namespace quorate::host {
 
 // What a server with an incomplete log knows about its cluster's members.
 struct MemberEvidence {
-  std::vector<raft::StoredConfiguration> kept;  // Of its log, oldest first: at least the committed and the newest one.
+  // The configurations in the log, oldest first. They include at least the committed one and the newest one.
+  std::vector<raft::StoredConfiguration> kept;
   Index commit{};
   raft::LogId last{};
   raft::LogId marked{};  // See raft::Loss::configuration.
   std::span<const raft::SalvagedRun> salvage = {};
 };
 
-// The reason, as a clause for the operator. Empty if the evidence shows none. `listed` is ascending, and `self` leaves.
+// Returns why the cluster could split if `self` leaves it, as a clause for the operator, or nothing if the evidence
+// shows no risk. `listed` must be sorted.
 [[nodiscard]] std::optional<std::string> find_split_risk(const MemberEvidence& evidence,
                                                          const std::vector<NodeId>& listed, NodeId self);
 
-// The same, if another server has found a risk. Empty for NodeId{}.
+// Returns such a clause for a risk that the server `objector` has found, or nothing if `objector` is NodeId{}.
 [[nodiscard]] std::optional<std::string> objection_of(NodeId objector);
 
-// The voters, without those of a joint configuration that are only in the outgoing half.
+// Returns the voters. For a joint configuration, it omits those that are only in the outgoing half.
 [[nodiscard]] std::vector<NodeId> incoming_voters(const raft::Configuration& configuration);
-// "server 1" or "servers 1, 2".
+// Returns a text such as "server 1" or "servers 1, 2".
 [[nodiscard]] std::string servers_named(const std::vector<NodeId>& ids);
 
 }  // namespace quorate::host

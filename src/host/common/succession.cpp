@@ -13,7 +13,7 @@ namespace {
 
 using Stance = paxos::LossNote::Stance;
 
-// Members that have just met get so many election timeouts to end the wait without a loss.
+// Members that have just connected get this many election timeouts to recover without losing data.
 constexpr std::int64_t ready_timeouts = 3;
 constexpr std::int64_t heard_us_max = 3'500'000;  // Three ticks.
 constexpr std::int64_t fresh_us_max = 1'500'000;
@@ -59,7 +59,8 @@ NodeId Succession::find_founder(const View& view) const {
       return cluster->founders.front().seat.id;
     }
   }
-  // The operator has not agreed to lose what a running member has beyond the kept entries.
+  // Follow only a server that has all our entries. The operator has not agreed to lose entries that a running member
+  // still has.
   for (const auto& [id, heard] : notes_) {
     if (heard.content.stance == Stance::has_left && view.last <= last_in(heard.content) && !view.split_risk) {
       return id;
@@ -68,8 +69,8 @@ NodeId Succession::find_founder(const View& view) const {
   return NodeId{};
 }
 
-// A voter counts if it would follow, or has no cluster. A lost disk looks the same as a volume that is not mounted, so
-// the command asks the operator to rule the latter out.
+// A voter counts as present if it would follow us or belongs to no cluster. An unmounted volume looks the same as a
+// lost disk, so `quorate repair` asks the operator to rule out an unmounted volume.
 std::vector<NodeId> Succession::missing_voters(const View& view) const {
   std::vector<NodeId> missing;
   for (const NodeId id : view.voters) {
@@ -92,7 +93,7 @@ std::string Succession::find_obstacle(const View& view) const {
     if (last_in(heard.content) > view.last) {
       return fmt::format("waiting for the entries of server {}, which has a longer log", raw(id));
     }
-    // Two different copies would block the election.
+    // Two servers that have left with different logs would block the successor's election.
     if (heard.content.stance == Stance::has_left) {
       return fmt::format(
           "waiting for the operator to empty the data directory of server {}, which has accepted the loss with fewer "
@@ -122,7 +123,7 @@ Succession::Step Succession::tick(const View& view, MonoTime now) {
   }
   const bool is_voter = std::ranges::binary_search(view.voters, self_);
   Step step{.objector = find_stance(Stance::objects)};
-  // An ordinary election is over before the first note.
+  // Wait one election timeout before the first note, so that an ordinary election causes none.
   if (view.is_incomplete || elapsed_us(*leaderless_since_, now) >= election_us_) {
     step.note = paxos::LossNote{.cluster = cluster_, .last_term = view.last.term, .last_index = view.last.index};
     if (view.split_risk) {
@@ -139,7 +140,7 @@ Succession::Step Succession::tick(const View& view, MonoTime now) {
     ready_since_ = now;
   }
   if (view.is_incomplete && is_accepted) {
-    // A server that has missed the last note either answers again or is forgotten before this one leaves.
+    // Wait until any server that did not answer the last note has either answered again or been forgotten.
     const bool are_answers_fresh = std::ranges::all_of(
         answers_, [now](const auto& each) { return elapsed_us(each.second.at, now) <= fresh_us_max; });
     step.founds = is_voter && are_answers_fresh && ready_since_ &&

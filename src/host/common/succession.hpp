@@ -1,15 +1,16 @@
 #pragma once
 
-// Succession decides when a member leaves its cluster for the one that goes on after an accepted loss. Members
-// without a leader tell each other where their logs end, and a member leaves in three cases:
+// Succession decides when a member leaves its cluster for the successor, the new cluster that continues after the
+// operator has accepted a data loss. Members without a leader tell each other where their logs end. A member
+// leaves in three cases:
 //
-//  - The operator has accepted its loss, it has all that the running members have, and a majority of the listed voters
-//    would follow. It then starts the successor from its own data, as `quorate rescue` would.
-//  - Such a server has left, and has kept all of this member's entries.
-//  - The successor exists, so a majority has left for good.
+// 1. The operator has accepted this member's loss, it has every entry that the running members have, and a majority of
+//    the listed voters would follow it. It then starts the successor from its own data, as `quorate rescue` would.
+// 2. Another server has left as in case 1, and has kept all of this member's entries.
+// 3. The successor already exists, which means that a majority has left permanently.
 //
-// A member that hears of a leader never leaves. That the successor starts only after a majority has left is the work of
-// the election among restored servers (paxos/restore.hpp), in which members of a cluster have no vote.
+// A member that hears of a leader never leaves. The successor starts only after a majority has left, because it needs
+// an election among restored servers (paxos/restore.hpp), in which members of the old cluster cannot vote.
 
 #include <cstdint>
 #include <map>
@@ -24,30 +25,30 @@ namespace quorate::host {
 
 class Succession {
  public:
-  // This member, at a tick.
+  // This member's state at the time of a tick.
   struct View {
-    std::vector<NodeId> voters;  // As listed, ascending.
+    std::vector<NodeId> voters;  // The voters in the server lines, sorted by id.
     raft::LogId last{};
     bool is_led = false;
     bool is_fetching = false;    // Its log is still growing, or is not durable yet.
-    bool is_incomplete = false;
+    bool is_incomplete = false;  // Its log has lost entries to damage.
     bool is_accepted = false;
     std::optional<std::string> split_risk = {};
   };
   struct Step {
-    std::optional<paxos::LossNote> note = {};  // For all other listed servers.
+    std::optional<paxos::LossNote> note = {};  // To be sent to all other listed servers.
     bool founds = false;                       // This member leaves now, and its data starts the successor.
-    NodeId follows{};                          // It leaves now, for the successor that starts on this server.
-    NodeId objector{};                         // A server that knows of a split risk.
-    std::string wait = {};                     // Why an accepted loss has no effect yet, as a clause.
+    NodeId follows{};       // If set, this member leaves now to join the successor that starts on that server.
+    NodeId objector{};      // A server that knows of a split risk.
+    std::string wait = {};  // Why an accepted loss has no effect yet, as a clause.
   };
 
   Succession(NodeId self, paxos::ClusterId cluster, std::int64_t election_us)
       : self_(self), cluster_(cluster), election_us_(election_us) {}
 
-  // Only for messages of listed servers.
+  // Call this only with messages from listed servers.
   void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
-  // Once a second.
+  // Call this once a second.
   [[nodiscard]] Step tick(const View& view, MonoTime now);
 
  private:
@@ -70,8 +71,8 @@ class Succession {
   std::map<NodeId, Heard<paxos::LossNote>> notes_;
   std::map<NodeId, Heard<paxos::Answer>> answers_;
   std::optional<MonoTime> leaderless_since_;
-  std::optional<MonoTime> ready_since_;  // Without an obstacle,
-  raft::LogId ready_with_{};             // and with this last entry.
+  std::optional<MonoTime> ready_since_;  // Since when there has been no obstacle to leaving.
+  raft::LogId ready_with_{};             // The log's last entry, unchanged since `ready_since_`.
 };
 
 }  // namespace quorate::host

@@ -1,4 +1,4 @@
-// When a member leaves after an accepted loss, and when that could leave two clusters.
+// Tests when a member leaves after an accepted loss, and when that could result in two clusters.
 
 #include "host/common/succession.hpp"
 
@@ -45,7 +45,7 @@ class Leaving : public ::testing::Test {
         .cluster = damaged_cluster, .last_term = Term{1}, .last_index = Index{last}, .stance = stance};
     said_.emplace_back(NodeId{id}, paxos::FoundingMessage{.sender = {}, .content = note});
   }
-  // The others repeat what they have said for a minute, and are silent afterwards.
+  // Runs for a minute, during which the other servers repeat their messages. They are silent afterwards.
   Succession::Step after_a_minute() {
     Succession::Step step;
     for (int second = 0; second < 60; ++second) {

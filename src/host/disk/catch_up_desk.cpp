@@ -11,17 +11,18 @@ namespace quorate::host {
 
 namespace {
 
-// A part of the log takes a turn or two of the loop, and the longer those are the more the others write meanwhile.
+// Reading a part of the log takes one or two loop iterations. Parts grow with that time, so that a follower catches up
+// faster than the cluster writes.
 constexpr std::size_t log_part_bytes_min = 4U << 20;
 constexpr std::size_t log_part_bytes_max = 16U << 20;
-constexpr std::size_t log_bytes_a_us = 200;  // More than a cluster writes.
+constexpr std::size_t log_bytes_a_us = 200;  // Higher than any cluster's write rate.
 constexpr std::size_t log_part_entries = 65536;
 
 constexpr std::int64_t refusal_ms_min = 1000;
 constexpr std::int64_t refusal_ms_max = 60'000;
 constexpr std::int64_t refusal_for_space_ms_max = 5'000;
 
-// The disk's state is unknown after any other error.
+// After an I/O error the disk's state is unknown.
 bool leaves_disk_sound(const Error& error) {
   return error.code != ErrorCode::io;
 }
@@ -50,8 +51,8 @@ void CatchUpDesk::obey(node::Output& output) {
   }
 }
 
-// A snapshot that is held open takes its space, also when it was removed; and so does half of one whose rest never
-// comes.
+// Cleans up after transfers that have ended. An open snapshot file takes disk space even after its removal, and so does
+// a partly received snapshot.
 void CatchUpDesk::tick(MonoTime now) {
   now_ = now;
   if (is_refusal_due()) {
@@ -122,9 +123,9 @@ void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
 
 void CatchUpDesk::write_snapshot(raft::SnapshotWrite&& part) {
   if (refusal_ && refusal_->id == part.id && part.offset > 0) {
-    return;  // It was in flight behind the part that failed.
+    return;  // This part was already in flight when an earlier one failed.
   }
-  refusal_.reset();  // The core has begun anew.
+  refusal_.reset();  // The core has started a new transfer.
   is_receiving_ = true;
   environment_.run_on(DiskThread::catch_up, [this, part = std::move(part)] {
     Result<std::uint64_t> stored = receiver_.write(part);
@@ -144,8 +145,9 @@ void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>&
   }
 }
 
-// `has_come`: all of it, and the log has no room for what follows it. Where the snapshots' disk has no room that shows
-// with the first part, so to ask often costs nothing.
+// Schedules the refusal of a snapshot. `has_come` means that the whole snapshot has arrived, but the log has no space
+// to continue after it. A full snapshot disk already fails the first part, so retries are cheap and more frequent in
+// that case.
 void CatchUpDesk::put_off(const raft::SnapshotId& id, const Error& error, bool has_come) {
   environment_.on_snapshot_refused(error);
   refusal_ms_ = std::clamp(2 * refusal_ms_, refusal_ms_min, refusal_ms_max);
@@ -165,7 +167,7 @@ bool CatchUpDesk::is_refusal_due() const {
          (now_ >= refusal_->due || (now_ >= refusal_->due_with_space && parts_.log.space() == node::DiskSpace::enough));
 }
 
-// Of one that came whole. At once: until then this server hears nothing else.
+// Refuses a completely received snapshot. There is no delay, because this server ignores other messages until then.
 void CatchUpDesk::give_up(const raft::SnapshotId& id, const Error& error) {
   environment_.on_snapshot_refused(error);
   options_.logger.warning(fmt::format("cannot accept the leader's snapshot at index {}; the leader will resend it: {}",
@@ -197,7 +199,7 @@ Result<CatchUpDesk::Arrival> CatchUpDesk::check(const raft::SnapshotId& id,
   sink.block = [this, load = std::move(sink.block)](ByteView block) {
     return is_stopping_ ? failure(ErrorCode::refused, "this server is stopping") : load(block);
   };
-  // On this thread alone: the loop needs the other cores for what is going on.
+  // Verify without helper threads, because the running server needs the other cores.
   Result<formats::SnapshotHeader> header = receiver_.verify(id, sink, {});
   if (!header) {
     return std::unexpected(header.error());
@@ -212,7 +214,8 @@ void CatchUpDesk::install(Arrival&& arrival) {
   std::string staged = std::move(arrival.staged);
   parts_.log.install(std::move(staged), point, [this, arrival = std::move(arrival)](const Result<void>& done) mutable {
     if (!done) {
-      // The log's disk may be full for long: the leader need not send all of it again and again until then.
+      // The log's disk may stay full for a long time. Remove the file and delay the refusal, so that the leader does
+      // not keep resending the whole snapshot.
       environment_.run_on(DiskThread::catch_up, [this] { receiver_.take_back(); });
       put_off(arrival.id, done.error(), true);
       return;
@@ -232,7 +235,7 @@ void CatchUpDesk::install(Arrival&& arrival) {
     });
     parts_.snapshotter.installed(index);
     options_.logger.info(fmt::format("the snapshot at index {} is installed; clients can reconnect", raw(index)));
-    // A large state takes long to destroy.
+    // Destroy the old state on the worker thread, because that takes long if it is large.
     environment_.run_on(DiskThread::catch_up, [former = std::move(arrival.state)] {});
   });
 }

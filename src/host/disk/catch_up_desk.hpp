@@ -1,8 +1,8 @@
 #pragma once
 
-// What servers that lag want from each other's disks: entries that have left the leader's memory, and snapshots
-// in parts, read on the one side, and on the other put together, verified and installed. All of it on
-// a thread of its own, so that it delays neither heartbeats nor flushes.
+// Does the disk work that lets a lagging server catch up. On the sending side, it reads entries that are no longer in
+// memory and parts of snapshots. On the receiving side, it assembles, verifies and installs the snapshot (R-605
+// to R-608). The work runs on its own thread, so that it delays neither heartbeats nor flushes.
 
 #include <atomic>
 #include <map>
@@ -28,22 +28,22 @@ class CatchUpDesk {
  public:
   CatchUpDesk(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment);
 
-  // Takes from the node's output what is wanted from the disk. Answers reach the node on the loop.
+  // Starts the reads and writes that the node's output requests. The node gets the results on the loop thread.
   void obey(node::Output& output);
-  // Once a second.
+  // Call this once a second.
   void tick(MonoTime now);
-  // What is under way on the worker ends soon, and to no purpose.
+  // Cancels the snapshot verification that may be running on the worker thread.
   void stop() { is_stopping_ = true; }
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
-  [[nodiscard]] std::uint64_t snapshots_sent() const { return snapshots_sent_; }  // Begun ones.
+  [[nodiscard]] std::uint64_t snapshots_sent() const { return snapshots_sent_; }  // Includes unfinished transfers.
   // A snapshot has replaced the log, and only a restart can load it.
   [[nodiscard]] bool must_reload() const { return must_reload_; }
-  // A part of the log cannot be read any more: another server can get past it by a newer snapshot alone.
+  // Returns true if part of the log is unreadable, so that a lagging server can only catch up from a newer snapshot.
   [[nodiscard]] bool wants_snapshot() const { return parts_.snapshotter.newest() < unreadable_; }
 
  private:
-  // A snapshot from another server, whole and checked.
+  // A complete, verified snapshot from another server.
   struct Arrival {
     raft::SnapshotId id;
     formats::SnapshotHeader header;
@@ -57,7 +57,7 @@ class CatchUpDesk {
   void wrote(const raft::SnapshotId& id, const Result<std::uint64_t>& stored);
   void verify(const raft::SnapshotId& id);
   [[nodiscard]] Result<Arrival> check(const raft::SnapshotId& id,
-                                      std::unique_ptr<node::DetachedState> state);  // On the worker.
+                                      std::unique_ptr<node::DetachedState> state);  // Runs on the worker thread.
   void install(Arrival&& arrival);
   void put_off(const raft::SnapshotId& id, const Error& error, bool has_come);
   [[nodiscard]] bool is_refusal_due() const;
@@ -66,25 +66,25 @@ class CatchUpDesk {
   const StorageOptions& options_;
   StorageParts parts_;
   DiskEnvironment& environment_;
-  storage::SnapshotSender sender_;  // The worker's, as the next one.
+  storage::SnapshotSender sender_;  // Only the worker thread uses `sender_` and `receiver_`.
   storage::SnapshotReceiver receiver_;
   std::optional<Error> failed_;
-  Index unreadable_{};  // What does not read stands before this.
+  Index unreadable_{};  // All unreadable data lies before this index.
   std::atomic<bool> is_stopping_ = false;
   bool must_reload_ = false;
   bool is_sending_ = false;
-  bool has_read_lately_ = false;  // For a peer's repair, since the last tick.
+  bool has_read_lately_ = false;  // A snapshot was read for a peer's repair since the last tick.
   bool is_receiving_ = false;
   std::uint64_t snapshots_sent_ = 0;
-  std::map<NodeId, MonoTime> log_asked_;  // When a peer's last part of the log was.
-  // The leader sends again what is refused: it is told so after a while, and later each time.
+  std::map<NodeId, MonoTime> log_asked_;  // When each peer last requested a part of the log.
+  // The leader resends a refused snapshot, so the refusal is delayed, with exponential backoff.
   struct Refusal {
     raft::SnapshotId id;
     MonoTime due{};
-    MonoTime due_with_space{};  // If the log's disk is not full then.
+    MonoTime due_with_space{};  // Replaces `due` if the log's disk has enough space by then.
   };
   std::optional<Refusal> refusal_;
-  std::int64_t refusal_ms_ = 0;  // Of the last one.
+  std::int64_t refusal_ms_ = 0;  // The delay of the latest refusal.
   MonoTime now_{};
 };
 

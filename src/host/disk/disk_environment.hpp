@@ -16,10 +16,10 @@ namespace quorate::host {
 
 using Task = std::move_only_function<void()>;
 
-// Each runs its tasks one at a time and in order, and holds up no other.
+// Each thread runs its tasks one at a time and in order, and never blocks another thread.
 enum class DiskThread : std::uint8_t {
   flush,      // Writes the log.
-  segments,   // Prepares and releases its segments.
+  segments,   // Prepares and releases log segments.
   snapshots,  // Writes and deletes this server's snapshots.
   catch_up,   // Reads for followers that lag, and receives the leader's snapshot.
   mark,       // Records how far the log is durable.
@@ -37,11 +37,11 @@ class DiskEnvironment {
   // The loop runs such tasks in order, between two of its steps.
   virtual void run_on_loop(Task task) = 0;
 
-  // The rest is called on the loop.
+  // Only the loop thread calls the remaining functions.
   virtual void run_on(DiskThread thread, Task task) = 0;
   // Runs `change`, which alters the application's state or its snapshot walk, while no other thread reads that state.
   virtual void exclusively(const std::function<void()>& change) { change(); }
-  // No task of this snapshot has been given to a thread yet.
+  // Called when a snapshot begins, before any of its tasks is given to a thread.
   virtual void on_snapshot_begun(raft::LogId /*point*/) {}
   // The leader's snapshot has replaced the state. It is called inside exclusively().
   virtual void on_snapshot_installed(raft::LogId /*point*/) {}

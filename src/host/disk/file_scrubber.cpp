@@ -19,7 +19,7 @@ constexpr std::int64_t pause_a_pass = 4;
 FileScrubber::FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment,
                            RepairStats& stats)
     : options_(options), parts_(parts), environment_(environment), stats_(stats) {
-  (void)parts_.directory.attachments().take_damage();  // The start has dealt with it.
+  (void)parts_.directory.attachments().take_damage();  // Startup has already handled this damage.
 }
 
 void FileScrubber::tick(MonoTime now) {
@@ -63,7 +63,7 @@ void FileScrubber::scrub_small_files(Slice& slice) {
   };
   note(directory.scrub_identity());
   if (slice.failure || slice.obstacle) {
-    return;  // The directory may be another one.
+    return;  // Without a verified identity, this may not be our directory.
   }
   if (!founding_) {
     founding_ = storage::read_founding(directory).value_or(std::nullopt);
@@ -93,7 +93,7 @@ void FileScrubber::take(const Slice& slice) {
   for (const storage::BadFile& file : slice.found) {
     begin_repair(file);
   }
-  // A record or a block is read whole, so a slice may be larger than a second's share.
+  // A record or a block is read whole, so a slice may exceed the budget of one second. Wait longer in that case.
   const MonoTime now = environment_.now();
   const auto extra_seconds = static_cast<std::int64_t>(slice.bytes / options_.scrub_bytes_a_second) - 1;
   next_slice_ = after_ms(now, std::max<std::int64_t>(extra_seconds, 0) * 1000);
@@ -141,7 +141,8 @@ void FileScrubber::begin_repair(const storage::BadFile& file) {
   }
 }
 
-// A snapshot from before the finding does not count, because it may be the damaged one, or not have been reread yet.
+// A snapshot begun before the damage was found does not count. It may be the damaged file, or may not have been
+// scrubbed yet.
 bool FileScrubber::is_covered(const Repair& repair) const {
   const Snapshotter& snapshotter = parts_.snapshotter;
   return repair.needed && snapshotter.stats().taken > repair.snapshots_before && snapshotter.newest() >= *repair.needed;

@@ -1,9 +1,10 @@
 #pragma once
 
-// FileScrubber rereads the data directory in the background, at a bounded rate, and replaces the files that are damaged
-// . A running server has all of their contents in memory: a new snapshot makes a damaged snapshot or segment
-// needless, and the small files are written again. The attachments of the newest snapshot are the exception, because
-// the state in use shares them. The member then restarts, and so loads only what verifies.
+// FileScrubber rereads the data directory in the background, at a bounded rate, and replaces damaged files.
+// This is possible because a running server has their contents in memory: a new snapshot supersedes a damaged snapshot
+// or segment, and the small files are rewritten. The exception is a damaged attachment of the newest snapshot, because
+// the live state uses that same file. In that case the member restarts, and loads only data that passes verification
+//
 
 #include <cstdint>
 #include <memory>
@@ -21,7 +22,7 @@ class FileScrubber {
  public:
   FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment, RepairStats& stats);
 
-  // Once a second: reads the next slice, and continues the repairs.
+  // Reads the next slice and continues the repairs. Call this once a second.
   void tick(MonoTime now);
   [[nodiscard]] bool wants_snapshot() const { return !bad_.empty() && is_snapshot_due(); }
   [[nodiscard]] bool must_reload() const { return must_reload_; }
@@ -32,18 +33,19 @@ class FileScrubber {
   struct Slice {
     std::uint64_t bytes = 0;
     std::vector<storage::BadFile> found;
-    std::vector<std::string> rewritten;  // What was wrong with small files.
+    std::vector<std::string> rewritten;  // The faults of the small files that were rewritten.
     std::optional<Error> obstacle;       // Why a file could not be checked.
     std::optional<Error> failure;
     bool is_last = false;
   };
   struct Repair {
     storage::BadFile file;
-    std::uint64_t snapshots_before = 0;  // So many had been taken when it was found, or were being taken.
-    std::optional<Index> needed;         // A snapshot has to reach this. Empty while the segment is open.
+    std::uint64_t snapshots_before = 0;  // The number of snapshots completed or in progress when the damage was found.
+    // The index that a new snapshot must cover. It is empty while the damaged segment is still open.
+    std::optional<Index> needed;
   };
 
-  [[nodiscard]] Slice read_slice(bool is_first);  // On the worker, as is the next one.
+  [[nodiscard]] Slice read_slice(bool is_first);  // This function and the next run on the worker thread.
   void scrub_small_files(Slice& slice);
   void take(const Slice& slice);
   void take_damaged_attachments();
@@ -56,11 +58,11 @@ class FileScrubber {
   StorageParts parts_;
   DiskEnvironment& environment_;
   RepairStats& stats_;
-  std::optional<storage::FileScan> scan_;         // The worker's while a slice is being read.
-  std::optional<paxos::FoundingState> founding_;  // The worker's.
-  bool has_founding_copy_ = false;                // The scrubbing thread has seen or written it.
-  bool is_hindered_ = false;                      // This pass has skipped a file,
-  bool was_hindered_ = false;                     // and so has the one before.
+  std::optional<storage::FileScan> scan_;         // Owned by the worker thread while a slice is being read.
+  std::optional<paxos::FoundingState> founding_;  // Used only by the worker thread.
+  bool has_founding_copy_ = false;  // The worker thread has seen or written the copy of the bootstrap state.
+  bool is_hindered_ = false;        // The current pass has skipped a file.
+  bool was_hindered_ = false;       // The previous pass skipped a file.
   bool is_reading_ = false;
   bool must_reload_ = false;
   MonoTime pass_began_{};

@@ -11,7 +11,8 @@ namespace quorate::host {
 
 namespace {
 
-// A log that is cut and grows again on a nearly full disk would tell of both several times a second.
+// Delays the message that space is available again. A nearly full disk can change between full and not full several
+// times a second.
 constexpr int ticks_until_told = 10;
 
 }  // namespace
@@ -41,7 +42,7 @@ void LogWriter::flush(bool may_wait) {
   }
   const bool is_small =
       staged_entries_ <= options_.inline_entries_max && wal_.staged_bytes() <= options_.inline_bytes_max;
-  // Nor where the segment may end: the next one takes several syncs.
+  // Do not flush inline near the end of a segment either, because starting the next segment takes several syncs.
   const bool is_quick = environment_.now() >= quick_since_;
   if (options_.may_flush_inline && may_wait && is_small && is_quick && wal_.room() > options_.inline_bytes_max) {
     flush_inline();
@@ -67,7 +68,7 @@ void LogWriter::install(std::string staged, raft::LogId point, Installed done) {
 
 void LogWriter::begin_installation() {
   Installation installation = std::move(*std::exchange(installation_, std::nullopt));
-  staged_entries_ = 0;  // They belong to the old log.
+  staged_entries_ = 0;  // The staged entries belong to the old log.
   environment_.run_on(DiskThread::flush, [this, flush = wal_.take_install(installation.staged, installation.point),
                                           done = std::move(installation.done)]() mutable {
     Result<void> result = flush.run();
@@ -140,7 +141,7 @@ void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
   }
   judge_space(outcome.result);
   if (!disk_full_ && !is_put_off_) {
-    keep_house();  // Otherwise tick() asks, once a second.
+    keep_house();  // Otherwise tick() retries once a second.
   }
 }
 
@@ -148,7 +149,7 @@ void LogWriter::keep_house() {
   std::optional<storage::Wal::Flush> job = wal_.take_spare_job();
   if (!job) {
     is_put_off_ = is_put_off_ && is_keeping_house_;
-    judge_space({});  // Nothing is missing any more, perhaps.
+    judge_space({});  // The shortage of space may be over.
     return;
   }
   is_keeping_house_ = true;
@@ -172,11 +173,11 @@ void LogWriter::kept_house(storage::Wal::Flush&& job, const Result<void>& result
   }
   judge_space(result);
   if (result) {
-    keep_house();  // What was released may have left no spare behind.
+    keep_house();  // A spare segment may still be needed after a release.
   }
 }
 
-// The log alone knows whether it lacks space: a verdict of one's own beside its would have to be kept in step.
+// Only the Wal decides whether space is low. A second, independent check here could disagree with it.
 void LogWriter::judge_space(const Result<void>& latest) {
   const bool full = wal_.low_on_space();
   if (full == disk_full_) {

@@ -1,8 +1,8 @@
 #pragma once
 
-// Carries the node's output to the write-ahead log, on a thread of its own. Only a standalone server flushes in the
-// loop, while one small batch is all there is, because handing over costs about half a flush (docs/performance.md). At
-// most one flush is under way; what is staged meanwhile is the next one.
+// Writes the node's output to the write-ahead log, on a thread of its own. As an exception, a standalone server flushes
+// a small batch on the loop thread, because switching threads costs about half as much as a flush
+// (docs/performance.md). At most one flush runs at a time, and anything staged meanwhile goes into the next one.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,32 +26,33 @@ class LogWriter {
  public:
   LogWriter(const StorageOptions& options, storage::Wal& wal, DiskEnvironment& environment);
 
-  // Takes the durable part of the node's output.
+  // Stages the part of the node's output that must be made durable.
   void stage(const node::Output& output);
-  // Starts to write what is staged, unless a flush is under way already. `may_wait`: here and now, if the disk is
-  // quick and the configuration allows it.
+  // Starts to write the staged data, unless a flush is already running. With `may_wait`, the flush may block the
+  // calling thread, provided that the disk is fast and the configuration allows it.
   void flush(bool may_wait);
-  // The same, and does not return before all that is staged is durable, or cannot be made so. `run_loop_tasks`
-  // waits for tasks that were given to the loop, and runs them.
+  // Blocks until all staged data is durable or cannot be made so. `run_loop_tasks` must wait for tasks that were posted
+  // to the loop, and run them.
   void flush_all(const std::function<void()>& run_loop_tasks);
-  // As soon as no flush is under way the log begins anew behind `point`, the end of the snapshot that was staged whole
-  // in the file `staged`. `done` is called on the loop before the token of that is handed out; with no_space
-  // nothing has changed. Other errors are failed()'s.
+  // Installs the complete snapshot in the file `staged`, and restarts the log after its last entry `point`.
+  // This waits for any running flush. `done` is called on the loop thread before take_durable() returns the
+  // installation's token. If `done` gets no_space, nothing has changed. Other errors are reported by failed().
   using Installed = std::move_only_function<void(const Result<void>&)>;
   void install(std::string staged, raft::LogId point, Installed done);
   // The newest durable token, if the disk has completed an fsync since the last call. It may be the same as before.
   std::optional<raft::PersistToken> take_durable();
 
-  // With nothing else to do: proves the last record durable, and notes how much is committed; each once.
+  // Call this when the server is idle. It writes a marker that proves the last record durable and records the
+  // commit index, unless the log already holds both facts.
   void idle(Index commit);
   // Continues the log in a new segment.
   void close_segment();
-  // Once a second: asks for room again if there was none.
+  // Retries work that failed for lack of disk space. Call this once a second.
   void tick();
-  // Segments wholly below may be reused.
+  // Allows the reuse of segments that lie entirely below `index`.
   void release(Index index);
 
-  // Reads go on and client writes are refused.
+  // While the disk is full, reads are served and client writes are refused.
   [[nodiscard]] bool is_disk_full() const { return disk_full_; }
   [[nodiscard]] node::DiskSpace space() const;
   // A write or sync failed: the process must stop.
@@ -86,13 +87,15 @@ class LogWriter {
   std::optional<Installation> installation_;  // Waits for the flush that is under way.
   MonoTime quick_since_{};                    // When a flush in the loop is allowed again.
   raft::PersistToken durable_{};
-  bool has_synced_ = false;  // Since take_durable().
+  bool has_synced_ = false;  // An fsync has completed since the last take_durable().
   bool is_keeping_house_ = false;
-  bool is_put_off_ = false;  // The environment has refused the latest housekeeping.
+  // Preparing or releasing segments has failed for an external reason, such as permissions, and will be retried
+  //
+  bool is_put_off_ = false;
   bool disk_full_ = false;
-  bool may_wait_ = true;       // As it was said last.
-  bool is_full_told_ = false;  // To whoever reads the server's log.
-  int ticks_with_space_ = 0;   // Since it was full.
+  bool may_wait_ = true;       // The argument of the latest flush().
+  bool is_full_told_ = false;  // The full disk has been logged.
+  int ticks_with_space_ = 0;   // Ticks since the disk was last full.
   std::optional<Error> failed_;
   LogStats stats_;
 };

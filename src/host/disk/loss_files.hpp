@@ -1,7 +1,8 @@
 #pragma once
 
-// The two small files with which a member goes on after an accepted loss (docs/internals/formats/data-directory.md).
-// A damaged file counts as absent. Errors are the disk's, and unsupported for a newer version.
+// The two small files that a member needs to continue after an accepted loss
+// (docs/internals/formats/data-directory.md). A damaged file counts as absent. The functions fail with the disk's
+// error, or with ErrorCode::unsupported for a file from a newer version.
 
 #include <cstdint>
 #include <optional>
@@ -18,9 +19,9 @@ namespace quorate::host {
 // A member's decision to leave its cluster. The next start carries it out, and the file stays as a record.
 struct Departure {
   paxos::ClusterId cluster;
-  std::uint64_t incarnation = 0;  // The first half of the one that leaves.
-  raft::LogId last{};             // Its last entry.
-  NodeId follows{};               // The server whose data starts the successor; none: this one's does.
+  std::uint64_t incarnation = 0;  // The high 64 bits of the leaving member's incarnation.
+  raft::LogId last{};             // The leaving member's last entry.
+  NodeId follows{};               // The server whose data starts the successor cluster, or NodeId{} for this server.
   WallTime time{};
 
   friend bool operator==(const Departure&, const Departure&) = default;
@@ -29,9 +30,9 @@ Result<void> write_departure(storage::Disk& disk, const std::string& directory, 
 Result<std::optional<Departure>> read_departure(storage::Disk& disk, const std::string& directory);
 Result<void> remove_departure(storage::Disk& disk, const std::string& directory);
 
-// What a waiting member knows and `quorate repair --accept-loss` cannot find in its log.
+// Facts that a waiting member records for `quorate repair --accept-loss`, which cannot find them in the log.
 struct RepairPeers {
-  std::vector<NodeId> voters;  // As listed.
+  std::vector<NodeId> voters;  // The voters in the server lines.
   NodeId objector{};           // See Succession::Step.
 
   friend bool operator==(const RepairPeers&, const RepairPeers&) = default;

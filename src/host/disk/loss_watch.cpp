@@ -70,7 +70,7 @@ void LossWatch::tick(MonoTime now) {
   }
   const raft::LogRepair& repair = core_.repair();
   const raft::LogId last = core_.log().last();
-  // A server that never campaigns does not forget a leader that has fallen silent.
+  // Check when the leader was last heard, because a server that never campaigns keeps naming a silent leader.
   const bool is_led =
       core_.role() == raft::Role::leader ||
       (core_.leader() != NodeId{} && elapsed_us(core_.leader_heard(), now) < 2 * core_.config().timing.election_us);
@@ -104,7 +104,7 @@ void LossWatch::tick(MonoTime now) {
   }
 }
 
-// What fails is repeated at the next tick.
+// Writes the repair-peers file and looks for the operator's acceptance. Failures are retried at the next tick.
 void LossWatch::consult_directory() {
   if (!loss_ || std::exchange(is_consulting_, true)) {
     return;
@@ -121,7 +121,8 @@ void LossWatch::consult_directory() {
   });
 }
 
-// A write that has failed may still have reached the disk, so only a start can tell whether this member has left.
+// Restarts even if the write fails. It may still have reached the disk, so only the next start can tell whether this
+// member has left.
 void LossWatch::leave(NodeId follows) {
   must_restart_ = true;
   const storage::Identity& identity = directory_.identity();

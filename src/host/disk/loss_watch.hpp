@@ -25,10 +25,10 @@ class LossWatch {
   LossWatch(const StorageOptions& options, const storage::DataDirectory& directory, const raft::Core& core,
             DiskEnvironment& environment, RepairStats& stats);
 
-  // A member of a cluster does nothing until it has its server lines.
+  // Sets the server lines. In a cluster, this class does nothing until they are set.
   void set_listed(std::span<const formats::ServerLine> lines);
   void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
-  // Once a second.
+  // Call this once a second.
   void tick(MonoTime now);
   [[nodiscard]] std::vector<paxos::FoundingEnvelope> take_outgoing() { return std::exchange(outgoing_, {}); }
 

@@ -16,7 +16,7 @@ class MarkWriter {
   MarkWriter(storage::DataDirectory& directory, const storage::Wal& wal, DiskEnvironment& environment)
       : directory_(directory), wal_(wal), environment_(environment) {}
 
-  // Once a second.
+  // Call this once a second.
   void tick();
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
@@ -25,8 +25,8 @@ class MarkWriter {
   storage::DataDirectory& directory_;
   const storage::Wal& wal_;
   DiskEnvironment& environment_;
-  std::uint64_t end_ = 0;  // Of the newest mark.
-  int slots_behind_ = 0;   // Those of the identity file that do not hold it yet.
+  std::uint64_t end_ = 0;  // The end of the log according to the newest mark.
+  int slots_behind_ = 0;   // How many slots of the identity file do not hold the newest mark yet.
   bool is_writing_ = false;
   std::optional<Error> failed_;
 };

@@ -16,7 +16,7 @@ class RepairWatch {
   RepairWatch(const StorageOptions& options, const storage::DataDirectory& directory, const raft::Core& core,
               const LossWatch& loss, RepairStats& stats);
 
-  // Once a second.
+  // Call this once a second.
   void tick(MonoTime now);
 
  private:
@@ -28,7 +28,7 @@ class RepairWatch {
   const raft::Core& core_;
   const LossWatch& loss_;
   RepairStats& stats_;
-  bool is_watching_;  // Until the end of the repair has been reported.
+  bool is_watching_;  // True until the end of the repair has been reported.
   std::string told_;
   MonoTime tell_again_{};
 };

@@ -13,18 +13,20 @@ namespace quorate::host {
 
 namespace {
 
-constexpr std::size_t items_a_step = 8;  // Of a megabyte each, perhaps, before anybody looks at the room.
+constexpr std::size_t items_a_step = 8;  // Items between two checks of the queue. Each may be a megabyte.
 constexpr std::int64_t slice_us_min = 500;
 constexpr std::int64_t slice_us_max = 1000;
-// After so many blocks the thread reports back, so that the loop learns that there is room.
+// The worker reports back after this many blocks, so that the loop learns that the queue has space again.
 constexpr int blocks_a_job = 4;
-// Of silence from a disk that holds up changes.
+// A snapshot that blocks writes is abandoned if the disk makes no progress for this long.
 constexpr std::int64_t stall_us = 5'000'000;
 constexpr std::int64_t wait_ms_min = 5'000;
 constexpr std::int64_t wait_ms_max = 160'000;
-constexpr std::int64_t wait_full_ms_max = 20'000;  // Room may come at any time, and writes may wait for the snapshot.
+// The backoff is shorter on a full disk, because space may be freed at any time and writes may be waiting for the
+// snapshot.
+constexpr std::int64_t wait_full_ms_max = 20'000;
 
-// A failed write or sync, unlike a lack of space or of permission.
+// A failed write or sync is fatal. A lack of space or of permission is not.
 bool is_final(const Error& error) {
   return !storage::is_environmental(error) && error.code != ErrorCode::refused;
 }
@@ -53,14 +55,15 @@ Snapshotter::Snapshotter(const StorageOptions& options, storage::DataDirectory& 
 void Snapshotter::consider(bool due, bool disk_full, std::uint64_t log_segments, MonoTime now) {
   const bool was_full = std::exchange(was_full_, disk_full);
   if (disk_full && !was_full) {
-    // Otherwise the log since the snapshot before the newest one stays, which may be what fills the disk.
+    // Keep only the newest snapshot. An older one retains the log after it, which may be what fills the disk.
     ++purges_;
     environment_.run_on(DiskThread::snapshots, [this, retain = kept()] { purge(retain); });
   } else if (was_full && !disk_full) {
-    not_before_ = now;  // Before the log has taken what was set free.
+    not_before_ = now;  // Retry at once, before the log uses up the freed space.
   }
-  // While writes are refused none becomes due by their number. None begins behind a purge, which may have to read an
-  // old snapshot first: what changes meanwhile would wait in memory.
+  // A full disk refuses writes, so their count never makes a snapshot due. `relieves` starts one anyway. A snapshot is
+  // not queued behind a purge, because the purge may have to read an old snapshot, and changes would pile up in memory
+  // meanwhile.
   const bool relieves = disk_full && log_segments > 1 && node_.applied() > newest_;
   if ((due || relieves) && !is_running() && !failed_ && !node_.has_diverged() && purges_ == 0 && now >= not_before_ &&
       node_.application().may_snapshot()) {
@@ -125,12 +128,13 @@ bool Snapshotter::can_walk() const {
   return walking_ && writer_->has_room() && !node_.application().is_snapshot_waiting();
 }
 
-// The more a turn has to do, the more the log grows meanwhile, all of which a start would have to carry out again: so a
-// long turn gives the walk a longer slice.
+// A longer loop iteration gives the walk a longer slice. A busy server's log grows faster during the snapshot, and a
+// restart would have to replay all of it.
 void Snapshotter::walk(MonoTime turn) {
   const std::int64_t slice_us = std::clamp(elapsed_us(turn, environment_.now()) / 4, slice_us_min, slice_us_max);
   bool done = false;
-  // The wait for the readers may take longer than the slice, which begins after it.
+  // Start timing the slice only once the readers are locked out, because waiting for them may take longer than the
+  // slice.
   environment_.exclusively([&] {
     const MonoTime end = after_us(environment_.now(), slice_us);
     std::size_t left = options_.snapshot_items_a_turn;
@@ -141,7 +145,7 @@ void Snapshotter::walk(MonoTime turn) {
     } while (!done && left > 0 && can_walk() && environment_.now() < end);
   });
   if (done && !node_.confirm_state()) {
-    abandon();  // It would not load, and must not displace one that does.
+    abandon();  // A snapshot of a corrupt state would not load, and must not displace a good one.
   } else if (done) {
     walking_ = false;
     writer_->end(node_.application().take_attachments());
@@ -165,7 +169,7 @@ void Snapshotter::hand_over() {
     }
     environment_.run_on_loop([this, more = std::move(more)] { took(more); });
     if (is_whole) {
-      purge(retain);  // Which may take its time: nobody waits for that.
+      purge(retain);  // This may be slow, so the result was posted first.
     }
   });
 }
@@ -183,7 +187,7 @@ void Snapshotter::abandon() {
 }
 
 void Snapshotter::drop() {
-  // It removes its file, which is nothing for the loop to wait for.
+  // Destroying the writer removes its file, and the loop must not wait for that.
   environment_.run_on(DiskThread::snapshots, [writer = std::move(writer_)] {});
   walking_ = false;
   is_abandoned_ = false;
@@ -205,10 +209,10 @@ void Snapshotter::distrust(Index index) {
 }
 
 void Snapshotter::discard(Index index) {
-  ensure(index < newest_, "only a newer snapshot makes one needless");
+  ensure(index < newest_, "a snapshot is discarded only if a newer one exists");
   ++purges_;
   environment_.run_on(DiskThread::snapshots, [this, index, retain = kept()] {
-    (void)keeper_.discard(index);  // A file that stays is found again by the next pass.
+    (void)keeper_.discard(index);  // If this fails, the scrubber's next pass finds the file again.
     purge(retain);
   });
 }
@@ -224,7 +228,7 @@ void Snapshotter::make_room() {
 void Snapshotter::took(const Result<bool>& more) {
   job_under_way_ = false;
   ++jobs_done_;
-  purges_ += more && !*more ? 1 : 0;  // Which is what the worker does next.
+  purges_ += more && !*more ? 1 : 0;  // The worker starts a purge after each complete snapshot.
   if (!more && is_final(more.error())) {
     failed_ = more.error();
   }
@@ -254,7 +258,7 @@ void Snapshotter::give_up(const Error& error) {
   const std::int64_t longest = error.code == ErrorCode::no_space ? wait_full_ms_max : wait_ms_max;
   wait_ms_ = node_.snapshots().log_exceeds_memory() ? wait_ms_min : std::clamp(2 * wait_ms_, wait_ms_min, longest);
   not_before_ = after_ms(environment_.now(), wait_ms_);
-  abandon();  // It becomes due again, after a while.
+  abandon();  // The snapshot is retried after the backoff.
   ++stats_.failed;
   if (error.code == ErrorCode::no_space) {
     make_room();
@@ -262,8 +266,9 @@ void Snapshotter::give_up(const Error& error) {
   options_.logger.warning(fmt::format("snapshot failed; retrying in {} s: {}", wait_ms_ / 1000, error.message));
 }
 
-// F-308: changes wait while what they overtake cannot be written, or while the log may not grow. Without the snapshot
-// they need not; the job is waited for, but by nobody else.
+// Abandons a stalled snapshot that is blocking writes (F-308). Writes block while the snapshot's queue is full, or
+// while the log may not grow. Without the snapshot they can continue, and only this class still waits for the stalled
+// job.
 void Snapshotter::give_up_if_stalled(MonoTime now) {
   const bool holds_up = is_full() || node_.snapshots().log_exceeds_memory();
   if (job_under_way_ && holds_up && elapsed_us(job_began_, now) > stall_us) {

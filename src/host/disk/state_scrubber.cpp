@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::int64_t check_slice_us = 500;
 constexpr std::int64_t check_interval_ms = 200;
-constexpr std::size_t checked_items_a_step = 8;  // Of a megabyte each, perhaps, between two looks at the clock.
+constexpr std::size_t checked_items_a_step = 8;  // Items between two clock checks. Each may be a megabyte.
 
 }  // namespace
 

@@ -14,7 +14,7 @@ class StateScrubber {
   StateScrubber(const StorageOptions& options, node::Node& node, DiskEnvironment& environment, RepairStats& stats)
       : options_(options), node_(node), environment_(environment), stats_(stats) {}
 
-  // In each turn in which no snapshot is running. A fault makes the node diverge.
+  // Call this in each loop iteration in which no snapshot is running. A mismatch marks the node as diverged.
   void step(MonoTime now) {
     if (now >= next_slice_) {
       check_slice(now);

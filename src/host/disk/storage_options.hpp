@@ -16,33 +16,34 @@ namespace quorate::host {
 struct StorageOptions {
   std::int64_t sync_warning_us = 1'000'000;  // fsync.warningthresholdms
   bool may_flush_inline = false;             // Never in a cluster: peers and clients must not wait for this disk.
-  // A batch of at most this many entries is flushed in the loop, while the disk is quick: heartbeats and reads must not
-  // wait for one that is not (F-308).
+  // A batch of at most this many entries is flushed on the loop thread, but only while the disk is fast. Heartbeats and
+  // reads must not wait for a slow disk (F-308).
   std::size_t inline_entries_max = 8;
   std::size_t inline_bytes_max = 64U << 10;
   std::int64_t inline_us_max = 20'000;
-  std::int64_t wary_ms = 60'000;  // So long after a flush that took longer.
+  std::int64_t wary_ms = 60'000;  // Inline flushes are off for this long after a flush has exceeded `inline_us_max`.
 
   bool force_sync = true;  // See storage::WalConfig.
   std::size_t snapshots_kept = 2;
-  std::size_t snapshot_items_a_turn = SIZE_MAX;  // The walk also ends a turn's slice after a millisecond.
-  // Of a snapshot that is sent. The next part is asked for when one has arrived, so it must be worth the way.
+  std::size_t snapshot_items_a_turn = SIZE_MAX;  // The walk also stops after a millisecond in each loop iteration.
+  // The size of the parts in which a snapshot is sent. Each part costs a round trip, so it should be large.
   std::size_t snapshot_part_bytes = 1U << 20;
   std::size_t segments_for_followers_max = 64;  // A longer log is not kept for a follower that lags.
-  // Scrubbing. A pass over the files is followed by a pause of four times its length, or this minimum.
+  // The limits of scrubbing. After each pass over the files, the scrubber pauses four times as long as the pass
+  // took, and at least `scrub_pause_ms`.
   std::uint64_t scrub_bytes_a_second = 4U << 20;
   std::int64_t scrub_pause_ms = 5'000;
   bool has_peers = true;
-  std::string accept_command = {};  // How the operator accepts a loss.
+  std::string accept_command = {};  // The command with which the operator accepts a data loss.
   Logger logger = {};
 };
 
-// What the start found.
+// The snapshots that were found at startup.
 struct KnownSnapshots {
   std::optional<Index> loaded;
-  std::vector<Index> damaged;  // Did not load.
-  std::uint64_t bytes = 0;     // Of all.
-  WallTime loaded_time{};      // When its file was written.
+  std::vector<Index> damaged;  // The snapshots that failed to load.
+  std::uint64_t bytes = 0;     // The total size of all snapshots.
+  WallTime loaded_time{};      // When the loaded snapshot's file was written.
 };
 struct StartFindings {
   KnownSnapshots snapshots;

@@ -8,7 +8,7 @@
 
 namespace quorate::host {
 
-// The parts of a StorageService that its later parts work with.
+// References to the basic parts of a StorageService, for the parts that are built on them.
 struct StorageParts {
   storage::DataDirectory& directory;
   storage::Wal& wal;

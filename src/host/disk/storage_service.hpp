@@ -33,15 +33,18 @@ class StorageService {
   StorageService(const StorageService&) = delete;
   StorageService& operator=(const StorageService&) = delete;
 
-  // Tells the node what has become durable, and returns that. Empty: no flush has completed since the last call.
+  // Gives the node the newest durable token, and returns it. Returns nothing if no flush has completed since the last
+  // call.
   std::optional<raft::PersistToken> report_durable();
   // Begins a snapshot if one is due, continues the running one, and releases the segments that the last one has made
-  // obsolete. `is_wanted`: the node's output asks for one. True: the next turn should not wait.
+  // obsolete. `is_wanted` says that the node has requested a snapshot. Returns true if the next loop iteration should
+  // start at once.
   [[nodiscard]] bool step_snapshot(bool is_wanted, MonoTime now);
-  // Tells the node how much space is left. If `is_idle` twice with the same last entry, marks the end of the log as
-  // durable.
+  // Tells the node how much disk space is left. If two idle calls see the same last entry, it marks the end of the log
+  // as durable.
   void end_turn(bool is_idle);
-  // Once a second: retries what found no space, and releases the segments that followers no longer need.
+  // Retries work that failed for lack of space, and releases the segments that followers no longer need. Call this once
+  // a second.
   void tick(MonoTime now);
   // At a clean stop, after the last flush: records where the log ends. It waits for the disk.
   Result<void> seal() { return wal_->seal(); }
@@ -83,7 +86,7 @@ class StorageService {
   FileScrubber file_scrubber_;
   StateScrubber state_scrubber_;
   Index obsolete_before_{};  // No retained snapshot needs the entries before this one.
-  Index last_when_idle_{};   // The log's last entry in the latest idle turn.
+  Index last_when_idle_{};   // The log's last entry in the latest idle loop iteration.
 };
 
 }  // namespace quorate::host

@@ -59,7 +59,7 @@ void Member::turn(Wakeup wakeup) {
     application_.take_requests(now_);
   }
   carry_out_output();
-  // A server that has nobody to send entries to may flush on this thread, if its StorageOptions allow that.
+  // A server without peers may flush on this thread, if its StorageOptions allow that.
   storage_.log().flush(node_.core().peers().empty());
   // Votes and acknowledgements leave as soon as they are durable, before anything is applied.
   if (report_durable() && peers_) {
@@ -98,7 +98,8 @@ void Member::carry_out_output() {
 
 // Tells the node about the flushes that have completed, and returns whether there was one.
 bool Member::report_durable() {
-  // After an installation that the core does not know of, the token covers entries that were dropped.
+  // If a restart is needed to load an installed snapshot, the core does not know that the log was replaced. The token
+  // would then cover entries that were dropped, so it is withheld.
   const std::optional<raft::PersistToken> token = storage_.must_reload() ? std::nullopt : storage_.report_durable();
   if (token) {
     observer_.after_flush(*token);
@@ -192,7 +193,7 @@ void Member::finish() {
     storage_.snapshotter().abandon();
     seal_log();
   }
-  // A divergence that the last turn or the last entries have shown has not been in an output yet.
+  // The node may have diverged after its last output was taken, so fetch the details now.
   if (node_.has_diverged() && !divergence_) {
     node_.take_output(output_);
     divergence_ = output_.divergence;
@@ -214,8 +215,8 @@ void Member::finish_application() {
 
 void Member::seal_log() {
   environment_.flush_all();
-  // The next start applies the log up to this index at once. After a wrong state it stops where this process did, so
-  // that the state can be examined.
+  // The next start applies the log up to this index at once. If the state is wrong, record only the applied index, so
+  // that the same state can be reproduced and examined.
   storage_.log().idle(is_state_wrong() ? node_.applied() : node_.core().commit_index());
   environment_.flush_all();
   // The recorded end lets the next start tell a damaged log from an interrupted write.

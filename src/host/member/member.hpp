@@ -28,7 +28,7 @@ namespace quorate::host {
 //   }
 //   member.finish();
 //
-// The order of a turn carries these guarantees:
+// A turn is one iteration of this loop. The order of its steps gives these guarantees:
 // - Peers come first. Their messages are read before the node's clock first advances in a turn, so that a pause of this
 //   process between two turns is not taken for their silence.
 // - The log gets the node's output before any message is sent, and the node learns that an entry is durable only after
@@ -60,9 +60,10 @@ class Member {
   void on_event(const TransportEvent& event, MonoTime now) { peers_->on_event(event, now); }
   void turn(Wakeup wakeup);
 
-  // Starts to transfer the leadership to `successor`. It fails if this server does not lead, or that one cannot.
+  // Starts to transfer the leadership to `successor`. It fails if this server is not the leader or `successor` cannot
+  // lead.
   Result<void> hand_over(NodeId successor, HandoverCause cause);
-  // Returns the best connected voter for that, or 0 if there is none.
+  // Returns the connected voter that is best suited to take over the leadership, or 0 if there is none.
   [[nodiscard]] NodeId successor() const { return peers_ ? peers_->successor(NodeId{}) : NodeId{}; }
   // Starts a change of members on this leader, without a client's replicated request. The simulator's operators use it.
   Result<void> change_members(std::vector<raft::Member> target) {
@@ -74,12 +75,12 @@ class Member {
   // Asks the member to stop. A leader first hands over, so that writes pause for a moment and not for an election
   // timeout. It gives that up after three election timeouts.
   void request_stop() { is_stopping_ = true; }
-  // Call this before every turn. It returns true when there must be no further one.
+  // Call this before every turn(). It returns true when the loop must end.
   [[nodiscard]] bool is_over();
   // Flushes the log, and records on disk how the member has ended.
   void finish();
 
-  // ---- How it has ended. These are final after finish().
+  // ---- How the member has ended. These results are final after finish().
 
   [[nodiscard]] Sequel sequel() const;
   // Returns the write or flush that has failed. The data on disk is then uncertain, and the process must stop.
@@ -112,7 +113,8 @@ class Member {
   node::Output output_;
   MonoTime now_{};  // When the node was last given the time.
   std::optional<MonoTime> next_tick_;
-  MonoTime idle_from_{};         // The member counts as idle from then on, unless more than heartbeats arrive.
+  // The member counts as idle from this time on. Any activity other than heartbeats postpones it.
+  MonoTime idle_from_{};
   bool has_work_ = true;         // The next turn must not wait.
   bool was_busy_ = false;        // The current turn has not waited.
   bool is_catching_up_ = false;  // The previous turn had no time left after applying.

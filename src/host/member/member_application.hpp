@@ -1,6 +1,6 @@
 #pragma once
 
-// The two things that a program supplies to run a Member: its surroundings, and its clients.
+// The two interfaces that a program implements to run a Member: its environment and its client-facing side.
 
 #include <cstdint>
 
@@ -42,8 +42,8 @@ class MemberApplication {
 
   // Submits the clients' writes and read barriers to the node.
   virtual void take_requests(MonoTime now) = 0;
-  // The member has carried out an output of the node. Its read barriers are for the application. A turn may have
-  // several outputs.
+  // Called after the member has carried out an output of the node, possibly several times in a turn. The application
+  // handles the read barriers in `output`.
   virtual void on_output(const node::Output& output, MonoTime now) = 0;
   // Applies committed entries, and starts no further one after `budget_ms`. Returns true if that has led to new
   // requests, which the member then proposes in the same turn.

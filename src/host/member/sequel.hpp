@@ -11,8 +11,8 @@ enum class Sequel : std::uint8_t {
   begin_anew,   // The cluster has removed its data directory, and wants an empty one in its place.
   heal,         // Its state is wrong, and the next start reloads or resyncs it.
   new_lines,    // It waits for listed servers, and the server lines have changed.
-  leave,        // A loss was accepted, and the next start takes it into the cluster that goes on.
-  reload,       // The leader's snapshot is on disk, and the memory does not hold it beside the old state.
+  leave,        // A data loss was accepted, and the next start joins the successor cluster.
+  reload,       // The leader's snapshot is on disk, but does not fit in memory beside the old state.
 };
 
 }  // namespace quorate::host

@@ -88,7 +88,8 @@ SecondClusterCheck::SecondClusterCheck(const PeerOptions& options, storage::Data
     : BootstrapStage(options, directory, paxos::FoundingState{.enrolled = {}, .decree = {}, .cluster = cluster}),
       cluster_(cluster.id),
       began_(now) {
-  // This server could lead at once. It says so, because another sole voter in the same stage must not start either.
+  // Claim to have a leader, since this server could lead at once. That keeps another sole voter in this stage from
+  // starting.
   desk_.set_led(true);
 }
 
@@ -99,8 +100,8 @@ Result<void> SecondClusterCheck::turn(Received received, MonoTime now, std::vect
   return turned;
 }
 
-// Another cluster that elects no leader may be the lost one from which this server was rescued. It must not keep its
-// successor from starting, so it only gets enough time for an election.
+// The other cluster may be the lost one from which this server was rescued, and that must not block the start.
+// So wait only long enough for it to elect a leader, and start if it does not.
 bool SecondClusterCheck::is_over(MonoTime now) const {
   constexpr std::int64_t answer_wait_ms = 1000;
   constexpr std::int64_t election_wait_ms_min = 10'000;
@@ -122,7 +123,7 @@ LeaderWait::LeaderWait(const ClusterOptions& cluster, const storage::Identity& i
       survey_(cluster, identity),
       ends_(after_ms(now, std::max<std::int64_t>(30'000, 2 * LeaderSurvey::election_timeouts * cluster.election_ms))) {}
 
-// The others must not take this server for the member that they are missing.
+// Omits the cluster id, so that the other servers do not mistake this one for their missing member.
 storage::Identity LeaderWait::identity() const {
   return without_cluster(identity_);
 }

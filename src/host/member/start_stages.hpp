@@ -53,8 +53,8 @@ class BootstrapStage : public StartStage {
   MonoTime next_repetition_{};
 };
 
-// For a server that belongs to no cluster yet. It looks for one among the listed servers, bootstraps one with them, or
-// waits to be admitted. It is also over when the server lines have changed.
+// The stage for a server that belongs to no cluster yet. The server looks for a cluster among the listed servers,
+// bootstraps one with them, or waits to be admitted. The stage also ends when the server lines change.
 class ClusterSearch final : public BootstrapStage {
  public:
   ClusterSearch(const PeerOptions& options, storage::DataDirectory& directory, const paxos::FoundingState& state);
@@ -70,8 +70,8 @@ class ClusterSearch final : public BootstrapStage {
   bool is_after_loss_;
 };
 
-// For the only voter of a cluster whose server lines list more servers. Those may have run alone too, with data of
-// their own. This server does not start while one of them leads or follows in another cluster (F-704).
+// The stage for a cluster's only voter whose server lines list more servers. Those servers may have run alone too, with
+// their own data. This server does not start while one of them leads or follows in another cluster (F-704).
 //
 // The stage ends after a second without answers, so it only guards against mistakes. The rule that prevents two
 // clusters is in sole_voter.hpp.
@@ -92,9 +92,9 @@ class SecondClusterCheck final : public BootstrapStage {
   bool has_met_other_leader_ = false;
 };
 
-// For a member whose data is too damaged to repair. It may set that data aside and resync only if the others have a
-// leader without it, which proves that they hold every acknowledged write. The stage ends as soon as it finds
-// such a leader. It gives up only after half a minute or more, because the others may still be starting.
+// The stage for a member whose data is too damaged to repair. The member may set that data aside and resync only if the
+// others have a leader without it, which proves that they hold every acknowledged write. The stage ends as soon
+// as it finds such a leader. It gives up only after half a minute or more, because the others may still be starting.
 class LeaderWait final : public StartStage {
  public:
   LeaderWait(const ClusterOptions& cluster, const storage::Identity& identity, MonoTime now);

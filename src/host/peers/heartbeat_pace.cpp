@@ -9,7 +9,8 @@ namespace quorate::host {
 
 namespace {
 
-// The replica takes much longer gaps between ticks for pauses of the process, and does not expire sessions in them.
+// The replica would treat a much longer gap between ticks as a process pause, which does not count towards session
+// expiry.
 constexpr std::int64_t idle_sleep_ms_max = 150;
 
 template <class Kind>

@@ -15,13 +15,13 @@ class HeartbeatPace {
  public:
   explicit HeartbeatPace(std::int64_t heartbeat_ms) : heartbeat_ms_(heartbeat_ms) {}
 
-  // Both take every message and note the heartbeats and their replies.
+  // Pass every message to these two functions. They record the times of heartbeats and their replies.
   void sent(const formats::PeerMessage& message, MonoTime now);
   void received(const formats::PeerMessage& message, MonoTime now);
 
-  // The next tick of a server that has work.
+  // Returns the time of the next tick for a busy server.
   [[nodiscard]] MonoTime busy_tick(MonoTime now) const;
-  // The next tick of one that has none. It is always later than `now`.
+  // Returns the time of the next tick for an idle server. It is always later than `now`.
   [[nodiscard]] MonoTime idle_tick(raft::Role role, MonoTime now) const;
 
  private:

@@ -5,7 +5,8 @@
 namespace quorate::host {
 namespace {
 
-constexpr std::int64_t host_wait_ms = 3000;  // Then a host counts as unresolvable until its answer comes.
+// After this time a host counts as unresolvable until its lookup is answered.
+constexpr std::int64_t host_wait_ms = 3000;
 constexpr std::int64_t host_refresh_ms = 5000;
 constexpr std::int64_t host_unused_ms = 2500;
 

@@ -24,8 +24,8 @@ class HostCache {
 
  private:
   struct Entry {
-    std::unique_ptr<Lookup> lookup;  // In progress.
-    MonoTime started{};              // Of the latest lookup.
+    std::unique_ptr<Lookup> lookup;  // The lookup in progress, if any.
+    MonoTime started{};              // When the latest lookup started.
     MonoTime used{};
     std::optional<std::vector<std::string>> addresses;
   };

@@ -16,13 +16,13 @@ class MemberObserver {
 
   // The membership policy has decided which servers are dialed, and where.
   virtual void on_peers(const node::PeerList& /*list*/) {}
-  // The membership policy runs a round between these two.
+  // These two are called before and after each round of the membership policy.
   virtual void before_round() {}
   virtual void after_round(const node::MembershipManager::Round& /*round*/) {}
 
   virtual void before_link_event(const LinkEvent& /*event*/) {}
   virtual void before_message(NodeId /*from*/, const formats::PeerMessage& /*message*/, MonoTime /*now*/) {}
-  // `taken` is the node's verdict on that message.
+  // `taken` is the result that the node returned for the message.
   virtual void after_message(const Result<void>& /*taken*/) {}
 
   virtual void before_tick(MonoTime /*now*/) {}

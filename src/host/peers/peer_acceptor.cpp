@@ -49,7 +49,7 @@ void PeerAcceptor::tick() {
   }
 }
 
-// Evicts the oldest pending link of the address that has the most, so that strangers cannot push a member's out.
+// Evicts the oldest pending link of the address that has the most, so that non-members cannot displace a member's link.
 void PeerAcceptor::limit_pending_links() {
   std::vector<std::pair<std::string, Link*>> pending;
   for (auto& [number, link] : table_.links()) {
@@ -149,7 +149,7 @@ formats::Verdict PeerAcceptor::admit(const formats::Hello& hello) {
 bool PeerAcceptor::read_hello(Link& link) {
   const auto greeting = formats::decode_hello(link.pipe.greeting());
   if (greeting && !*greeting) {
-    return true;  // It is incomplete.
+    return true;  // The hello is incomplete.
   }
   if (!greeting) {
     constexpr char tls_handshake_record = 0x16;

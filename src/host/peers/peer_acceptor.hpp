@@ -7,7 +7,7 @@ namespace quorate::host {
 // Accepts inbound connections on the peer port, and decides from each hello whether to admit its sender.
 //
 // Until it is admitted, a connection costs only a descriptor and a small buffer, and it has a deadline. The number of
-// such connections is bounded, as is the number of bootstrap lanes, so strangers cannot lock a member out.
+// such connections is bounded, as is the number of bootstrap lanes, so non-members cannot lock a member out.
 class PeerAcceptor {
  public:
   using Link = PeerTable::Link;
@@ -16,7 +16,8 @@ class PeerAcceptor {
                PeerPortStats& stats)
       : config_(config), clock_(clock), transport_(transport), table_(table), stats_(stats) {}
 
-  // Sets the removed incarnations whose ids a membership change asks for. Their refusal says so.
+  // Sets the removed incarnations whose server ids a membership change wants to add again. They are told so when they
+  // are refused.
   void set_wanted(paxos::Seats seats) { wanted_ = std::move(seats); }
   // Accepts a bounded number of connections from the listener with this number.
   void accept(std::uint32_t listener);

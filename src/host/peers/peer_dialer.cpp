@@ -78,7 +78,8 @@ void PeerDialer::dial(Neighbour& neighbour, formats::Lane lane) {
 std::optional<net::Address> PeerDialer::next_address(Neighbour& neighbour, Redial& redial) {
   const Peer& peer = neighbour.peer;
   if (neighbour.reached && redial.backoff_ms == 0) {
-    return neighbour.reached;  // a link has just ended, and a refusal there proves that the process is dead.
+    // A link has just ended, so retry its address. A refusal there proves that the process is dead.
+    return neighbour.reached;
   }
   if (std::optional<net::Address> address = net::parse_address(peer.host, peer.port)) {
     return address;
@@ -86,7 +87,7 @@ std::optional<net::Address> PeerDialer::next_address(Neighbour& neighbour, Redia
   if (neighbour.addresses.empty() || after_ms(neighbour.resolved, lookup_reuse_ms) <= clock_.now) {
     start_lookup(neighbour);
     if (const MonoTime deadline = after_ms(neighbour.lookup_started, lookup_timeout_ms); clock_.now < deadline) {
-      redial.next = deadline;  // The answer brings the attempt forward.
+      redial.next = deadline;  // The attempt is made earlier if the lookup finishes.
       clock_.tick_by(deadline);
       return std::nullopt;
     }
@@ -118,7 +119,7 @@ void PeerDialer::redial_now(NodeId peer) {
     neighbour->redial[formats::Lane::control].next = clock_.now;
     clock_.tick_by(clock_.now);
   } else {
-    start_lookup(*neighbour);  // The answer brings the next attempt forward.
+    start_lookup(*neighbour);  // The peer is redialed as soon as the lookup finishes.
   }
 }
 
@@ -167,7 +168,8 @@ void PeerDialer::use_addresses(Neighbour& neighbour, const Lookup::Addresses& ad
 
 void PeerDialer::on_connect_failed(Neighbour& neighbour, formats::Lane lane, const net::Address& address,
                                    const Error& error) {
-  neighbour.redial[lane].way = 0;  // The next process at that address may accept the preferred way.
+  // Start again with the preferred kind of handshake, which the next process at that address may accept.
+  neighbour.redial[lane].way = 0;
   if (lane == formats::Lane::founding) {
     neighbour.waiting.clear();  // Bootstrap retries by itself, with newer messages.
   }
@@ -201,7 +203,7 @@ void PeerDialer::fail_handshake(Link& link, std::string_view why) {
   Neighbour& neighbour = *table_.find(link.peer);
   Redial& redial = neighbour.redial[link.lane];
   ++stats_.refused;
-  // Only the first way is reported, so that a lasting failure has one text and is logged once a minute.
+  // Report only the preferred kind of handshake, so that a persistent failure has one text and is logged once a minute.
   if (redial.way == 0) {
     table_.warn_cannot_connect(link.peer, link.address, why);
   }
@@ -230,7 +232,7 @@ bool PeerDialer::read_answer(Link& link) {
     return false;
   }
   if (!*greeting) {
-    return true;  // It is incomplete.
+    return true;  // The answer is incomplete.
   }
   Neighbour& neighbour = *table_.find(link.peer);
   const formats::HelloAnswer& answer = (*greeting)->value;
@@ -250,7 +252,8 @@ bool PeerDialer::read_answer(Link& link) {
     table_.open(link, (*greeting)->bytes, answer.sender, answer.feature_level, answer.versions);
     return true;
   }
-  if (verdict == formats::Verdict::contested) {  // This is normal after a power loss, and is soon decided.
+  // The peer cannot tell yet whether we are a restart or a copy. That is normal after a power loss, so retry soon.
+  if (verdict == formats::Verdict::contested) {
     Redial& redial = neighbour.redial[link.lane];
     table_.close(link, formats::describe(verdict));
     redial.backoff_ms = 0;

@@ -31,7 +31,8 @@ class PeerDialer {
   void redial_now(NodeId peer);
   void on_lookups_finished();
 
-  // The TCP connect has ended. Returns true if the link is ready for its hello; otherwise it is securing or closed.
+  // Handles the end of the TCP connect. Returns true if the link is ready for its hello, and false if it is closed or
+  // has started a TLS handshake.
   [[nodiscard]] bool finish_connect(Link& link);
   // Closes a protected link that failed before the answer. The next attempt tries the next cluster secret or plaintext.
   void fail_handshake(Link& link, std::string_view why);

@@ -11,13 +11,13 @@ namespace quorate::host {
 namespace {
 
 constexpr std::size_t read_bytes_min = 256U << 10;
-constexpr std::size_t read_bytes_max = 1U << 20;  // A turn's share: no peer holds the loop up for longer.
-constexpr std::size_t idle_bytes_max = 1U << 20;  // What an empty queue may keep.
+constexpr std::size_t read_bytes_max = 1U << 20;  // The limit per loop iteration, so that no peer blocks the loop.
+constexpr std::size_t idle_bytes_max = 1U << 20;  // The most capacity that an empty send queue keeps.
 
 }  // namespace
 
 void PeerLink::begin_frames(std::size_t greeting_bytes, formats::Lane lane, std::uint64_t connection) {
-  ensure(!reader_ && greeting_bytes <= greeting_.size(), "frames begin once, behind a greeting");
+  ensure(!reader_ && greeting_bytes <= greeting_.size(), "frames begin once, after the greeting");
   reader_.emplace(lane, connection);
   counter_.connection = connection;
   // The other side may have sent frames directly after its greeting.
@@ -32,7 +32,7 @@ net::Transfer PeerLink::receive() {
     std::span<char> room = reader_->room(read_bytes_min);
     room = room.first(std::min(room.size(), read_bytes_max));
     net::Transfer got = connection_->read(room);
-    // Under TLS one read brings less than a turn's share.
+    // Under TLS a single read returns less than the limit, so read repeatedly.
     for (std::size_t last = got.bytes;
          connection_->is_encrypted() && last > 0 && !got.blocked && got.bytes < room.size();) {
       const std::size_t before = got.bytes;

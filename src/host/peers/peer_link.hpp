@@ -1,7 +1,7 @@
 #pragma once
 
 // PeerLink buffers one connection with another server. Each side sends a greeting, and then frames
-// (docs/internals/formats/peer.md). PeerTable knows whom the connection leads to.
+// (docs/internals/formats/peer.md). PeerTable records which server is at the other end.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,11 +24,11 @@ class PeerLink {
   [[nodiscard]] const Connection& connection() const { return *connection_; }
   [[nodiscard]] Connection& connection() { return *connection_; }
 
-  // Returns what has arrived so far, until frames begin.
+  // Returns the bytes received so far. It is empty once frames have begun.
   [[nodiscard]] ByteView greeting() const { return greeting_; }
-  // Drops the first `bytes` of it, which belonged to the authentication that precedes the greeting.
+  // Drops the first `bytes` of greeting(). They belonged to the authentication that precedes the greeting.
   void drop_greeting(std::size_t bytes) { greeting_.erase(0, bytes); }
-  // The greetings are over; the other side's took `greeting_bytes`.
+  // Switches from the greeting to frames. `greeting_bytes` is the length of the other side's greeting.
   void begin_frames(std::size_t greeting_bytes, formats::Lane lane, std::uint64_t connection);
 
   // Reads a bounded amount, so that no peer holds up the loop.
@@ -42,7 +42,7 @@ class PeerLink {
   [[nodiscard]] formats::FrameCounter& counter() { return counter_; }
   [[nodiscard]] std::size_t unsent_bytes() const { return outgoing_.size() - sent_; }
   net::Transfer flush();
-  // These return how many bytes have been queued, and have reached the other machine, since the link began.
+  // The total bytes that were queued on this link, and how many of them have reached the other machine.
   [[nodiscard]] std::uint64_t queued_bytes() const { return left_bytes_ + unsent_bytes(); }
   [[nodiscard]] std::uint64_t arrived_bytes() const { return left_bytes_ - connection_->unacknowledged(); }
 

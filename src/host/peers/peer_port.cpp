@@ -10,12 +10,12 @@ namespace quorate::host {
 namespace {
 
 constexpr std::int64_t founding_idle_ms = 30'000;
-// A longer gap between two turns is a stall of this server, and does not count as silence of its peers.
+// A longer gap between two loop iterations is a stall of this server, and does not count as peer silence.
 constexpr std::int64_t own_stall_us_min = 4 * peer_tick_ms * 1000;
 constexpr std::size_t pong_queue_bytes_max = 64U << 10;
 constexpr std::size_t founding_queue_bytes_max = 2U << 20;
 constexpr std::size_t founding_waiting_max = 16;
-constexpr std::size_t status_frames_max = 256;  // Received and not taken.
+constexpr std::size_t status_frames_max = 256;  // The limit on frames waiting in the inbox.
 
 constexpr std::size_t descriptors_of_port = 72;  // Pending links, bootstrap lanes, listeners and a waker.
 constexpr std::size_t descriptors_per_peer = 5;
@@ -69,7 +69,7 @@ void PeerPort::on_event(const TransportEvent& event, MonoTime now) {
   }
   Link* const link = table_.find_link(event.number);
   if (link == nullptr) {
-    return;  // It was closed earlier in this turn.
+    return;  // The link was closed earlier in this loop iteration.
   }
   if (link->stage == Stage::connecting) {
     if ((event.output || event.hangup) && dialer_.finish_connect(*link)) {
@@ -157,7 +157,7 @@ bool PeerPort::secure_link(Link& link) {
   }
   if (link.is_outbound) {
     dialer_.fail_handshake(link, is_done.error().message);
-  } else if (is_done.error().code == ErrorCode::not_found) {  // It has sent nothing, like a TCP health check.
+  } else if (is_done.error().code == ErrorCode::not_found) {  // The peer sent nothing, like a TCP health check.
     table_.close(link, is_done.error().message);
   } else {
     acceptor_.refuse(link, is_done.error().message);
@@ -406,8 +406,9 @@ void PeerPort::check_pending_link(Link& link) {
 
 // Pings a silent peer and eventually closes the link, because a cut cable produces no end of stream (F-110).
 void PeerPort::check_open_link(Link& link) {
-  // On a slow link the ping may wait behind megabytes, so a peer whose TCP acknowledges those counts as alive. Later
-  // bytes do not count. After a damaged length, a peer takes them all for one long frame, and never sees the ping.
+  // On a slow link the ping may be queued behind megabytes, so a peer counts as alive while its TCP acknowledges those
+  // bytes. Bytes after the ping do not count. If a frame's length is corrupt, the peer reads them all as one long frame
+  // and never sees the ping.
   if (link.is_pinged && link.lane != formats::Lane::control) {
     const std::uint64_t arrived = std::min(link.pipe.arrived_bytes(), link.ping_end);
     if (std::exchange(link.arrived, arrived) < arrived) {
@@ -423,8 +424,8 @@ void PeerPort::check_open_link(Link& link) {
   } else if (!link.is_pinged && after_ms(link.last_input, timeout_ms / peer_pings_per_timeout) <= clock_.now) {
     link.is_pinged = true;
     link.arrived = link.pipe.arrived_bytes();
-    // A peer that owes the rest of a frame needs no ping. If that frame's length is damaged, pings and their answers
-    // would make the link look alive on both sides.
+    // Do not ping while a frame from the peer is incomplete. If that frame's length is corrupt, pings and pongs would
+    // make the link look alive on both sides.
     if (!link.pipe.is_inside_frame()) {
       table_.send_empty_frame(link, formats::FrameType::ping);
       link.ping_end = link.pipe.queued_bytes();

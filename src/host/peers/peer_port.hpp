@@ -32,7 +32,8 @@ class PeerPort {
   void set_feature_level(std::uint32_t level) { config_.feature_level = level; }
   // Replaces PeerPortConfig::listed, and reports it on the links that are open.
   void set_listed(formats::ListedServers listed);
-  // Sets the removed incarnations whose ids a membership change asks for. Their refusal says so.
+  // Sets the removed incarnations whose server ids a membership change wants to add again. They are told so when they
+  // are refused.
   void set_wanted(paxos::Seats seats) { acceptor_.set_wanted(std::move(seats)); }
   // While set, control lanes are also opened to peers that are not members here. A server that was removed while it was
   // down learns of that from their answers, even if all the members it knew have been replaced since.
@@ -51,7 +52,7 @@ class PeerPort {
   }
   [[nodiscard]] bool has_had_leader() const { return config_.origin.has_had_leader; }
 
-  // A turn of the event loop calls the functions from here to flush() in this order.
+  // Each iteration of the event loop calls the functions from here to flush() in this order.
 
   void on_event(const TransportEvent& event, MonoTime now);
   // Reads a bounded amount from every link that has input, bulk lanes last.
@@ -62,7 +63,8 @@ class PeerPort {
   void take_events(std::vector<LinkEvent>& into) { take(inbox_.events, into); }
   void take_messages(std::vector<Received>& into) { take(inbox_.messages, into); }
   void take_founding(std::vector<FoundingReceived>& into) { take(inbox_.founding, into); }
-  // The status frames that members have sent since the last call. Those of guests, and a flood, are dropped.
+  // Returns the status frames that members have sent since the last call. Frames from non-members, and frames beyond a
+  // limit, are dropped.
   [[nodiscard]] std::vector<StatusReceived> take_status() { return std::exchange(inbox_.status, {}); }
   // Queues the message, or drops it if its lane has no link or is full. A full lane is reported as `lost`, takes
   // nothing until its queue has emptied, and is then reported as `connected`.
@@ -71,13 +73,13 @@ class PeerPort {
   void send(NodeId to, const paxos::FoundingMessage& message);
   // The same, but dials the peer's configured address even if the peer has connected to this server.
   void send_home(NodeId to, const paxos::FoundingMessage& message);
-  // Queues a status frame for a member. False: it was dropped, because there is no link, the member's release does not
-  // know the frame, or the link is backed up. Raft's messages are never dropped on its account.
+  // Queues a status frame for a member. Returns false and drops it if there is no link, the member's release does not
+  // know the frame, or the link is backed up. A status frame never causes a Raft message to be dropped.
   bool send_status(NodeId to, ByteView payload);
   // Writes once to every link that has queued output.
   void flush();
 
-  // True if the next turn must not wait: there is unread input, or something to take.
+  // Returns true if the next loop iteration must not wait, because there is unread input or something to take.
   [[nodiscard]] bool has_work() const {
     return table_.has_readable() || !inbox_.events.empty() || !inbox_.messages.empty() || !inbox_.founding.empty();
   }
@@ -88,23 +90,24 @@ class PeerPort {
 
   // Whether a control lane with the member is open, in either direction. Guests do not count.
   [[nodiscard]] bool is_connected(NodeId peer) const { return table_.member_control_link(peer) != nullptr; }
-  // Whether the outbound one is open, which shows that the member is at its configured address.
+  // Whether the outbound control lane is open, which shows that the member is at its configured address.
   [[nodiscard]] bool is_reached(NodeId peer) const;
   // Whether this incarnation has answered a bootstrap lane at the configured address of its id.
   [[nodiscard]] bool is_at_home(const paxos::Seat& seat) const;
-  // The incarnations that answer under a member's id at its address, while the member itself is not connected.
+  // Returns the other incarnations that answer with a disconnected member's id at that member's address.
   [[nodiscard]] paxos::Seats strangers() const { return table_.strangers(); }
-  // The address digest that the member announced last, or else the server that asks to join under its id; 0: none.
+  // Returns the address digest that the member announced last, or 0 if there is none. If the member is disconnected and
+  // another server asks to join with its id, it returns that server's digest.
   [[nodiscard]] std::uint64_t announced_address(NodeId peer) const;
-  // The highest feature level that the member says it can read; 0: it is not connected.
+  // The highest feature level that the member says it can read, or 0 if it is not connected.
   [[nodiscard]] std::uint32_t feature_level_of(NodeId peer) const;
   // The ids in the member's configuration file; null if it is not connected or has reported none.
   [[nodiscard]] const formats::ListedServers* listed_by(NodeId peer) const;
-  // The protocol version of the latest control lane with this peer, even if that has ended; 0: there was none.
+  // The protocol version of the latest control lane with this peer, even a closed one, or 0 if there was none.
   [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
   // The logged reason why there is no link; empty if none is known.
   [[nodiscard]] std::string trouble_with(NodeId peer) const;
-  // Whether a server with this id has spoken for another cluster in the last seconds, and the member is not connected.
+  // Whether the member is disconnected, and a server with its id has named another cluster in the last few seconds.
   [[nodiscard]] bool is_foreign(NodeId peer) const;
   [[nodiscard]] PeerTraffic traffic_with(NodeId peer) const;
   // The bytes that were queued for the peer and that its system has not acknowledged.
@@ -146,7 +149,7 @@ class PeerPort {
   PeerAcceptor acceptor_;
   PeerDialer dialer_;
   std::vector<std::uint32_t> batch_;  // The links that read() or flush() is working through.
-  formats::EncodedEntries encoded_;   // Entries are encoded once a turn, however many peers get them.
+  formats::EncodedEntries encoded_;   // Entries are encoded once per loop iteration, for all peers.
 };
 
 // The most descriptors that the port needs for `peers` other servers. They are withheld from clients.

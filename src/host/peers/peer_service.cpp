@@ -20,7 +20,8 @@ constexpr std::int64_t difference_patience_ms = 30'000;
 // while it still serves.
 constexpr std::int64_t unready_before_leaving_ms = 10'000;
 
-// Applying more would delay the followers' clients by more than this server's own clients gain.
+// Commit notices wait for the replies to local clients only if at most this many entries remain to be applied. With
+// more, the followers' clients would lose more time than the local clients gain.
 constexpr std::uint64_t replies_first_entries_max = 64;
 
 bool is_commit_notice(const formats::PeerEnvelope& envelope) {
@@ -194,7 +195,7 @@ MonoTime PeerService::deadline(MonoTime now, bool is_idle) const {
   if (!is_idle) {
     return std::min(port_.deadline(), pace_.busy_tick(now));
   }
-  // With nobody to dial, the port's routine checks can wait for the next heartbeat.
+  // If no peer needs dialing, the port's routine checks can wait for the next heartbeat.
   const auto is_reached = [this](NodeId id) { return id == options_.node || port_.is_reached(id); };
   const bool reaches_all = std::ranges::all_of(node_.core().configuration().members, is_reached, &raft::Member::id);
   const MonoTime tick = pace_.idle_tick(node_.core().role(), now);
@@ -277,7 +278,7 @@ void PeerService::answer_founding(MonoTime now) {
   }
 }
 
-// An answer that names no cluster is a request to join.
+// Asks each absent server for its cluster. An answer that names no cluster counts as a request to join.
 void PeerService::ask_absent() {
   const paxos::FoundingMessage question{.sender = self_.incarnation,
                                         .content = paxos::Ask{.nonce = 1, .cluster = self_.cluster}};
@@ -287,7 +288,7 @@ void PeerService::ask_absent() {
   port_.flush();
 }
 
-// Servers that are listed join within seconds, if they run.
+// Logs a difference only after it has persisted, because a newly listed server that is running joins within seconds.
 void PeerService::tell_difference(MonoTime now) {
   const std::int64_t leaderless_ms = 5 * options_.cluster.election_ms;
   std::string difference = node::difference_between(listed_, node_.core().configuration(), membership_.host_lookup());

@@ -31,7 +31,7 @@ class PeerService {
   PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster, Transport& transport,
               node::Node& node, MemberObserver& observer);
 
-  // ---- Once a turn, in this order.
+  // ---- Call these once per loop iteration, in this order.
   void on_event(const TransportEvent& event, MonoTime now) { port_.on_event(event, now); }
   // Reads the links, and passes what has arrived to the node.
   void receive(MonoTime now);
@@ -47,7 +47,7 @@ class PeerService {
   // The servers whose processes were found to have ended since the last call.
   [[nodiscard]] std::set<NodeId> take_ended_processes() { return std::exchange(ended_processes_, {}); }
 
-  // Call this once a second. It updates the list of peers, and asks for absent servers.
+  // Call this once a second. It updates the list of peers, and probes absent servers.
   void tick(MonoTime now);
 
   [[nodiscard]] bool has_work() const { return port_.has_work(); }
@@ -61,7 +61,8 @@ class PeerService {
   // When this server began to lead, if it leads.
   [[nodiscard]] MonoTime led_since() const { return membership_.led_since(); }
   [[nodiscard]] const PeerPortStats& link_stats() const { return port_.stats(); }
-  // Whether the log, and not the files, may know best where a member is (reconfigEnabled, reconfigMovesServers).
+  // Whether reconfig may change a member's address, so that the log overrides the configuration files (reconfigEnabled,
+  // reconfigMovesServers).
   [[nodiscard]] bool may_reconfig_move() const { return membership_.may_reconfig_move(); }
   // Returns this server's client port in the committed configuration, or 0 if that has none.
   [[nodiscard]] std::uint16_t client_port() const;
@@ -69,12 +70,12 @@ class PeerService {
   [[nodiscard]] NodeId successor(NodeId last) const;
   // See MembershipManager::must_reset().
   [[nodiscard]] bool must_begin_anew() const;
-  // Whether this sole voter waits for other voters by server lines that have changed since.
+  // Whether the server lines have changed while this sole voter was waiting for the other listed voters.
   [[nodiscard]] bool must_restart_with_new_lines() const { return must_restart_; }
   // Returns the server lines that are in force.
   [[nodiscard]] const std::vector<formats::ServerLine>& listed() const { return listed_; }
-  // How those lines differ from the membership, as of the latest tick, and advice on how to end that. The
-  // difference is empty if there is none.
+  // Describe how the server lines differed from the membership at the latest tick, and how to resolve that.
+  // difference() is empty if they agree.
   [[nodiscard]] const std::string& difference() const { return difference_; }
   [[nodiscard]] std::string difference_remedy() const;
   // The listed servers that belong to another cluster.
@@ -116,11 +117,12 @@ class PeerService {
   FoundingDesk founding_;
   node::MembershipManager membership_;
   HeartbeatPace pace_;
-  MonoTime turn_{};  // When the current one began.
+  MonoTime turn_{};  // When the current loop iteration began.
   MonoTime next_round_{};
-  MonoTime hurries_until_{};  // A peer is known to be dead, so an election is due.
+  // Ticks are more frequent until then, because a peer has died and an election may be due.
+  MonoTime hurries_until_{};
   std::optional<Error> failed_;
-  std::string difference_;  // Between the server lines and the members.
+  std::string difference_;  // How the server lines differ from the membership.
   MonoTime differs_since_{};
   bool is_difference_told_ = true;
   MonoTime look_for_others_{};

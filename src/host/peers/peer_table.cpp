@@ -45,7 +45,7 @@ void PeerTable::set_peers(std::vector<Peer> peers, paxos::Seats removed) {
     }
   }
   for (Peer& peer : peers) {
-    ensure(peer.id != config_.self.server, "a server is no peer of its own");
+    ensure(peer.id != config_.self.server, "a server is not its own peer");
     Neighbour& neighbour = neighbours_[peer.id];
     set_peer(neighbour, std::move(peer));
   }
@@ -80,7 +80,7 @@ void PeerTable::set_peer(Neighbour& neighbour, Peer peer) {
 
 void PeerTable::forget_unlisted() {
   std::erase_if(neighbours_, [this](const auto& each) {
-    // All links are searched, because a neighbour points to only one of two servers that use its id.
+    // Search all links, because if two servers use one id, the Neighbour points to the links of only one.
     return each.second.peer.host.empty() && each.second.peer.incarnation == paxos::Incarnation{} &&
            std::ranges::none_of(links_, [&each](const auto& link) { return link.second.peer == each.first; });
   });
@@ -208,7 +208,7 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::Peer
   }
 }
 
-// The list is sent on each link, so it always describes the file of the process at this end.
+// The list is sent on every new link, so the peer always sees the configuration file of the current process.
 void PeerTable::report_listed(Link& link) {
   if (link.version >= formats::listed_servers_version && !config_.listed.ids.empty()) {
     formats::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.version, link.pipe.counter());
@@ -216,7 +216,7 @@ void PeerTable::report_listed(Link& link) {
   }
 }
 
-// If the member has a link, closes the links of guests with its id and those of its own earlier starts.
+// If the member has a link, closes the links of other incarnations with its id, and those of its earlier processes.
 void PeerTable::settle_member(Neighbour& neighbour) {
   const NodeId id = neighbour.peer.id;
   neighbour.stranger = {};
@@ -345,7 +345,8 @@ void PeerTable::on_connection_refused(Neighbour& neighbour) {
   report_gone(neighbour.peer.id);
 }
 
-// Events are taken before messages, so the last messages of the dead process would seem to follow its death.
+// Drops the dead process's queued messages. Events are taken first, so they would seem to arrive after its death
+//
 void PeerTable::report_gone(NodeId peer) {
   std::erase_if(inbox_.messages, [peer](const ReceivedPeerMessage& received) { return received.from == peer; });
   inbox_.events.push_back(LinkEvent{.peer = peer, .change = LinkChange::gone});

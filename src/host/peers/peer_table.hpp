@@ -18,7 +18,7 @@ namespace quorate::host {
 //
 // A link belongs to a member if the other side has the incarnation that the configuration names; any other server of
 // the cluster is a guest (peer_admission.hpp). Links are opened and closed only here, so these invariants hold:
-//   - A neighbour never points to a closed link, and the peer of an outbound or open link has a neighbour.
+//   - A Neighbour never points to a closed link, and the peer of an outbound or open link has a Neighbour.
 //   - For each peer, `connected` and `lost` alternate, and closing the link that a lane sends on reports `lost`.
 //   - Once `gone` is reported, the inbox holds no message from the dead process.
 class PeerTable {
@@ -45,7 +45,7 @@ class PeerTable {
     std::unique_ptr<Handshake> handshake = {};  // TLS and SASL, while the stage is `securing`.
     std::uint64_t connection = 0;               // Hello::connection.
     net::Address address = {};
-    MonoTime deadline{};  // For reaching the stage `open`.
+    MonoTime deadline{};  // The link must reach the stage `open` by then.
     // What the other side has said about itself.
     paxos::Incarnation incarnation = {};
     std::uint64_t start = 0;
@@ -56,7 +56,7 @@ class PeerTable {
     MonoTime opened{};
     MonoTime last_input{};
     MonoTime last_founding_message{};
-    bool is_pinged = false;      // Since the last input.
+    bool is_pinged = false;      // A ping has been due since the last input.
     std::uint64_t arrived = 0;   // PeerLink::arrived_bytes() at the last check.
     std::uint64_t ping_end = 0;  // PeerLink::queued_bytes() after the last ping.
     IoState io = {};
@@ -101,12 +101,12 @@ class PeerTable {
     std::size_t next_address = 0;
     MonoTime resolved{};
     std::optional<net::Address> reached;  // Where it last answered a hello.
-    std::uint64_t start = 0;              // The member's latest start that was admitted.
-    std::uint64_t announced_address = 0;  // By that start.
+    std::uint64_t start = 0;              // The highest start counter admitted from this member.
+    std::uint64_t announced_address = 0;  // The address digest that the member announced with that start.
     node::RestartCheck restart_check;
-    std::uint16_t version = 0;                    // Of the latest control lane, even if that is closed.
+    std::uint16_t version = 0;                    // The protocol version of the latest control lane, even a closed one.
     paxos::Incarnation stranger;                  // Another incarnation that answers at the member's address.
-    bool is_connected = false;                    // As last reported.
+    bool is_connected = false;                    // The state that was last reported.
     bool is_alive = false;                        // A link has been open since `gone` was last reported.
     MonoTime rejected_until{};                    // Until then, its connections do not reset the backoff.
     std::vector<paxos::FoundingMessage> waiting;  // To be sent when a bootstrap lane opens.
@@ -127,16 +127,16 @@ class PeerTable {
 
   // Replaces the known peers, and closes the links of removed incarnations.
   void set_peers(std::vector<Peer> peers, paxos::Seats removed);
-  // Queues the ids of this server's file on an open control lane, if the peer's release knows that frame.
+  // Sends the server ids of our configuration file on an open control lane, if the peer's release knows that frame.
   void report_listed(Link& link);
-  // Drops the neighbours that have no address, no incarnation and no link.
+  // Drops the peers that have no address, no incarnation and no link.
   void forget_unlisted();
   // These return null if there is none. A pointer to a link is valid until the link is closed.
   [[nodiscard]] Neighbour* find(NodeId id);
   [[nodiscard]] const Neighbour* find(NodeId id) const;
   [[nodiscard]] Link* find_link(std::uint32_t number);
   [[nodiscard]] Link* member_control_link(NodeId id) const;
-  // The incarnations that answer under a member's id at its address, while the member itself is not connected.
+  // Returns the other incarnations that answer with a disconnected member's id at that member's address.
   [[nodiscard]] paxos::Seats strangers() const;
   // For iteration only.
   [[nodiscard]] std::map<NodeId, Neighbour>& neighbours() { return neighbours_; }
@@ -146,8 +146,8 @@ class PeerTable {
   [[nodiscard]] Link* add_link(std::unique_ptr<Connection> connection, bool is_outbound, bool watches_output);
   // What the admission rules need to know about a server id.
   [[nodiscard]] node::Acquaintance acquaintance(NodeId id) const;
-  // Decides whether a later start of a member is its restart or a copy of its data directory (F-706). While that is
-  // contested, the running member is pinged.
+  // Decides whether a process with a higher start counter is the restarted member, or runs on a copy of its data
+  // directory (F-706). While that is undecided, the member's existing links are pinged.
   [[nodiscard]] formats::Verdict check_restart(const formats::PeerIdentity& other, formats::Lane lane,
                                                const formats::Origin& origin);
   // Opens a link whose hello both sides have accepted. The other side's greeting took `greeting_bytes`.
@@ -159,7 +159,8 @@ class PeerTable {
   // Closes all links with a peer, and does not dial it for a second.
   void reject(NodeId peer, std::string_view why);
 
-  // Add a link to the list that the next take_readable() or take_unflushed() swaps into the empty vector `into`.
+  // The want functions add a link to a list. The matching take function swaps that list into `into`, which must be
+  // empty.
   void want_read(Link& link);
   void want_flush(Link& link);
   void take_readable(std::vector<std::uint32_t>& into) { std::swap(readable_, into); }
@@ -172,7 +173,8 @@ class PeerTable {
   void update_connected(Neighbour& neighbour, bool may_have_lost_data = false, std::string_view why = {});
   // The address at which the peer last answered refuses connections. Reports `gone` unless a link is still open.
   void on_connection_refused(Neighbour& neighbour);
-  // Logs a warning, but the same one about a peer only once a minute, and those about strangers once a second.
+  // Logs a warning. The same warning about a peer appears at most once a minute, and warnings about unknown servers at
+  // most once a second.
   void warn(NodeId peer, bool is_outbound, std::string text);
   void warn_cannot_connect(NodeId peer, const net::Address& address, std::string_view why);
 
@@ -186,7 +188,7 @@ class PeerTable {
   PeerClock& clock_;
   Transport& transport_;
   PeerInbox& inbox_;
-  std::map<std::uint32_t, Link> links_;  // By number. A map, because neighbours point to its elements.
+  std::map<std::uint32_t, Link> links_;  // The links by number. A map keeps the pointers in Neighbour valid.
   std::map<NodeId, Neighbour> neighbours_;
   paxos::Seats removed_;
   std::uint32_t last_link_ = 0;

@@ -30,12 +30,13 @@ using node::Peer;
 
 struct PeerPortConfig {
   formats::PeerIdentity self;
-  std::uint32_t feature_level = 0;  // In force in the cluster.
+  std::uint32_t feature_level = 0;  // The level in force in the cluster.
   std::uint32_t supported_level = formats::known_feature_level();
   std::int64_t election_ms = 1000;
-  std::size_t queue_bytes_max = 32U << 20;  // Of a lane; one message always fits into an empty queue.
+  std::size_t queue_bytes_max = 32U << 20;  // The limit for each lane. An empty queue accepts a message of any size.
   formats::Origin origin = {};
-  // Supplies `held` and `is_dispensable` from the consensus state when a member's later start connects. May be empty.
+  // Optional. Supplies `held` and `is_dispensable` from the Raft state when a member connects with a higher start
+  // counter.
   std::function<node::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
   formats::ListedServers listed = {};  // What this server reports on each control lane.
   Logger logger = {};
@@ -80,7 +81,7 @@ struct PeerTraffic {
   std::uint64_t requests = 0;  // The writes that it has forwarded, and its requests for a read index.
 };
 
-// The time of the current turn, and the port's only timer.
+// The time of the current loop iteration, and the port's only timer.
 struct PeerClock {
   MonoTime now{};
   MonoTime next_tick{};

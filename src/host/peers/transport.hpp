@@ -88,7 +88,7 @@ class Transport {
     std::unique_ptr<Connection> connection = {};  // It is null if none was accepted.
     net::Address source = {};
     bool was_refused = false;   // A connection was closed at once, because the process has no descriptor left.
-    bool is_exhausted = false;  // The system has no memory for a connection, which goes on waiting.
+    bool is_exhausted = false;  // The system is out of memory, so the connection stays in the backlog.
   };
 
   virtual ~Transport() = default;

@@ -13,7 +13,7 @@ FoundingLane::FoundingLane(const PeerOptions& options, const storage::Identity& 
     : hooks_(hooks), transport_(poller_, std::move(listeners), options.security), port_(options, identity, transport_) {
   if (hooks_.stop_descriptor >= 0) {
     ensure(poller_.add(hooks_.stop_descriptor, net::Interest::input_level, make_tag(TagKind::signals)).has_value(),
-           "signals are watched before anything else");
+           "a new poller can watch the stop descriptor");
   }
   hooks_.on_waiting();
 }

@@ -1,6 +1,7 @@
 #pragma once
 
-// How a loop names what its poller watches: a kind in the top byte, and what the kind needs below.
+// The tags that identify descriptors in a loop's poller. The top byte is the kind, and the meaning of the lower bytes
+// depends on it.
 
 #include <cstdint>
 #include <utility>

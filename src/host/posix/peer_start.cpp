@@ -38,7 +38,8 @@ Started<void> PeerStart::run(StartStage& stage, std::string_view if_stopped) {
     if (const Result<void> turned = stage.turn(received, net::monotonic_now(), outgoing); !turned) {
       return start_failure(StartFailure::Kind::unusable, turned.error().message);
     }
-    lane.send(outgoing);  // This includes the last turn's messages, for which the others are waiting.
+    // Send even if the stage has just ended, because the other servers are waiting for these messages.
+    lane.send(outgoing);
   }
   listeners_ = lane.take_listeners();
   return {};

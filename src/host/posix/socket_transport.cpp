@@ -78,10 +78,10 @@ SocketTransport::SocketTransport(net::Poller& poller, std::vector<net::Listener>
   for (std::uint32_t number = 0; number < listeners_.size(); ++number) {
     const net::Tag tag = make_tag(TagKind::peer_listener, number);
     ensure(poller_.add(listeners_[number].number(), net::Interest::input_level, tag).has_value(),
-           "listeners are watched before clients can exhaust anything");
+           "the poller can watch a listener at startup");
   }
   ensure(poller_.add(lookup_waker_->number(), net::Interest::input_level, make_tag(TagKind::peer_names)).has_value(),
-         "lookups are watched before clients can exhaust anything");
+         "the poller can watch the lookup waker at startup");
 }
 
 TransportEvent SocketTransport::take_event(const net::Ready& ready) {

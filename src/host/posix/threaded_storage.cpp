@@ -21,7 +21,7 @@ void ThreadedStorage::stop_threads() {
     catch_up()->stop();
   }
   threads_.reset();
-  std::vector<Task> dropped;  // They may hold parts of the log, and so must not outlive it.
+  std::vector<Task> dropped;  // The tasks may hold parts of the log, so they must not outlive it.
   inbox_.take_all(dropped);
 }
 

@@ -40,7 +40,7 @@ Result<bool> TlsHandshake::within_limit(MonoTime now, const std::function<Result
   }
   Result<bool> is_complete = limit_->run(address_, now, ticket_, step);
   if (!is_complete && is_logging_in()) {
-    // Checking a password is cheap, so a guess is charged extra: one address gets 20 a second.
+    // Checking a password is cheap, so a failed login is charged extra. That limits an address to 20 guesses a second.
     constexpr std::int64_t guess_us = 5000;
     limit_->charge(address_, now, guess_us);
   }
@@ -74,7 +74,7 @@ Result<bool> TlsHandshake::open_outbound(net::Stream& stream) {
 Result<bool> TlsHandshake::advance_tls(net::Stream& stream) {
   const Result<bool> is_done = net::tls::handshake(stream);
   if (!is_done) {
-    // A server that stops closes its connections at any point, which says nothing about its secret.
+    // Suggest a wrong secret only after a refusal. A closed connection may just mean that the peer is stopping.
     const bool may_be_secret = !rules_.has_certificates && is_done.error().code == ErrorCode::refused;
     return failure(ErrorCode::refused,
                    fmt::format("the TLS handshake failed: {}{}{}", is_done.error().message, may_be_secret ? "; " : "",

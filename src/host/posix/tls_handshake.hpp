@@ -15,19 +15,19 @@
 namespace quorate::host {
 
 struct TlsRules {
-  net::tls::ContextPtr context;   // Null: this side connects in plaintext, or accepts nothing else.
-  bool allows_plaintext = false;  // Of a connection that arrives.
-  bool has_certificates = false;  // Otherwise the other side must have the pre-shared key.
-  bool verifies_host = false;     // Of the certificate of the server that this one connects to.
-  std::string_view required_by;   // This and the next are static texts for the errors.
+  net::tls::ContextPtr context;   // If null, this side connects in plaintext and accepts only plaintext.
+  bool allows_plaintext = false;  // Inbound connections may be plaintext.
+  bool has_certificates = false;  // If false, the other side must have the pre-shared key.
+  bool verifies_host = false;     // On outbound connections, the certificate must match the host.
+  std::string_view required_by;   // This field and the next are static texts for error messages.
   std::string_view secret_advice;
 };
 
 class TlsHandshake : public Handshake {
  public:
-  // For a connection that arrived from `source`. `limit` outlives the handshake.
+  // Handles an inbound connection from `source`. `limit` must outlive the handshake.
   TlsHandshake(TlsRules rules, net::tls::HandshakeLimit& limit, const net::Address& source);
-  // For a connection to `host`, which was found at `address`.
+  // Handles an outbound connection to `host`, which resolved to `address`.
   TlsHandshake(TlsRules rules, std::string host, const net::Address& address);
 
   Result<bool> advance(PeerLink& link, MonoTime now) final;

@@ -4,7 +4,7 @@
 
 namespace quorate::host {
 
-// 64 bits from the operating system's source.
+// Returns 64 random bits from the operating system.
 std::uint64_t true_random();
 
 }  // namespace quorate::host

@@ -9,8 +9,8 @@ namespace quorate::host {
 
 namespace {
 
-// A third of what the loop gets where both want a core. With 10 (a ninth) a machine that was busy with other things
-// finished one snapshot while 1,000,000 znodes were made: all others stood in the log alone.
+// This gives a background thread a third of the loop's CPU share when they compete for a core. A niceness of 10 (a
+// ninth) starves snapshots: a busy machine completes only one while 1,000,000 znodes are created.
 constexpr int background_niceness = 5;
 
 }  // namespace
@@ -35,7 +35,7 @@ Worker::Worker(const char* name, Priority priority)
       }) {}
 
 Worker::~Worker() {
-  post(Task{});  // An empty task ends the work.
+  post(Task{});  // An empty task ends the thread.
   thread_.join();
 }
 
@@ -48,7 +48,7 @@ void Worker::work() {
         return;
       }
       task();
-      task = Task{};  // What it owned is given up now, not when the next batch comes.
+      task = Task{};  // Free the task's captures now, instead of at the next batch.
     }
     if (batch.empty()) {
       tasks_.waker().wait();

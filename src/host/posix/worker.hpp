@@ -1,7 +1,7 @@
 #pragma once
 
-// A thread that runs tasks one after the other. A task hands its outcome back by posting another task to its loop's
-// inbox, so that what a loop owns is touched by the loop alone.
+// A thread that runs tasks one after the other. A task returns its result by posting another task to its loop's inbox,
+// so that only the loop thread touches the loop's data.
 
 #include <thread>
 #include <utility>
@@ -12,7 +12,7 @@
 
 namespace quorate::host {
 
-// The tasks that a loop runs at the start of its turn.
+// The tasks that a loop runs at the start of each iteration.
 using Inbox = net::Mailbox<Task>;
 
 // Runs the tasks that wait in `inbox`, whose waker has fired. `buffer` keeps its memory for the next call.
