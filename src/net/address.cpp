@@ -24,7 +24,7 @@ const sockaddr_in6& as_v6(const sockaddr* address) {
 }  // namespace
 
 Address::Address(const sockaddr* address, socklen_t bytes) : bytes_(bytes) {
-  ensure(bytes <= sizeof(storage_), "the system's addresses fit the system's storage");
+  ensure(bytes <= sizeof(storage_), "a socket address fits in sockaddr_storage");
   std::memcpy(&storage_, address, bytes);
 }
 
@@ -105,7 +105,7 @@ Result<std::vector<Address>> resolve(std::string_view host, std::uint16_t port) 
   std::vector<Address> addresses;
   for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
     const Address address(entry->ai_addr, entry->ai_addrlen);
-    if (std::ranges::find(addresses, address) == addresses.end()) {  // /etc/hosts may name one several times.
+    if (std::ranges::find(addresses, address) == addresses.end()) {  // /etc/hosts may list duplicates.
       addresses.push_back(address);
     }
   }

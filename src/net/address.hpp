@@ -1,6 +1,6 @@
 #pragma once
 
-// An IPv4 or IPv6 address with a port, as the operating system wants it.
+// An IPv4 or IPv6 address with a port, in the operating system's representation.
 
 #include <cstdint>
 #include <optional>
@@ -35,17 +35,17 @@ class Address {
   socklen_t bytes_ = 0;
 };
 
-// "host:port"; IPv6 hosts in brackets.
+// Returns "host:port", with an IPv6 host in brackets.
 std::string describe(const Address& address);
 
-// An address in text, without asking anybody; nullopt: it is a name.
+// Parses a numeric IP address without a DNS lookup. Returns nothing if `host` is a name.
 std::optional<Address> parse_address(std::string_view host, std::uint16_t port);
 
-// All addresses of a name or of an address in text; "" and "*" mean every interface. May ask the name service, and wait
-// for it: for use at start, not in a loop.
+// Returns all addresses of a host name or numeric address. "" and "*" mean every interface. It may block on DNS, so use
+// it at startup and never on an event loop.
 Result<std::vector<Address>> resolve(std::string_view host, std::uint16_t port);
 
-// "host:port", "[v6]:port" or "host" with the default port.
+// The parts of "host:port" or "[v6]:port". A bare "host" gets the default port.
 struct HostPort {
   std::string host;
   std::uint16_t port = 0;

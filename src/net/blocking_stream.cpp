@@ -44,7 +44,8 @@ bool BlockingStream::is_ready(short events, std::int64_t wait_ms) const {
   return ::poll(&watched, 1, static_cast<int>(std::min<std::int64_t>(wait_ms, check_interval_ms))) > 0;
 }
 
-// It also tries again after an interval without `events`, because TLS may be waiting for the other direction.
+// Also retries after an interval in which none of `events` occurred, because TLS may be waiting for the other
+// direction.
 Result<void> BlockingStream::repeat_until(const std::function<bool()>& is_done, short events, Timeout timeout) {
   MonoTime idle_end = after_ms(monotonic_now(), timeout.idle_ms);
   while (!is_done()) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// A stream whose calls wait, for one request and its answer on a thread that has nothing else to do. Every wait is
-// bounded. It needs no descriptor but the socket, so it also works in a process that has none left.
+// A stream with blocking calls, for one request and its response on a thread that has nothing else to do. Every wait is
+// bounded. It needs no descriptor besides the socket, so it also works in a process that has run out of them.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,13 +19,14 @@ class BlockingStream {
  public:
   // A call that runs into either limit fails with ErrorCode::refused.
   struct Timeout {
-    std::int64_t idle_ms = 0;  // Without any progress.
+    std::int64_t idle_ms = 0;  // The longest time without any progress.
     std::optional<MonoTime> deadline{};
   };
 
   static constexpr int check_interval_ms = 50;
 
-  // `is_cancelled` is asked at least every `check_interval_ms` of a wait, and ends it as a timeout does.
+  // During a wait, `is_cancelled` is called at least every `check_interval_ms`. If it returns true, the wait ends as if
+  // it had timed out.
   explicit BlockingStream(Stream stream = {}, std::function<bool()> is_cancelled = nullptr)
       : stream_(std::move(stream)), is_cancelled_(std::move(is_cancelled)) {}
 

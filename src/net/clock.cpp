@@ -16,7 +16,8 @@ std::int64_t read_clock_us(clockid_t clock) {
 }  // namespace
 
 MonoTime monotonic_now() {
-  // Unlike the steady clock it goes on while the machine is suspended, as sessions and leases do elsewhere.
+  // Unlike the steady clock, this one keeps running while the machine is suspended, just as sessions and leases keep
+  // expiring on other machines.
   return MonoTime{read_clock_us(CLOCK_BOOTTIME)};
 }
 

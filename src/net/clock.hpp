@@ -1,12 +1,12 @@
 #pragma once
 
-// The clocks. Nothing below net, server and cli reads one: time travels inward as an argument.
+// The system clocks. The modules below net, server and cli never read a clock, and get the time as an argument.
 
 #include "base/ids.hpp"
 
 namespace quorate::net {
 
-[[nodiscard]] MonoTime monotonic_now();  // Microseconds since some start; never goes back.
+[[nodiscard]] MonoTime monotonic_now();  // Microseconds since an arbitrary point. It never decreases.
 [[nodiscard]] WallTime wall_now();       // Milliseconds since 1970.
 // The processor time of the calling thread, without the time in which a busy machine runs other threads.
 [[nodiscard]] std::int64_t thread_cpu_us();

@@ -1,6 +1,6 @@
 #pragma once
 
-// An owned file descriptor: closed when it goes.
+// Owns a file descriptor, and closes it on destruction.
 
 #include <cstddef>
 #include <utility>
@@ -30,10 +30,10 @@ class Descriptor {
   int number_ = -1;
 };
 
-// Raises this process's limit of open descriptors to the hard one; the limit that then holds.
+// Raises this process's limit of open descriptors to the hard limit. Returns the resulting limit.
 std::size_t raise_descriptor_limit();
 
-// "what: the operating system's words", with the code of the class of trouble `error_number` belongs to.
+// Converts an errno value to an Error with the matching code and the message "<what>: <system message>".
 Error system_error(const char* what, int error_number);
 
 }  // namespace quorate::net

@@ -40,7 +40,7 @@ Result<Listener> Listener::bind(const Address& address) {
   const int one = 1;
   (void)::setsockopt(number, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
   if (address.family() == AF_INET6) {
-    // The IPv4 wildcard is a listener of its own.
+    // The IPv4 wildcard address gets a separate listener.
     (void)::setsockopt(number, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one));
   }
   (void)::setsockopt(number, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));  // Accepted sockets inherit it.
@@ -75,7 +75,7 @@ Listener::Outcome Listener::accept(Accepted& into) {
   if (errno == ENOMEM || errno == ENOBUFS) {
     return Outcome::exhausted;
   }
-  return Outcome::none;  // Nobody, or a client that left meanwhile; the poller reports again if there are more.
+  return Outcome::none;  // No client is waiting, or it has already left. The poller reports again if there are more.
 }
 
 Listener::Outcome Listener::refuse_one() {
@@ -86,7 +86,7 @@ Listener::Outcome Listener::refuse_one() {
   client.reset();
   reserve_ = open_reserve();
   if (is_taken) {
-    return Outcome::exhausted;  // Somebody else was faster.
+    return Outcome::exhausted;  // The freed descriptor was taken before we could use it.
   }
   return someone ? Outcome::refused : Outcome::none;
 }

@@ -13,13 +13,13 @@ namespace quorate::net {
 
 class Listener {
  public:
-  // Takes the address, but lets nobody connect before listen(). ErrorCode::busy if another process listens there. Port
-  // 0: the system chooses; address() says which.
+  // Binds the address. Clients cannot connect until listen(). Fails with ErrorCode::busy if another process listens
+  // there. With port 0 the system chooses a port, which address() returns.
   static Result<Listener> bind(const Address& address);
-  // From now on clients may connect, `backlog` of them before anybody accepts. ErrorCode::busy if another process began
-  // to listen there since bind().
+  // Starts listening, with up to `backlog` connections waiting to be accepted. Fails with ErrorCode::busy if another
+  // process has started to listen on the address since bind().
   Result<void> listen(int backlog);
-  // Both at once.
+  // Calls bind() and listen().
   static Result<Listener> open(const Address& address, int backlog);
 
   struct Accepted {
@@ -28,11 +28,11 @@ class Listener {
   };
   enum class Outcome {
     accepted,
-    none,       // Nobody waits.
-    refused,    // The process has no descriptor left: one client was accepted and closed, so that it learns at once.
-    exhausted,  // The system has no memory for a connection; who waits goes on waiting, and the poller reports at once.
+    none,       // No connection is waiting.
+    refused,    // The process is out of descriptors. One client was accepted and closed, so that it fails fast.
+    exhausted,  // The system is out of memory. The connection keeps waiting, and the poller reports it again at once.
   };
-  // At most one client a call.
+  // Accepts at most one client per call.
   Outcome accept(Accepted& into);
 
   [[nodiscard]] const Address& address() const { return address_; }
@@ -42,7 +42,8 @@ class Listener {
   Outcome refuse_one();
 
   Descriptor socket_;
-  Descriptor reserve_;  // Given up for a moment to accept and close a client when there is no other descriptor.
+  // A spare that is closed briefly, to accept and reject a client when the process is out of descriptors.
+  Descriptor reserve_;
   Address address_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// How threads hand values to each other: by move, in batches, with one wake-up a batch.
+// A queue that moves values to its owner's thread. The owner takes them in batches, with one wake-up per batch.
 
 #include <mutex>
 #include <utility>
@@ -13,7 +13,7 @@ namespace quorate::net {
 template <class T>
 class Mailbox {
  public:
-  // Any thread. The owner is woken only if nothing was waiting for it already.
+  // Any thread may call this. It wakes the owner only if the queue was empty.
   void post(T value) {
     bool first = false;
     {
@@ -26,7 +26,8 @@ class Mailbox {
     }
   }
 
-  // The owner: everything posted so far, in order. `into` is replaced; its memory is used for the next batch.
+  // Replaces `into` with everything posted so far, in order, and reuses its memory for the next batch. Only the owner
+  // may call this.
   void take_all(std::vector<T>& into) {
     into.clear();
     const std::lock_guard lock(mutex_);

@@ -23,7 +23,7 @@ std::uint32_t mask_of(Interest interest) {
     case Interest::input_or_output:
       return EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
   }
-  fail("an interest is one of the three");
+  fail("every Interest has an epoll mask");
 }
 
 epoll_event event_of(Interest interest, Tag tag) {
@@ -45,7 +45,7 @@ int timeout_ms(MonoTime now, std::optional<MonoTime> deadline) {
 }  // namespace
 
 Poller::Poller() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-  ensure(epoll_.is_open(), "a start takes the few descriptors it needs before clients can");
+  ensure(epoll_.is_open(), "a descriptor for epoll is available at startup");
 }
 
 Result<void> Poller::add(int descriptor, Interest interest, Tag tag) {
@@ -58,11 +58,11 @@ Result<void> Poller::add(int descriptor, Interest interest, Tag tag) {
 
 void Poller::change(int descriptor, Interest interest, Tag tag) {
   epoll_event event = event_of(interest, tag);
-  ensure(::epoll_ctl(epoll_.number(), EPOLL_CTL_MOD, descriptor, &event) == 0, "only what was added is changed");
+  ensure(::epoll_ctl(epoll_.number(), EPOLL_CTL_MOD, descriptor, &event) == 0, "a changed descriptor is registered");
 }
 
 void Poller::remove(int descriptor) {
-  ensure(::epoll_ctl(epoll_.number(), EPOLL_CTL_DEL, descriptor, nullptr) == 0, "only what was added is removed");
+  ensure(::epoll_ctl(epoll_.number(), EPOLL_CTL_DEL, descriptor, nullptr) == 0, "a removed descriptor is registered");
 }
 
 void Poller::wait(MonoTime now, std::optional<MonoTime> deadline, std::vector<Ready>& into) {

@@ -1,10 +1,10 @@
 #pragma once
 
-// What a loop waits for: epoll behind a door that only reports. The owner of the loop reads the report and acts at its
-// own pace; there are no callbacks, so nothing can re-enter.
+// A thin wrapper around epoll that only reports readiness. The event loop reads the reports and acts on them at its own
+// pace. There are no callbacks, and so no re-entrancy.
 //
-// Streams are registered edge-triggered for input alone: a connection costs no epoll_ctl after its first one, however
-// often reading is paused. Room for output is asked for only after a send fell short.
+// Streams are registered edge-triggered and for input only, so a connection needs just one epoll_ctl, however often
+// reading is paused. Writability is watched only after a partial send.
 
 #include <cstdint>
 #include <optional>
@@ -16,35 +16,37 @@
 
 namespace quorate::net {
 
-// Names a registration to its owner; the poller gives it back as it is.
+// The caller's identifier for a registered descriptor. The poller returns it unchanged.
 enum class Tag : std::uint64_t {};
 
 struct Ready {
   Tag tag{};
   bool input = false;   // Something to read, or the end of the stream.
   bool output = false;  // Room to write again.
-  bool hangup = false;  // The other side has finished or the connection broke: read on until the end is seen, even
-                        // after a read that came up short, because this is not reported twice.
-  bool broken = false;  // Nothing reaches the other side any more. After its end was read, a read does not tell.
+  // The other side has closed or the connection has broken. This is reported only once, so keep reading until the end
+  // of the stream, even after a short read.
+  bool hangup = false;
+  // Sent data can no longer reach the other side. A read does not reveal this once it has seen the end of the stream.
+  bool broken = false;
 };
 
 enum class Interest : std::uint8_t {
-  input_level,      // Reported again and again while there is input: wakers, listeners, signals.
-  input_edge,       // Reported when input arrives; the owner remembers that it has not read everything.
-  input_or_output,  // Both, edge-triggered.
+  input_level,      // Reported for as long as there is input. Used for wakers, listeners and signals.
+  input_edge,       // Reported once when input arrives. The caller must remember if input is left unread.
+  input_or_output,  // Input and output, both edge-triggered.
 };
 
 class Poller {
  public:
   Poller();
 
-  // The descriptor stays its owner's; closing it ends the registration.
+  // The caller keeps ownership of the descriptor. Closing it ends the registration.
   Result<void> add(int descriptor, Interest interest, Tag tag);
   void change(int descriptor, Interest interest, Tag tag);
   void remove(int descriptor);
 
-  // Waits for reports until `deadline` (in the past: does not wait; nullopt: for ever). `into` is replaced. Interrupted
-  // waits come back empty.
+  // Waits for events until `deadline`, and replaces `into` with them. With a past deadline it does not wait, and with
+  // nullopt it waits indefinitely. An interrupted wait leaves `into` empty.
   void wait(MonoTime now, std::optional<MonoTime> deadline, std::vector<Ready>& into);
 
  private:

@@ -9,8 +9,8 @@
 
 namespace quorate::net {
 
-// A token bucket for each client address. While `hosts_max` addresses have buckets that are not full, further addresses
-// share one.
+// A token bucket for each client address. At most `hosts_max` partly used buckets are tracked, and any further
+// addresses share a single bucket.
 class RateLimiter {
  public:
   static constexpr std::size_t hosts_max = 4096;
@@ -18,11 +18,11 @@ class RateLimiter {
   // A bucket holds `burst` tokens and gains one every `interval_us`.
   RateLimiter(std::int64_t interval_us, std::int64_t burst) : interval_us_(interval_us), burst_(burst) {}
 
-  // When the bucket has its next token; `now` if it has one.
+  // Returns when the host's next token is available, which is `now` if its bucket is not empty.
   [[nodiscard]] MonoTime next_token(const std::string& host, MonoTime now) const;
-  // Takes that token, even if it is still to come.
+  // Takes the next token, even if it only becomes available in the future.
   void reserve_token(const std::string& host, MonoTime now);
-  // False: the bucket is empty.
+  // Takes a token, or returns false if the bucket is empty.
   bool take_token(const std::string& host, MonoTime now);
 
  private:

@@ -18,7 +18,7 @@ bool would_block(int error_number) {
 }
 
 void set_option(int descriptor, int level, int name, int value) {
-  // Options are wishes: a connection works without them.
+  // Errors are ignored, because a connection works without these options.
   (void)::setsockopt(descriptor, level, name, &value, sizeof(value));
 }
 

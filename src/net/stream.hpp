@@ -15,13 +15,13 @@
 
 namespace quorate::net {
 
-// What Stream::read() and Stream::send() do in plaintext.
+// The plaintext implementations of Stream::read() and Stream::send().
 Transfer read_socket(int socket, std::span<char> into);
 Transfer send_socket(int socket, ByteView bytes);
 
-// Stands between a stream and its socket, to encrypt. All counts that it returns are of plaintext. Its user has two
-// duties: to read again, without waiting for the poller, after any read that is not `blocked`, even one of no bytes;
-// and to offer what send() did not take again, unchanged, because it may be encrypted already.
+// An encryption layer between a stream and its socket. All byte counts refer to plaintext. After any read that is not
+// `blocked`, even an empty one, the caller must read again without waiting for the poller. The caller must also pass
+// the bytes that send() did not take again unchanged, because they may already be encrypted.
 class StreamLayer {
  public:
   virtual ~StreamLayer() = default;
@@ -40,14 +40,14 @@ class Stream {
   static Result<Stream> connect(const Address& address);
   [[nodiscard]] Result<void> connect_outcome() const;
 
-  // One system call. In plaintext, a read that did not fill `into` has emptied the socket, so `blocked` is set with it.
+  // Makes one system call. In plaintext, a short read has emptied the socket, so it also sets `blocked`.
   Transfer read(std::span<char> into);
-  // One system call in the usual case.
+  // Usually makes one system call.
   Transfer send(ByteView bytes);
 
-  // Nothing more will be sent: FIN after what is under way.
+  // Shuts down the sending side. A FIN follows the pending data.
   void finish();
-  // Closes with a reset: the other side learns at once, and nothing lingers here.
+  // Closes with a TCP reset, so that the other side notices at once and the socket does not linger.
   void abort();
   void close() {
     layer_.reset();
@@ -60,12 +60,12 @@ class Stream {
 
   [[nodiscard]] int number() const { return descriptor_.number(); }
   [[nodiscard]] bool is_open() const { return descriptor_.is_open(); }
-  // Of what send() took, the bytes that the other side's system has not taken yet.
+  // Returns how many bytes send() has accepted that the other side's TCP has not acknowledged yet.
   [[nodiscard]] std::uint64_t unacknowledged() const;
   [[nodiscard]] Address local_address() const;
   [[nodiscard]] Address peer_address() const;
   void keep_alive();  // SO_KEEPALIVE
-  // The system closes it when what was sent has not arrived for so long (TCP_USER_TIMEOUT).
+  // Makes the kernel close the connection if sent data stays unacknowledged for this long (TCP_USER_TIMEOUT).
   void give_up_after(std::int64_t milliseconds);
 
  private:

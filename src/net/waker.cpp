@@ -10,12 +10,12 @@
 namespace quorate::net {
 
 Waker::Waker() : event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  ensure(event_.is_open(), "a start takes the few descriptors it needs before clients can");
+  ensure(event_.is_open(), "a descriptor for an eventfd is available at startup");
 }
 
 void Waker::wake() {
   const std::uint64_t one = 1;
-  // It fails only when the counter is full, and then the sleeper is awake anyway.
+  // The write fails only if the counter is full, and then a wake-up is already pending.
   [[maybe_unused]] const ssize_t written = ::write(event_.number(), &one, sizeof(one));
 }
 

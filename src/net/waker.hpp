@@ -1,6 +1,6 @@
 #pragma once
 
-// Wakes a loop or a thread from any other one: an eventfd. Many wakes before the next look count as one.
+// An eventfd with which any thread can wake a loop or another thread. Several wakes before a drain count as one.
 
 #include "net/descriptor.hpp"
 
@@ -10,9 +10,9 @@ class Waker {
  public:
   Waker();
 
-  void wake();   // Any thread.
-  void drain();  // The owner, when the poller reports number() readable.
-  void wait();   // A thread without a loop: sleeps until woken, and drains.
+  void wake();   // Any thread may call this.
+  void drain();  // The owner calls this when the poller reports number() as readable.
+  void wait();   // Sleeps until woken, and then drains. It is for threads without a poller.
   [[nodiscard]] int number() const { return event_.number(); }
 
  private:

@@ -52,8 +52,13 @@ void Connection::drop(std::string_view reason) {
   if (!reason.empty()) {
     owner_.complain(peer_host_, reason);
   }
-  // Where the end of the connection marks the end of the body, only a reset shows that it is incomplete.
-  body_stream_ ? stream_.abort() : stream_.close();
+  // A streamed body may be delimited by the end of the connection, so only a reset tells the client that it is
+  // incomplete.
+  if (body_stream_) {
+    stream_.abort();
+  } else {
+    stream_.close();
+  }
   phase_ = Phase::closed;
   note_hangup();
 }
@@ -132,7 +137,8 @@ bool Connection::begin_reading() {
   return true;
 }
 
-// Reads until the socket has nothing at all: its end may have arrived with the last bytes, and is not reported again.
+// Returns true even after a short read, so that the caller reads again. The end of the stream may have arrived with the
+// last bytes, and the poller does not report it twice.
 bool Connection::receive() {
   std::array<char, receive_bytes> bytes;
   const Transfer got = stream_.read(bytes);
@@ -160,7 +166,8 @@ bool Connection::read_request() {
       hand_over(parser);
       return true;
     case RequestParser::Progress::refused:
-      refuse(parser.refusal().status, std::string(parser.refusal().reason));  // The parser ends there.
+      // Copy the reason, because refuse() destroys the parser.
+      refuse(parser.refusal().status, std::string(parser.refusal().reason));
       return true;
     case RequestParser::Progress::incomplete:
       break;
@@ -201,7 +208,7 @@ void Connection::refuse(int status, const std::string& reason) {
 }
 
 void Connection::respond(Response response, MonoTime now) {
-  if (phase_ == Phase::handling) {  // Otherwise it came too late.
+  if (phase_ == Phase::handling) {  // Otherwise the response is too late.
     now_ = now;
     begin_response(std::move(response));
     advance(now);
@@ -253,7 +260,7 @@ void Connection::add_piece(std::optional<std::string> piece, MonoTime now) {
   advance(now);
 }
 
-// True: nothing is left to send.
+// Returns true if nothing is left to send.
 bool Connection::flush() {
   while (sent_ < output_.size()) {
     const Transfer done = stream_.send(ByteView(output_).substr(sent_));
@@ -308,7 +315,7 @@ void Connection::time_out(MonoTime now) {
   } else if (phase_ == Phase::handling && signals_->has_progressed.exchange(false)) {
     deadline_ = after_ms(now_, limits_.answer_ms);
     output_ += wants_interim_answers_ && output_.empty() ? "HTTP/1.1 102 Processing\r\n\r\n" : "";
-    (void)flush();  // What the socket does not take goes before the response.
+    (void)flush();  // Any unsent rest goes out before the response.
   } else if (phase_ == Phase::handling) {
     refuse(503, "the server had no answer within " + std::to_string(limits_.answer_ms) + " ms");
   } else if (phase_ == Phase::handshaking) {

@@ -24,15 +24,15 @@ namespace quorate::net::http {
 // and only then looks at the next request. Every phase has a deadline.
 class Connection {
  public:
-  // The rates of Limits.
+  // The kinds of rate limit in Limits.
   enum class Rate : std::uint8_t { connections, requests, long_polls };
 
-  // What a connection needs of its service. Responses and pieces come back through respond() and add_piece() in a later
-  // turn, never during these calls.
+  // The interface that a connection needs from its service. Responses and body pieces arrive through respond() and
+  // add_piece() in a later loop iteration, never during these calls.
   class Owner {
    public:
     virtual ~Owner() = default;
-    // Counts one for the client's address. If that exceeds the rate, it returns the reason to refuse it.
+    // Counts one event against the address's rate limit. Returns the reason for refusing it if the limit is exceeded.
     virtual std::optional<std::string> refusal(const std::string& peer_host, Rate rate) = 0;
     virtual tls::HandshakeLimit& handshake_limit() = 0;
     virtual Responder responder_for(const Connection& connection) = 0;
@@ -48,9 +48,9 @@ class Connection {
   void advance(MonoTime now);
   void respond(Response response, MonoTime now);
   void add_piece(std::optional<std::string> piece, MonoTime now);
-  // The deadline has passed.
+  // Call this when deadline() has passed.
   void time_out(MonoTime now);
-  // Closes at once. A reason is reported to the owner.
+  // Closes at once, and reports a non-empty `reason` to the owner.
   void drop(std::string_view reason = {});
   // The client will send nothing more.
   void note_hangup() { signals_->has_hung_up = true; }
@@ -58,14 +58,14 @@ class Connection {
   [[nodiscard]] std::uint64_t id() const { return id_; }
   [[nodiscard]] const std::string& peer_host() const { return peer_host_; }
   [[nodiscard]] bool is_closed() const { return phase_ == Phase::closed; }
-  // The handshake limit has put it off: advance() is due at HandshakeLimit::next_turn().
+  // Returns true if the rate limit has deferred the handshake. Call advance() again at HandshakeLimit::next_turn().
   [[nodiscard]] bool is_waiting() const { return phase_ == Phase::handshaking && ticket_.is_waiting; }
   [[nodiscard]] MonoTime deadline() const { return deadline_; }
   [[nodiscard]] std::shared_ptr<RequestSignals> signals() const { return signals_; }
   // The memory of the request that is being read or handled, or of the response that the client has yet to take.
   [[nodiscard]] std::size_t held_bytes() const { return request_bytes_ + input_.size() + output_.size(); }
-  // When connections are scarce, the one with the lowest value is closed: no request before one in progress, then the
-  // longest in its phase.
+  // Returns the rank for eviction. When connections are scarce, the lowest is closed. Connections without a request in
+  // progress rank lowest, and ties go against the one that has been in its phase longest.
   [[nodiscard]] std::pair<int, MonoTime> worth() const;
 
  private:
@@ -110,16 +110,16 @@ class Connection {
   std::string client_subject_;
   std::vector<std::string> client_chain_;
   std::string input_;
-  std::optional<RequestParser> parser_;  // From the first byte of a request.
+  std::optional<RequestParser> parser_;  // Created at the first byte of a request.
   bool keeps_alive_ = false;
   bool wants_body_ = true;
   bool uses_chunks_ = false;
   std::string output_;
-  std::size_t sent_ = 0;  // Of output_.
+  std::size_t sent_ = 0;  // The bytes of `output_` that have been sent.
   std::function<void(BodySink)> body_stream_;
   std::optional<std::uint64_t> body_bytes_left_;
   std::size_t discarded_bytes_ = 0;
-  std::size_t request_bytes_ = 0;  // What the parser has taken of the present request.
+  std::size_t request_bytes_ = 0;  // The bytes of the current request that the parser has consumed.
   const std::shared_ptr<RequestSignals> signals_ = std::make_shared<RequestSignals>();
   bool wants_interim_answers_ = false;
 };

@@ -6,32 +6,35 @@
 
 namespace quorate::net::http {
 
-// What an HTTP service allows its clients. Beyond a limit it answers with an error status, if it can, and closes that
-// connection.
+// The limits that an HTTP service imposes on its clients. When one is exceeded, the service answers with the status
+// given in parentheses, if it can, and closes that connection.
 struct Limits {
   std::size_t header_bytes_max = 16U << 10;  // The request line and all headers (431).
-  std::size_t body_bytes_max = 4U << 20;     // Of a request (413).
-  // For the TLS handshake and the first request together, and from the first to the last byte of later requests (408).
+  std::size_t body_bytes_max = 4U << 20;     // The body of a request (413).
+  // The timeout for receiving a request (408). For the first request it includes the TLS handshake, and for later ones
+  // it starts at their first byte.
   std::int64_t request_ms = 10'000;
-  std::int64_t idle_ms = 30'000;    // Between two requests, and for a client that takes no output.
-  std::int64_t answer_ms = 60'000;  // For a handler to answer (503), or to produce the next piece of a stream.
-  // Of all ports together, and beside `long_polls_max`. A new connection replaces the one that has been idle longest.
+  std::int64_t idle_ms = 30'000;    // The timeout between two requests, and for a client that reads no output.
+  std::int64_t answer_ms = 60'000;  // The time a handler has to answer (503), or to produce the next piece of a stream.
+  // The connection limit for all ports together, not counting `long_polls_max`. At the limit, a new connection replaces
+  // the one that has been idle longest.
   std::size_t connections_max = 64;
-  // Further connections, so that requests which wait for an event leave room for all others.
+  // Additional connections, so that long polls do not crowd out other requests.
   std::size_t long_polls_max = 0;
-  // Of the requests and responses in memory. Beyond it, only `connections_max` connections may hold a large one.
+  // The memory for all requests and responses. Above it, only `connections_max` connections may hold a large message.
   std::size_t held_bytes_max = 256U << 20;
-  // Requests of one client address; twice as many may come in a burst (429).
+  // The request rate for each client address. A burst may be twice as large (429).
   std::int64_t requests_per_second = 200;
 
-  // The same for long polls, and for new connections. Each has a budget of its own, because one event may bring back
-  // all long polls at once, and they must not use up that of a probe from the same address.
+  // The rate for long polls, and also for new connections. Each has a separate budget, because one event may renew all
+  // long polls at once, and that must not block a health probe from the same address.
   [[nodiscard]] std::int64_t long_polls_per_second() const {
     return std::max(requests_per_second, 2 * static_cast<std::int64_t>(long_polls_max));
   }
 };
 
-// Limits::long_polls_max for a process with this limit of open files. A low limit is left to clients and data files.
+// Returns Limits::long_polls_max for a process with this limit of open files. With a low limit it is 0, which leaves
+// the descriptors to clients and data files.
 [[nodiscard]] constexpr std::size_t long_polls_for(std::size_t descriptors_max) {
   return descriptors_max < 2048 ? 0 : std::min<std::size_t>(descriptors_max / 8, 1000);
 }

@@ -36,7 +36,7 @@ bool percent_decode(std::string_view text, bool is_query, std::string& into) {
   return true;
 }
 
-// Text from a client must not be able to begin a header of its own.
+// Replaces control characters, so that text from a client cannot inject a header.
 void append_header(std::string& head, std::string_view name, std::string_view value) {
   const auto is_control = [](char each) { return static_cast<unsigned char>(each) < 0x20 || each == 0x7f; };
   std::ranges::replace_copy_if(name, std::back_inserter(head), is_control, ' ');

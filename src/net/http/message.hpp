@@ -35,7 +35,7 @@ struct Request {
   [[nodiscard]] std::optional<std::string_view> parameter(std::string_view name) const;
 };
 
-// Fills `path` and `query` from a request target. False: the target is malformed.
+// Fills `path` and `query` from a request target. Returns false if the target is malformed.
 [[nodiscard]] bool parse_target(std::string_view target, Request& into);
 
 // Takes the next piece of a streamed body. It may be copied, kept, and used later from any thread; the first call
@@ -74,7 +74,7 @@ struct Response {
 // Transfer-Encoding line, or empty.
 [[nodiscard]] std::string format_head(const Response& response, std::string_view framing, bool keeps_alive);
 
-// What a connection and the responders to its requests tell each other, from any thread.
+// Thread-safe flags that a connection shares with the responders to its requests.
 struct RequestSignals {
   std::atomic<bool> has_hung_up = false;
   std::atomic<bool> has_progressed = false;
@@ -91,8 +91,8 @@ class Responder {
   void send(Response response) const;
   // The client has closed at least its sending side, so it probably no longer waits for the answer.
   [[nodiscard]] bool has_hung_up() const { return signals_ && signals_->has_hung_up; }
-  // The work for the answer has advanced, so Limits::answer_ms does not end it. A client that has sent
-  // "Prefer: processing" gets status 102 each time that this limit is extended.
+  // Reports that the handler is making progress, which extends the timeout Limits::answer_ms. A client that has sent
+  // "Prefer: processing" gets status 102 at each extension.
   void note_progress() const {
     if (signals_) {
       signals_->has_progressed = true;

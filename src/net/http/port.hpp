@@ -10,9 +10,9 @@ namespace quorate::net::http {
 // How the connections of one listening port are served.
 struct Port {
   Handler handler;
-  std::function<tls::ContextPtr()> tls_context = {};  // Is asked for each connection. Empty: no TLS.
-  bool also_plaintext = false;                        // With TLS: the first byte decides.
-  // Whether the handler may keep this request until an event. Empty: it keeps none.
+  std::function<tls::ContextPtr()> tls_context = {};  // Called for each connection. If unset, the port has no TLS.
+  bool also_plaintext = false;  // A TLS port also accepts plaintext, which is detected from the first byte.
+  // Returns whether the handler may hold this request until an event occurs. If unset, no request is a long poll.
   std::function<bool(const Request&)> is_long_poll = {};
 };
 

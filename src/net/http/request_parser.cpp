@@ -15,7 +15,7 @@ class RequestParser::Beast final : public boost::beast::http::basic_parser<true>
   Request request;
   bool is_version_1_1 = false;
   bool expects_continue = false;
-  const char* defect = nullptr;  // What Beast accepts and we do not.
+  const char* defect = nullptr;  // Why we reject a request that Beast accepts.
 
  private:
   using Text = boost::beast::string_view;
@@ -32,7 +32,7 @@ class RequestParser::Beast final : public boost::beast::http::basic_parser<true>
   }
   void on_field_impl(Name known, Text name, Text value, Code& /*code*/) override {
     if (has_head_) {
-      return;  // A trailer must not pass for a header.
+      return;  // Ignore trailers, so that they are not mistaken for headers.
     }
     Field& field =
         request.headers.emplace_back(std::string(name.data(), name.size()), std::string(value.data(), value.size()));
@@ -63,7 +63,7 @@ class RequestParser::Beast final : public boost::beast::http::basic_parser<true>
 };
 
 RequestParser::RequestParser(const Limits& limits) : limits_(limits), beast_(std::make_unique<Beast>()) {
-  beast_->header_limit(UINT32_MAX);  // Beast's limit counts each call apart; parse() counts all of them.
+  beast_->header_limit(UINT32_MAX);  // Beast applies its limit per call, so parse() enforces the total.
   beast_->body_limit(limits.body_bytes_max);
 }
 
@@ -89,7 +89,7 @@ RequestParser::Progress RequestParser::parse(std::string& input) {
     }
   }
   input.erase(0, used);
-  // The second limit is for chunks that are mostly framing.
+  // The second condition catches a chunked body that consists mostly of framing.
   if (code == error::body_limit || parsed_bytes_ > 2 * (limits_.header_bytes_max + limits_.body_bytes_max)) {
     return refuse(413, "the body exceeds " + std::to_string(limits_.body_bytes_max) + " bytes");
   }

@@ -16,7 +16,7 @@ class RequestParser {
   enum class Progress : std::uint8_t { incomplete, complete, refused };
   struct Refusal {
     int status = 400;
-    std::string reason;  // Never contains input.
+    std::string reason;  // It never quotes the client's input.
   };
 
   explicit RequestParser(const Limits& limits);
@@ -26,14 +26,14 @@ class RequestParser {
 
   // Erases what it has parsed from the front of `input`. It may be called again only after `incomplete`.
   Progress parse(std::string& input);
-  // True once, if the client waits for "100 Continue" before it sends the body.
+  // Returns true, only once, if the client is waiting for "100 Continue" before it sends the body.
   [[nodiscard]] bool take_expectation();
 
-  // After `complete`.
+  // These are valid after parse() has returned `complete`.
   [[nodiscard]] Request& request();
   [[nodiscard]] bool keeps_alive() const;
   [[nodiscard]] bool understands_chunks() const;
-  // After `refused`.
+  // This is valid after parse() has returned `refused`.
   [[nodiscard]] const Refusal& refusal() const { return refusal_; }
 
  private:
@@ -46,7 +46,7 @@ class RequestParser {
   Refusal refusal_;
 };
 
-// "Not Found" for 404.
+// Returns the standard text of a status, such as "Not Found" for 404.
 [[nodiscard]] std::string_view reason_phrase(int status);
 
 }  // namespace quorate::net::http

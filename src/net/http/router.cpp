@@ -10,7 +10,7 @@ namespace quorate::net::http {
 
 namespace {
 
-// How specific the match is; 0: none.
+// Returns how specific the match is, or 0 if the pattern does not match.
 std::size_t match_rank(std::string_view pattern, std::string_view path) {
   if (!pattern.ends_with('*')) {
     return pattern == path ? SIZE_MAX : 0;

@@ -15,7 +15,7 @@ class Router {
   // route also serves HEAD.
   void add(std::string method, std::string path, Handler handler);
 
-  // Answers 404 if no route has the path, and 405 if none of those that have it takes the method.
+  // Answers 404 if no route matches the path, and 405 if no matching route accepts the method.
   void route(const Request& request, const Responder& responder) const;
 
  private:

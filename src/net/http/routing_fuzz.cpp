@@ -1,4 +1,4 @@
-// Any bytes, in any pieces, become requests that are answered exactly once, or a refusal.
+// Checks that any input, however it is split, is either refused or parsed into requests that are answered exactly once.
 
 #include <algorithm>
 #include <cstddef>
@@ -18,7 +18,7 @@ using namespace quorate::net::http;
 
 constexpr Limits small_limits{.header_bytes_max = 512, .body_bytes_max = 256};
 
-// As a careless handler would: the client's text goes into a header.
+// Imitates a careless handler by copying the client's text into a header.
 void echo(const Request& request, const Responder& responder) {
   responder.send(
       {.headers = {{.name = "Location", .value = request.path + std::string(request.parameter("x").value_or(""))}}});

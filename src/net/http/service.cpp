@@ -28,7 +28,7 @@ constexpr std::size_t large_message_bytes = 64U << 10;
 
 }  // namespace
 
-// A budget of each client address. Twice the rate may come in a burst.
+// A rate limit for each client address. A burst may be twice the rate per second.
 class AddressRate {
  public:
   AddressRate(std::int64_t per_second, const char* what)
@@ -52,7 +52,8 @@ class Service::Engine final : public Connection::Owner {
         rates_{AddressRate(limits.long_polls_per_second(), "connections"),
                AddressRate(limits.requests_per_second, "requests"),
                AddressRate(limits.long_polls_per_second(), "waiting requests")} {
-    ensure(poller_.add(tasks_->waker().number(), Interest::input_level, Tag{0}).has_value(), "a new poller has room");
+    ensure(poller_.add(tasks_->waker().number(), Interest::input_level, Tag{0}).has_value(),
+           "a new poller can watch the mailbox");
   }
 
   Result<void> serve(Listener listener, Port port) {
@@ -108,7 +109,8 @@ class Service::Engine final : public Connection::Owner {
     Port port;
   };
 
-  // A function for any thread that passes its argument to the connection on this one, if both still exist.
+  // Returns a function that any thread may call. It passes its argument to the connection on the service's thread, if
+  // the service and the connection still exist.
   template <class Value>
   std::function<void(Value)> deliver_to(const Connection& connection, void (Connection::*take)(Value, MonoTime)) {
     return [this, take, id = connection.id(), tasks = std::weak_ptr(tasks_)](Value value) {
@@ -169,7 +171,8 @@ class Service::Engine final : public Connection::Owner {
     for (std::size_t count = 0; count < accepts_a_turn; ++count) {
       Listener::Accepted accepted;
       const Listener::Outcome outcome = open.listener.accept(accepted);
-      if (outcome == Listener::Outcome::exhausted) {  // The poller would report it again at once.
+      // Pause the listener, or the poller would report it again at once.
+      if (outcome == Listener::Outcome::exhausted) {
         const int number = open.listener.number();
         poller_.change(number, Interest::input_edge, tag);
         after(accept_pause_ms, [this, number, tag] { poller_.change(number, Interest::input_level, tag); });
@@ -184,7 +187,7 @@ class Service::Engine final : public Connection::Owner {
   void admit(Listener::Accepted&& accepted, const Port& port) {
     const std::string host = accepted.peer.host();
     forget_closed();
-    // On a TLS port the connection is counted after its handshake, unless it pushes another one out.
+    // On a TLS port a connection counts towards the rate only after its handshake, unless it evicts another connection.
     const std::size_t connections_max = limits_.connections_max + limits_.long_polls_max;
     const bool is_counted = !port.tls_context || connections_.size() >= connections_max;
     if (const auto refused = is_counted ? refusal(host, Connection::Rate::connections) : std::nullopt) {
@@ -196,7 +199,7 @@ class Service::Engine final : public Connection::Owner {
       return;
     }
     if (connections_.size() >= connections_max) {
-      // Refusing the new one would let idle clients lock a liveness probe out.
+      // Evict a connection, because refusing the new one would let idle clients lock out a liveness probe.
       const auto least =
           std::ranges::min_element(connections_, {}, [](const auto& each) { return each.second.worth(); });
       least->second.drop("more than " + std::to_string(connections_max) + " connections are open");
@@ -222,7 +225,8 @@ class Service::Engine final : public Connection::Owner {
     bound_memory();
   }
 
-  // Most connections must be as cheap as a long poll is.
+  // While memory is over its limit, closes connections that hold large messages, until only `connections_max` of them
+  // remain. The extra slots for long polls must stay cheap.
   void bound_memory() {
     std::size_t bytes = 0;
     std::vector<Connection*> large;
@@ -243,13 +247,13 @@ class Service::Engine final : public Connection::Owner {
 
   const Limits limits_;
   Complaint complaint_;
-  std::array<AddressRate, 3> rates_;  // By Connection::Rate.
+  std::array<AddressRate, 3> rates_;  // Indexed by Connection::Rate.
   tls::HandshakeLimit handshakes_{25};
   MonoTime next_turn_{};
   Poller poller_;
   std::shared_ptr<Mailbox<Task>> tasks_ = std::make_shared<Mailbox<Task>>();
   std::multimap<MonoTime, Task> timers_;
-  std::deque<OpenPort> ports_;  // Connections refer to them.
+  std::deque<OpenPort> ports_;  // A deque, because connections hold references into it.
   std::map<std::uint64_t, Connection> connections_;
   std::uint64_t next_id_ = first_connection_id;
   MonoTime now_{};

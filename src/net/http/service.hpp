@@ -17,7 +17,7 @@ namespace quorate::net::http {
 class Service {
  public:
   using Task = std::move_only_function<void()>;
-  // Is told why a connection was closed for bad input or a limit.
+  // Called with the reason when a connection is closed because of bad input or a limit.
   using Complaint = std::function<void(std::string_view peer_host, std::string_view reason)>;
 
   explicit Service(const Limits& limits = {}, Complaint complaint = {});

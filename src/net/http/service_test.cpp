@@ -34,7 +34,7 @@ class RawHttpClient {
     (void)::send(socket_.number(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
     return *this;
   }
-  // Until what has arrived ends with `end`, or else until the connection ends. A reset appends "<reset>".
+  // Reads until the input ends with `end`, or until the connection ends. A reset appends "<reset>".
   std::string read(std::string_view end = {}) {
     std::string all;
     std::array<char, 65536> bytes{};

@@ -90,7 +90,7 @@ std::optional<Weakness> weakness_of_key(const X509* certificate, bool allows_wea
     return unless_allowed({.what = sized + (kind == EVP_PKEY_DSA ? "DSA key" : "RSA key"), .is_broken = bits < 1024},
                           allows_weak);
   }
-  if (kind == EVP_PKEY_EC) {  // Java has had no other curves since version 16.
+  if (kind == EVP_PKEY_EC) {  // Since version 16, Java supports only these three curves.
     std::array<char, 64> curve{};
     (void)::EVP_PKEY_get_group_name(key, curve.data(), curve.size(), nullptr);
     const int id = ::OBJ_sn2nid(curve.data());
@@ -112,7 +112,7 @@ std::optional<Weakness> weakness_of_signature(X509* certificate, bool allows_wea
   if (digest == NID_sha1) {
     return unless_allowed({.what = "a SHA-1 signature"}, allows_weak);
   }
-  // TLS has no signature scheme with another hash, so Java refuses those. EdDSA names none.
+  // Java refuses other hashes, because TLS has no signature scheme for them. EdDSA reports NID_undef.
   const bool is_of_tls = digest == NID_undef || digest == NID_sha224 || digest == NID_sha256 || digest == NID_sha384 ||
                          digest == NID_sha512;
   if (security_bits < 112 || !is_of_tls) {

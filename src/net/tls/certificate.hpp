@@ -40,10 +40,11 @@ Owned<STACK_OF(X509), free_certificate_stack> stack_of(const std::vector<X509*>&
 
 // What a certificate is presented for. A server with RSA key exchange decrypts with its key; all others sign.
 enum class Purpose : std::uint8_t { client, server, decrypting_server };
-// Whether its key usage, extended key usage and Netscape type permit that.
+// Returns whether the certificate's key usage, extended key usage and Netscape type permit `purpose`.
 bool permits(X509* certificate, Purpose purpose);
 
-// X509_V_OK, X509_V_ERR_CERT_HAS_EXPIRED or X509_V_ERR_CERT_NOT_YET_VALID, at this moment.
+// Checks the validity period against the current time. Returns X509_V_OK, X509_V_ERR_CERT_HAS_EXPIRED or
+// X509_V_ERR_CERT_NOT_YET_VALID.
 int check_dates(const X509* certificate);
 // Seconds since 1970.
 std::int64_t expiry_of(const X509* certificate);
@@ -53,10 +54,11 @@ struct Weakness {
   std::string what;        // Such as "a 1024-bit RSA key".
   bool is_broken = false;  // Java refuses it too, so no setting admits it.
 };
-// Both return nothing if the algorithm is good, or weak while `allows_weak`.
+// Both return nothing if the algorithm is strong, or if it is merely weak and `allows_weak` is set.
 std::optional<Weakness> weakness_of_key(const X509* certificate, bool allows_weak);
 std::optional<Weakness> weakness_of_signature(X509* certificate, bool allows_weak);
-// "has a SHA-1 signature; replace it, or set ...". `setting` is what admits weak algorithms.
+// Returns a text such as "has a SHA-1 signature, which is too weak; ...". `setting` names the option that allows weak
+// algorithms.
 std::string describe_weakness(const Weakness& weakness, std::string_view setting);
 
 // The last common name of the subject, which is the most specific one; empty if there is none.
@@ -64,8 +66,8 @@ std::string common_name_of(const X509* certificate);
 // The subject in quotes, for messages.
 std::string quoted_subject_of(const X509* certificate);
 
-// As ZooKeeper's host name verifier: a name or an address must be among the alternative names. Only without any DNS
-// name and address there does the common name count. A `*` stands for any part of one label.
+// Follows ZooKeeper's host name verifier. `host` must be among the subject alternative names. The common name counts
+// only if those contain no DNS name and no IP address. A `*` matches any part of one label.
 bool is_valid_for_host(const X509* certificate, const std::string& host);
 
 // The certificates and revocation lists of a PEM text, in order.

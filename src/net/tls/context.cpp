@@ -16,10 +16,11 @@ namespace quorate::net::tls {
 
 namespace {
 
-// The one suite used with pre-shared keys: a key belongs to one hash function.
+// Pre-shared keys use only this suite, because a key is bound to one hash function.
 constexpr const char* pre_shared_key_suite = "TLS_AES_128_GCM_SHA256";
 constexpr std::array<unsigned char, 2> pre_shared_key_suite_id{0x13, 0x01};
-constexpr std::string_view session_context = "quorate";  // OpenSSL takes a pre-shared key for a session to resume.
+// OpenSSL needs this, because it treats a pre-shared key as a resumed session.
+constexpr std::string_view session_context = "quorate";
 constexpr long certificate_chain_bytes_max = 64L << 10;
 
 const unsigned char* octets_of(std::string_view text) {
@@ -46,7 +47,7 @@ std::string iana_name_of(std::string_view java_name) {
   return java_name.starts_with("SSL_") ? "TLS_" + std::string(java_name.substr(4)) : std::string(java_name);
 }
 
-// Null if there is none, or if it does not both encrypt and authenticate.
+// Returns null if OpenSSL does not know the suite, or if the suite lacks encryption or authentication.
 const char* openssl_name_of(std::string_view java_name) {
   const char* name = ::OPENSSL_cipher_name(iana_name_of(java_name).c_str());
   return std::string_view(name) == "(NONE)" || java_name.contains("_NULL_") || java_name.contains("_anon_") ? nullptr
@@ -127,7 +128,7 @@ int verify_presented_chain(X509_STORE_CTX* check, void* trust) {
   const auto* ssl =
       static_cast<const SSL*>(::X509_STORE_CTX_get_ex_data(check, ::SSL_get_ex_data_X509_STORE_CTX_idx()));
   Verification& verification = *static_cast<Verification*>(::SSL_get_ex_data(ssl, verification_index()));
-  const STACK_OF(X509)* sent = ::X509_STORE_CTX_get0_untrusted(check);  // It begins with the sender's own.
+  const STACK_OF(X509)* sent = ::X509_STORE_CTX_get0_untrusted(check);  // The sender's own certificate comes first.
   std::vector<X509*> chain;
   chain.reserve(static_cast<std::size_t>(std::max(sk_X509_num(sent), 0)));
   for (int at = 0; at < sk_X509_num(sent); ++at) {
@@ -200,7 +201,7 @@ Result<ContextPtr> Context::create(const Options& options) {
   (void)SSL_CTX_set_dh_auto(native, 1);
   context->client_auth_ = options.client_auth;
   if (!options.pre_shared_keys.empty()) {
-    context->client_auth_ = ClientAuth::need;  // Or a client without the key could fall back to no proof at all.
+    context->client_auth_ = ClientAuth::need;  // Otherwise a client without the key could connect unauthenticated.
     context->pre_shared_keys_ = options.pre_shared_keys;
     ::SSL_CTX_set_psk_use_session_callback(native, offer_key);
     ::SSL_CTX_set_psk_find_session_callback(native, find_key);
@@ -222,7 +223,7 @@ Context::~Context() {
 }
 
 Result<void> Context::use_stores(const Options& options) {
-  // OpenSSL takes SHA-1 only at level 0. The managers still refuse what is weaker than that.
+  // OpenSSL accepts SHA-1 only at security level 0. KeyManager and TrustManager still refuse anything weaker.
   ::SSL_CTX_set_security_level(native_,
                                options.allows_weak_algorithms ? 0 : std::max(::SSL_CTX_get_security_level(native_), 2));
   Result<void> done = keys_->load(options, native_);

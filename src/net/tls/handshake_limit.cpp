@@ -34,7 +34,7 @@ void HandshakeLimit::refund(const std::string& host, const Ticket& ticket) {
   source.is_proven = true;
 }
 
-// The horizon moves only from turn to turn, so a new connection cannot take what a waiting one is due.
+// The horizon advances only every `turn_ms`, so that a new connection cannot use up the budget ahead of a waiting one.
 bool HandshakeLimit::admits(const std::string& host, MonoTime now) const {
   const std::lock_guard lock(mutex_);
   const MonoTime horizon = after_ms(next_turn(now), burst_ms - turn_ms);
@@ -46,7 +46,7 @@ bool HandshakeLimit::admits(const std::string& host, MonoTime now) const {
 void HandshakeLimit::charge(const std::string& host, MonoTime now, std::int64_t spent_us) {
   const std::lock_guard lock(mutex_);
   if (sources_.size() >= addresses_max && !sources_.contains(host)) {
-    // Strangers stay limited by their shared budget.
+    // Unknown addresses can be forgotten, because their shared budget still limits them.
     if (std::erase_if(sources_, [](const auto& each) { return !each.second.is_proven; }) == 0) {
       sources_.clear();
     }

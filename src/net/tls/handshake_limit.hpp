@@ -12,30 +12,30 @@
 
 namespace quorate::net::tls {
 
-// Bounds the share of a thread's processor time that goes to handshakes which do not succeed. Every address has a
-// budget, and addresses that have never completed a handshake share a second one of twice the size, so that many
-// strangers together cannot delay a known address. Completed handshakes are free.
+// Limits the share of a thread's CPU time that is spent on failed handshakes. Every address has a budget. Addresses
+// that have never completed a handshake also share a second budget of twice that size, so that many unknown addresses
+// together cannot delay a known one. Completed handshakes are refunded.
 //
-// A handshake beyond the budget waits and is never refused, because nothing tells a good client from a bad one behind
-// the same address until it has shown its certificate. Several threads may share one limit.
+// A handshake over the budget is delayed but never refused, because good and bad clients behind one address look alike
+// until they show their certificates. Several threads may share one limit.
 class HandshakeLimit {
  public:
-  static constexpr std::int64_t burst_ms = 4000;  // The budget of this long may be spent at once.
+  static constexpr std::int64_t burst_ms = 4000;  // A burst may spend the budget of this much time at once.
   static constexpr std::int64_t turn_ms = 10;     // Budgets are refilled in steps of this length.
   static constexpr std::size_t addresses_max = 1024;
 
   // What the limit knows of one connection.
   struct Ticket {
     std::int64_t spent_us = 0;
-    bool is_waiting = false;  // The last step was put off; try again at next_turn(), the oldest connection first.
+    bool is_waiting = false;  // The last step was deferred. Retry at next_turn(), starting with the oldest connection.
   };
 
-  // `percent_of_address` of the thread's time is the budget of one address; it is between 1 and 50.
+  // Each address may use `percent_of_address` percent of the thread's time. It must be between 1 and 50.
   explicit HandshakeLimit(std::int64_t percent_of_address) : percent_of_address_(percent_of_address) {}
 
   // Runs one step of a handshake from `host` and charges its processor time, or returns false if it has to wait.
   Result<bool> run(const std::string& host, MonoTime now, Ticket& ticket, const std::function<Result<bool>()>& step);
-  // The handshake has succeeded.
+  // Call this when a handshake has succeeded. It returns the time spent to the budget, and marks the address as known.
   void refund(const std::string& host, const Ticket& ticket);
 
   [[nodiscard]] bool admits(const std::string& host, MonoTime now) const;
@@ -44,15 +44,16 @@ class HandshakeLimit {
 
  private:
   struct Source {
-    MonoTime paid_until{};  // Each step moves it forward, and it may be a burst ahead of the clock.
+    // The time until which the budget is used up. Each step advances it, and it may be `burst_ms` ahead of the clock.
+    MonoTime paid_until{};
     bool is_proven = false;
   };
 
-  // The time in which an address earns `spent_us`.
+  // Returns how long an address takes to earn `spent_us` of budget.
   [[nodiscard]] std::int64_t price_us(std::int64_t spent_us) const { return spent_us * 100 / percent_of_address_; }
 
   std::int64_t percent_of_address_;
-  mutable std::mutex mutex_;  // Of the following two. It is not held during a step.
+  mutable std::mutex mutex_;  // Guards the next two members. It is not held during a handshake step.
   std::map<std::string, Source> sources_;
   MonoTime strangers_paid_until_{};
 };

@@ -7,7 +7,7 @@ namespace {
 
 constexpr MonoTime handshake_time{1'000'000'000};
 
-// Steps of one millisecond each.
+// Returns how many steps of one millisecond each the limit admits.
 int admitted_of(HandshakeLimit& limit, const std::string& host, MonoTime now) {
   int count = 0;
   for (; count < 10'000 && limit.admits(host, now); ++count) {

@@ -41,7 +41,7 @@ Result<KeyManager::Entry> KeyManager::parse_entry(std::string_view pem, const Op
   Entry entry{.key = parse_private_key(pem), .chain = std::move(items->certificates)};
   for (const CertificatePtr& certificate : entry.chain) {
     std::optional<Weakness> weakness = weakness_of_key(certificate.get(), options.allows_weak_algorithms);
-    if (!weakness && ::X509_self_signed(certificate.get(), 0) != 1) {  // Nobody relies on a root's own signature.
+    if (!weakness && ::X509_self_signed(certificate.get(), 0) != 1) {  // A root's self-signature is never relied on.
       weakness = weakness_of_signature(certificate.get(), options.allows_weak_algorithms);
     }
     if (weakness) {

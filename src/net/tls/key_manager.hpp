@@ -15,16 +15,16 @@ namespace quorate::net::tls {
 // immutable once it is loaded, and any thread may use it.
 class KeyManager {
  public:
-  // Keys that `context` cannot use are left out with a warning. Errors: none is left; the first one's cause is named.
+  // Skips keys that `context` cannot use, with a warning. If no key is usable, it fails with the first key's error.
   Result<void> load(const Options& options, SSL_CTX* context);
 
-  // Gives the connection the best key of each type, of which OpenSSL takes one that the other side supports. Keys rank
-  // by whether the server accepts their issuer, by their purposes, by their dates, and by the name that the client
-  // asks for. Of equals the first is taken.
+  // Gives the connection the best key of each type, and OpenSSL picks one that the other side supports. Keys are ranked
+  // by whether the server accepts their issuer, then by purpose, by validity dates, and by the host name that the
+  // client asks for. The first key wins a tie.
   void choose(SSL* ssl) const;
 
   [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
-  // When the first certificate expires, in seconds since 1970. Keys that have expired beside a valid one do not count.
+  // Returns the earliest certificate expiry, in seconds since 1970. Expired keys are ignored if there is a valid one.
   [[nodiscard]] std::optional<std::int64_t> expiry() const;
 
  private:

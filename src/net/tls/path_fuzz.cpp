@@ -1,4 +1,4 @@
-// Any chain of certificates is trusted or refused, never a crash, and a forged one is refused.
+// Checks that no certificate chain crashes the verification, and that a forged chain is refused.
 //
 // The input is a byte of flags, a byte with the number of trusted certificates, and then certificates and revocation
 // lists in DER. The first certificates are the trust store, and the others are the chain that a peer presents.
@@ -22,7 +22,7 @@ namespace quorate::net::tls {
 namespace {
 
 constexpr unsigned signs_again = 1;
-constexpr unsigned forges_first = 2;  // With signs_again: a stranger signs the presented certificate.
+constexpr unsigned forges_first = 2;  // With signs_again, an untrusted key signs the presented certificate.
 constexpr unsigned checks_revocation = 4;
 constexpr unsigned allows_weak = 8;
 constexpr unsigned purpose_shift = 4;
@@ -31,7 +31,7 @@ constexpr std::size_t items_max = 16;
 using KeyPtr = Owned<EVP_PKEY, ::EVP_PKEY_free>;
 using ListPtr = Owned<X509_CRL, ::X509_CRL_free>;
 
-// Ed25519 signs without randomness, so an input always takes the same course.
+// Ed25519 signatures are deterministic, so every input is reproducible.
 KeyPtr fixed_key(unsigned char filler) {
   std::array<unsigned char, 32> bytes{};
   bytes.fill(filler);
@@ -56,7 +56,7 @@ PemItems read_items(const std::uint8_t* at, const std::uint8_t* end) {
   return items;
 }
 
-// Gives all certificates one key, and signs with it. False: an item cannot be encoded again.
+// Gives all certificates the same key, and signs them with it. Returns false if an item cannot be re-encoded.
 bool sign_again(PemItems& items, std::optional<std::size_t> forged) {
   static const KeyPtr key = fixed_key(1);
   static const KeyPtr strangers_key = fixed_key(2);
@@ -66,7 +66,7 @@ bool sign_again(PemItems& items, std::optional<std::size_t> forged) {
         ::X509_sign(certificate.get(), (at == forged ? strangers_key : key).get(), nullptr) <= 0) {
       return false;
     }
-    certificate.reset(::X509_dup(certificate.get()));  // It is parsed again, as one from a peer is.
+    certificate.reset(::X509_dup(certificate.get()));  // Parse it again, like a certificate from a peer.
     if (!certificate) {
       return false;
     }
@@ -94,7 +94,7 @@ void check_chain(const PemItems& items, std::size_t trusted, unsigned flags) {
   options.checks_revocation = (flags & checks_revocation) != 0;
   options.allows_weak_algorithms = (flags & allows_weak) != 0;
   TrustManager manager;
-  if (options.trust_pem.empty() || !manager.load(options)) {  // An empty store would mean the system's.
+  if (options.trust_pem.empty() || !manager.load(options)) {  // An empty store would select the system's authorities.
     return;
   }
   (void)manager.warnings();
@@ -105,7 +105,7 @@ void check_chain(const PemItems& items, std::size_t trusted, unsigned flags) {
   }
   const auto purpose = static_cast<Purpose>((flags >> purpose_shift) % 3);
   if (const std::optional<Refusal> refusal = manager.verify(chain, purpose)) {
-    ensure(refusal->code != X509_V_OK && !refusal->reason.empty(), "every refusal says something");
+    ensure(refusal->code != X509_V_OK && !refusal->reason.empty(), "every refusal has a code and a reason");
     return;
   }
   X509* const presented = chain.front();

@@ -65,7 +65,8 @@ bool looks_like_dns_name(std::string_view name) {
          !name.ends_with('.') && !name.contains("..") && !name.contains(".-");
 }
 
-// A common name that could be a host is constrained like an alternative name, unless there is one of its type.
+// Applies the name constraints to a common name that looks like a host, unless the certificate has an alternative name
+// of the same type.
 int check_common_name(const X509* certificate, NAME_CONSTRAINTS* constraints) {
   const std::string name = common_name_of(certificate);
   const bool is_address = Owned<ASN1_OCTET_STRING, ::ASN1_OCTET_STRING_free>(::a2i_IPADDRESS(name.c_str())) != nullptr;
@@ -79,7 +80,7 @@ int check_common_name(const X509* certificate, NAME_CONSTRAINTS* constraints) {
       return X509_V_OK;
     }
   }
-  // OpenSSL matches only the names of a certificate, so a copy gets this one.
+  // OpenSSL can only check a whole certificate, so check a copy that has the common name as its alternative name.
   const CertificatePtr copy(::X509_dup(certificate));
   const Owned<GENERAL_NAMES, ::GENERAL_NAMES_free> stand_in(::GENERAL_NAMES_new());
   GENERAL_NAME* host = ::a2i_GENERAL_NAME(nullptr, nullptr, nullptr, type, name.c_str(), 0);
@@ -91,7 +92,7 @@ int check_common_name(const X509* certificate, NAME_CONSTRAINTS* constraints) {
   return ::NAME_CONSTRAINTS_check(copy.get(), constraints);
 }
 
-// The limits that the intermediate authority path[at] puts on those below it.
+// Checks the constraints that the intermediate authority path[at] puts on the certificates below it.
 std::optional<Refusal> check_authority(const std::vector<X509*>& path, std::size_t at) {
   X509* authority = path[at];
   const auto constraints = extension_of<NAME_CONSTRAINTS, ::NAME_CONSTRAINTS_free>(authority, NID_name_constraints);
@@ -113,7 +114,7 @@ std::optional<Refusal> check_authority(const std::vector<X509*>& path, std::size
   return std::nullopt;
 }
 
-// Any policy will do, so policies matter only where an authority requires an explicit one.
+// Any policy is acceptable, so policies matter only if an authority requires an explicit one.
 bool satisfies_policies(std::vector<X509*> path, X509* anchor) {
   if (std::ranges::none_of(path,
                            [](X509* each) { return ::X509_get_ext_by_NID(each, NID_policy_constraints, -1) >= 0; })) {
@@ -188,7 +189,8 @@ std::optional<Refusal> validate_path(const std::vector<X509*>& path, X509* ancho
                                      const PathRules& rules) {
   const auto issuer_of = [&](std::size_t at) { return at + 1 < path.size() ? path[at + 1] : anchor; };
   for (std::size_t at = path.size(); at-- > 0;) {
-    // An issuer's key is used only if the issuer may sign, or any client could choose an expensive one.
+    // Check that the issuer may sign before using its key. Otherwise any client could supply a key that is slow to
+    // verify.
     const bool may_sign = at + 1 == path.size() || may_sign_certificates(issuer_of(at));
     if (!may_sign) {
       return refusal_of(X509_V_ERR_INVALID_CA, issuer_of(at), "may not sign certificates");
@@ -198,7 +200,7 @@ std::optional<Refusal> validate_path(const std::vector<X509*>& path, X509* ancho
                          "it is not signed by the key of " + quoted_subject_of(issuer_of(at)));
     }
   }
-  // The anchor is a name and a key: its own signature, constraints and purposes do not count.
+  // The anchor supplies only a name and a key. Its own signature, constraints and purposes are not checked.
   if (!has_flag(anchor, EXFLAG_V1) && !may_sign_certificates(anchor)) {
     return refusal_of(X509_V_ERR_INVALID_CA, anchor, "is trusted, but may not sign certificates");
   }

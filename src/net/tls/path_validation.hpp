@@ -15,9 +15,9 @@ namespace quorate::net::tls {
 // Why a certificate is not accepted.
 struct Refusal {
   int code = X509_V_ERR_UNSPECIFIED;  // Chooses the alert that the other side gets.
-  std::string reason;                 // For the log. Of a stranger's certificate it contains no text.
+  std::string reason;  // The text for the log. It never quotes a certificate whose signature is unverified.
 };
-// OpenSSL's words for `code`, and `detail` in parentheses.
+// Returns a refusal with OpenSSL's message for `code`, followed by `detail` in parentheses.
 Refusal refusal_for(int code, const std::string& detail);
 
 struct PathRules {
@@ -27,11 +27,11 @@ struct PathRules {
   RevocationLists revocation_lists;
 };
 
-// What keeps a trusted certificate from being used: its dates or its key.
+// Returns a refusal if a trusted certificate is unusable because of its dates or its key.
 std::optional<Refusal> check_trusted(X509* certificate, const PathRules& rules);
 
-// `path` begins with the presented certificate, each is issued by the name of the next, and the last one by the name
-// of the trust anchor. Signatures are verified from the anchor down, so a stranger's key is never computed with.
+// `path` begins with the presented certificate. Each certificate names the next as its issuer, and the last names
+// `anchor`. Signatures are verified from the anchor down, so an unverified key is never used.
 std::optional<Refusal> validate_path(const std::vector<X509*>& path, X509* anchor, Purpose purpose,
                                      const PathRules& rules);
 

@@ -22,7 +22,7 @@ bool share_a_location(const DIST_POINT_NAME* first, const DIST_POINT_NAME* secon
   return false;
 }
 
-// Whether the list would name the certificate if that were revoked, for whatever reason.
+// Returns whether the list's scope includes this certificate, for all revocation reasons.
 bool covers(const X509_CRL* list, X509* certificate) {
   for (int at = 0; at < ::X509_CRL_get_ext_count(list); ++at) {
     X509_EXTENSION* extension = ::X509_CRL_get_ext(list, at);
@@ -36,7 +36,7 @@ bool covers(const X509_CRL* list, X509* certificate) {
   const Owned<ISSUING_DIST_POINT, ::ISSUING_DIST_POINT_free> scope(
       static_cast<ISSUING_DIST_POINT*>(::X509_CRL_get_ext_d2i(list, NID_issuing_distribution_point, &found, nullptr)));
   if (!scope) {
-    return found == -1;  // Otherwise it is malformed.
+    return found == -1;  // -1 means that the extension is absent. Otherwise it is malformed.
   }
   const bool is_authority = (::X509_get_extension_flags(certificate) & EXFLAG_CA) != 0;
   if (scope->onlyattr > 0 || scope->indirectCRL > 0 || scope->onlysomereasons != nullptr ||

@@ -19,10 +19,10 @@ namespace quorate::net::tls {
 namespace {
 
 constexpr std::string_view closed_during_handshake = "the connection was closed during the handshake";
-// What one system call moves at most, and so the most that a connection keeps of either direction between calls.
+// The most bytes per system call. It also bounds what a connection buffers in each direction between calls.
 constexpr std::size_t batch_bytes = 128U << 10;
 
-// Ciphertext passes through these, so that a connection that is idle or keeps up owns no buffer.
+// Per-thread buffers for ciphertext. A connection needs its own buffer only when it has a backlog.
 struct ThreadBuffers {
   std::string received = std::string(batch_bytes, '\0');
   std::string sealed;
@@ -32,8 +32,8 @@ ThreadBuffers& thread_buffers() {
   return buffers;
 }
 
-// OpenSSL never touches the socket. It reads from what one recv() brought, and writes records into a buffer that one
-// send() takes, so TLS costs as many system calls as plaintext does.
+// OpenSSL never touches the socket. It reads from a buffer that one recv() has filled, and writes records into a buffer
+// that one send() empties. So TLS needs no more system calls than plaintext.
 class Session final : public StreamLayer {
  public:
   explicit Session(ContextPtr context) : context_(std::move(context)), ssl_(::SSL_new(context_->native())) {
@@ -70,7 +70,7 @@ class Session final : public StreamLayer {
         break;
       }
     }
-    const Transfer sent = flush(socket);  // After a failure, the alert.
+    const Transfer sent = flush(socket);  // After a failure, this sends the TLS alert.
     if (failure_.empty() && sent.ended) {
       failure_ = closed_during_handshake;
     }
@@ -104,7 +104,7 @@ class Session final : public StreamLayer {
         (void)flush(socket);
       }
     }
-    // As from a socket, the end comes in a read of its own.
+    // Like a socket, report the end of the stream in a separate read after the last bytes.
     return done.ended && done.bytes > 0 ? Transfer{.bytes = done.bytes} : done;
   }
 
@@ -129,7 +129,8 @@ class Session final : public StreamLayer {
     }
   }
 
-  // Ciphertext is longer than its plaintext, so this errs on the side of too much, until everything has arrived.
+  // `in_socket` counts ciphertext, which is longer than its plaintext, so this overestimates until everything has
+  // arrived.
   [[nodiscard]] std::uint64_t unacknowledged(std::uint64_t in_socket) const override {
     arrived_ = std::max(arrived_, taken_ - std::min(taken_, in_socket));
     return taken_ - arrived_;
@@ -164,14 +165,14 @@ class Session final : public StreamLayer {
   static int take_ciphertext(BIO* bio, const char* bytes, std::size_t count, std::size_t* taken) {
     std::string& output = *static_cast<Session*>(::BIO_get_data(bio))->output_;
     if (output.size() > 2 * batch_bytes) {
-      return 0;  // The other side provokes messages, such as alerts, and reads none of them.
+      return 0;  // Bound the buffer if the other side provokes messages, such as alerts, without reading them.
     }
     output.append(bytes, count);
     *taken = count;
     return 1;
   }
 
-  // Points unread_ at what an earlier call has left, or else at what one recv() brings.
+  // Refills `unread_` with one recv(), unless it still holds bytes from an earlier call.
   Transfer receive(int socket) {
     if (!unread_.empty()) {
       return {};
@@ -204,8 +205,9 @@ class Session final : public StreamLayer {
     return sent;
   }
 
-  // Plaintext counts as taken only as its ciphertext leaves. So a caller who has nothing more to send leaves nothing
-  // behind here, and needs no second kind of flush. The withheld bytes are skipped when they are offered again.
+  // Returns how much more plaintext send() may report as taken. Plaintext counts as taken only when its ciphertext has
+  // reached the socket, so the caller never needs a separate flush. Until then the bytes are withheld: the caller
+  // offers them again, and they are not encrypted twice.
   std::size_t release_withheld(std::size_t offered) {
     const std::size_t released = std::min(offered, withheld_ - std::min(withheld_, unsent_.size()));
     withheld_ -= released;

@@ -17,10 +17,10 @@
 
 namespace quorate::net::tls {
 
-// The other side's part of a handshake, certificates included, may be this long.
+// The most bytes that the other side may send in a handshake, including its certificates.
 inline constexpr std::size_t handshake_bytes_max = 128U << 10;
 
-// What the other side has begun with, for a port that takes both. Consumes nothing.
+// Whether a client has started with TLS or plaintext, on a port that accepts both. detect() consumes no input.
 enum class Opening : std::uint8_t { nothing_yet, tls, plaintext, ended };
 Opening detect(const Stream& stream);
 
@@ -44,16 +44,16 @@ std::string failure_of(const Stream& stream);
 struct Established {
   std::string protocol;      // "TLSv1.3"
   std::string cipher_suite;  // Its Java name.
-  // Of the other side's verified certificate, as Java's X500Principal.getName() writes it (RFC 2253).
+  // The subject of the other side's verified certificate, as Java's X500Principal.getName() writes it (RFC 2253).
   std::optional<std::string> subject;
   std::optional<std::string> pre_shared_key;  // The identity of the key that both sides proved to have.
 };
 Established established(const Stream& stream);
 
-// Whether the other side's certificate is valid for a name or an address. False without one. Looks up no names.
+// Returns whether the other side has a certificate that is valid for this name or address. It does no DNS lookup.
 bool peer_matches_host(const Stream& stream, const std::string& host);
 
-// On the accepting side: the client's certificate, then the others that it sent, in DER. Empty without one.
+// On the accepting side, returns the certificates that the client has sent, in DER, starting with its own.
 std::vector<std::string> client_chain(const Stream& stream);
 
 }  // namespace quorate::net::tls

@@ -44,7 +44,7 @@ struct Ends {
   }
 };
 
-// Reads as a loop does: until the stream says that the poller will report what comes next.
+// Reads as an event loop does, until the stream would block or has ended.
 Transfer read_until_blocked(Stream& stream, std::size_t block_bytes, std::string& into) {
   std::string block(block_bytes, '\0');
   for (;;) {

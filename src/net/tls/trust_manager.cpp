@@ -11,7 +11,7 @@ namespace quorate::net::tls {
 
 namespace {
 
-// Java's limit for a path that it has to put together, in intermediate authorities.
+// Java's limit on the intermediate authorities in a path that it has to build itself.
 constexpr std::size_t built_intermediates_max = 5;
 
 bool names_as_issuer(const X509* certificate, const X509* issuer) {
@@ -30,14 +30,14 @@ bool fits_key_identifier(X509* certificate, X509* issuer) {
 
 }  // namespace
 
-// One verification. Certificates of one name can be arranged in millions of paths, so the attempts are counted.
+// The state of one verification. Certificates with the same name can form millions of paths, so attempts are limited.
 struct TrustManager::Search {
   Purpose purpose = Purpose::client;
   int paths_left = 32;
   Refusal refusal = refusal_for(X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY,
                                 "its chain does not lead to a certificate in the trust store");
 
-  // The reason from a path whose signatures hold says the most.
+  // Keeps the most informative refusal, preferring one from a path with valid signatures.
   void note(Refusal found) {
     if (refusal.code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY || refusal.code == X509_V_ERR_AKID_SKID_MISMATCH ||
         (refusal.code == X509_V_ERR_CERT_SIGNATURE_FAILURE && found.code != X509_V_ERR_AKID_SKID_MISMATCH)) {
@@ -103,7 +103,7 @@ bool TrustManager::is_revoked(X509* trusted) const {
          });
 }
 
-// A chain that is in order and arrives at the trust store is the only path that Java tries.
+// Returns the chain as a path if it is in order and leads to the trust store. In that case Java tries no other path.
 std::optional<std::vector<X509*>> TrustManager::path_as_sent(const std::vector<X509*>& chain) const {
   std::vector<X509*> path{chain.front()};
   for (std::size_t at = 1; at < chain.size(); ++at) {
@@ -176,7 +176,8 @@ void TrustManager::announce_issuers(SSL_CTX* context) const {
   std::set<std::string> seen;
   int bytes = 0;
   for (const CertificatePtr& certificate : certificates_) {
-    // A client looks for the names among the issuers in its chain, so a client's own certificate counts by its issuer.
+    // A client compares these names with the issuers in its chain. So for a directly trusted client certificate,
+    // announce its issuer.
     const bool is_authority = (::X509_get_extension_flags(certificate.get()) & (EXFLAG_CA | EXFLAG_V1)) != 0;
     const bool may_be_client = (::X509_get_extension_flags(certificate.get()) & EXFLAG_CA) == 0;
     for (const X509_NAME* name : {is_authority ? ::X509_get_subject_name(certificate.get()) : nullptr,

@@ -13,13 +13,13 @@
 namespace quorate::net::tls {
 
 // Decides whether the certificates that the other side presents are trusted, as Java's PKIX trust manager does. It
-// finds the paths from them to the trust store, and validate_path() judges each. It is immutable once it is loaded,
-// and any thread may use it.
+// finds the paths from them to the trust store, and checks each with validate_path(). It is immutable once it is
+// loaded, and any thread may use it.
 class TrustManager {
  public:
   static constexpr std::size_t chain_length_max = 10;
 
-  // Errors: the certificates are damaged, or revocation is to be checked without any list.
+  // Fails if the certificates are damaged, or if revocation checking is on without any revocation list.
   Result<void> load(const Options& options);
 
   // `chain` is as the other side sent it, its own certificate first.
@@ -27,7 +27,7 @@ class TrustManager {
 
   // Tells clients which issuers are trusted, so that one with several keys can choose.
   void announce_issuers(SSL_CTX* context) const;
-  // What in the trust store will refuse or admit somebody unexpectedly, as sentences for the log.
+  // Returns log messages about items in the trust store that will unexpectedly cause a peer to be refused or admitted.
   [[nodiscard]] std::vector<std::string> warnings() const;
   // When the first certificate expires, in seconds since 1970; nullopt for the system's authorities.
   [[nodiscard]] std::optional<std::int64_t> expiry() const;
@@ -43,7 +43,8 @@ class TrustManager {
   bool finds_path(const std::vector<X509*>& chain, Search& search) const;
 
   Owned<X509_STORE, ::X509_STORE_free> store_{::X509_STORE_new()};
-  std::vector<CertificatePtr> certificates_;  // Those of the trust store; the system's are only in store_.
+  // The trust store's certificates. The system's authorities are only in `store_`.
+  std::vector<CertificatePtr> certificates_;
   PathRules rules_;
 };
 
