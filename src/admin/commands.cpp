@@ -40,8 +40,11 @@ void write_groups(std::string_view name, std::map<Key, std::vector<Value>>& grou
 void write_session(const ConnectionStatus::Session& session, JsonWriter& json) {
   const LatencyStatus& latency = session.latency;
   json.field("session_id", raw(session.id));
-  session.id == SessionId{} ? json.field("last_operation", nullptr)
-                            : json.field("last_operation", session.last_operation);
+  if (session.id == SessionId{}) {
+    json.field("last_operation", nullptr);
+  } else {
+    json.field("last_operation", session.last_operation);
+  }
   json.field("established", raw(session.established));
   json.field("session_timeout", session.timeout_ms);
   json.field("last_cxid", session.last_xid);
@@ -162,7 +165,7 @@ ErrorText write_trace_mask(const Snapshot& snapshot, JsonWriter& json) {
 }
 
 ErrorText write_hash(const Snapshot& snapshot, JsonWriter& json) {
-  constexpr int digest_version = 2;  // ZooKeeper's, although the function differs.
+  constexpr int digest_version = 2;  // The version that ZooKeeper reports, although our digest function differs.
   json.key("digests").begin_array();
   for (const DigestStatus& digest : snapshot.digests) {
     json.begin_object();
@@ -188,7 +191,11 @@ ErrorText write_last_snapshot(const Snapshot& snapshot, JsonWriter& json) {
 
 ErrorText write_monitor(const Snapshot& snapshot, JsonWriter& json) {
   for (const Figure& figure : list_monitor(snapshot.server, snapshot.metrics.get())) {
-    figure.is_number ? json.key(figure.name).literal(figure.value) : json.key(figure.name).value(figure.value);
+    if (figure.is_number) {
+      json.key(figure.name).literal(figure.value);
+    } else {
+      json.key(figure.name).value(figure.value);
+    }
   }
   return {};
 }

@@ -17,10 +17,10 @@ inline constexpr std::string_view not_serving_error = "This ZooKeeper instance i
 struct StatusCommand {
   std::vector<std::string_view> names;  // The primary name, then aliases.
   Parts parts;                          // What `write` reads besides Snapshot::server.
-  // Writes the data keys, and returns the text of the key "error"; empty: none. Lists that the snapshot has cut short
-  // add `"truncated" : true`.
+  // Writes the command's JSON fields, and returns the text for the key "error", which is empty on success. If a list in
+  // the snapshot is incomplete, it adds `"truncated" : true`.
   std::string_view (*write)(const Snapshot& snapshot, JsonWriter& json) = nullptr;
-  // False: it also answers without a leader, and from an empty snapshot while the server starts.
+  // If false, the command also answers without a leader, and from an empty snapshot while the server starts.
   bool needs_serving = true;
 };
 

@@ -49,14 +49,15 @@ std::string figures(const ServerStatus& server) {
     const SizeStatus& sizes = server.ensemble->leader->proposal_sizes;
     text += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.minimum, sizes.maximum);
   }
-  // Only while it is news, so that a healthy server answers exactly as ZooKeeper does.
+  // This line appears only while the server is degraded, so that a healthy server answers exactly as ZooKeeper does.
   if (server.degradation.level != 0 && !server.read_only_mode) {
     text += fmt::format("Degradation: {}\n", describe(server.degradation));
   }
   return text;
 }
 
-// The poll interest in hex: a connection without a session serves a word and is read no more.
+// Returns the poll interest bits, which are shown in hex. A connection that has sent a four-letter word is no longer
+// read.
 unsigned interest(const ConnectionStatus& connection) {
   return (connection.reading ? 1U : 0U) | (connection.writing ? 4U : 0U);
 }
@@ -154,7 +155,8 @@ void add_connection_expiry(const Snapshot& snapshot, CappedText& text) {
   }
 }
 
-// One heading a key, ascending, and its lines indented; an empty line ends it (operations 2.8).
+// Formats each key as a heading, in ascending order, with its values indented below. An empty line ends the text
+// (operations 2.8).
 template <class Key, class Value>
 std::string grouped(const std::map<Key, std::vector<Value>>& groups, bool cut, std::size_t bytes_max) {
   CappedText text{bytes_max};

@@ -1,6 +1,6 @@
 #pragma once
 
-// The texts of the words that show something (operations 2.3 to 2.10). The long ones end at `bytes_max`.
+// Formats the answers to the four-letter words (operations 2.3 to 2.10). Long answers are truncated at `bytes_max`.
 
 #include <cstddef>
 #include <span>
@@ -32,7 +32,7 @@ struct Figure {
 [[nodiscard]] std::string format_envi(const EnvironmentStatus& environment, std::string_view version);
 [[nodiscard]] std::string format_dump(const Snapshot& snapshot, std::size_t bytes_max);
 [[nodiscard]] std::string format_wchs(const WatchSummary& watches);
-// By session, by path; each in ascending order.
+// `wchc` groups the watches by session and `wchp` by path, both in ascending order.
 [[nodiscard]] std::string format_wchc(const Snapshot& snapshot, std::size_t bytes_max);
 [[nodiscard]] std::string format_wchp(const Snapshot& snapshot, std::size_t bytes_max);
 [[nodiscard]] std::string format_hash(std::span<const DigestStatus> digests, std::size_t bytes_max);

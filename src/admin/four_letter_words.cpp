@@ -17,7 +17,7 @@ constexpr std::array<std::string_view, word_count> names{"clid", "conf", "cons",
                                                          "gtmk", "hash", "isro", "mntr", "ruok", "srst", "srvr",
                                                          "stat", "stmk", "wchc", "wchp", "wchs"};
 
-// Operations 2.1: what is answered without a leader as well.
+// Returns false for the words that are also answered without a leader (operations 2.1).
 bool needs_serving(Word word) {
   return word != Word::clid && word != Word::ruok && word != Word::envi && word != Word::gtmk && word != Word::stmk &&
          word != Word::isro;
@@ -79,7 +79,7 @@ std::string show(Word word, const Snapshot& snapshot) {
     case Word::srst:
       return "Server stats reset.\n";
     case Word::stmk:
-      break;  // Answered with its argument.
+      break;  // answer() handles this word, because it has an argument.
   }
   fail("every word has its text");
 }
@@ -108,7 +108,7 @@ std::size_t argument_bytes(Word word) {
 
 Whitelist::Whitelist(std::span<const std::string> configured, bool read_only_mode_enabled) {
   allowed_[static_cast<std::size_t>(Word::srvr)] = true;  // Stock scripts depend on it.
-  allowed_[static_cast<std::size_t>(Word::clid)] = true;  // So does the check of quorate status for a split cluster.
+  allowed_[static_cast<std::size_t>(Word::clid)] = true;  // `quorate status` needs it to detect a split cluster.
   allowed_[static_cast<std::size_t>(Word::isro)] = read_only_mode_enabled;
   for (const std::string& name : configured) {
     if (name == "*") {

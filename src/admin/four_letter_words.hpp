@@ -1,10 +1,11 @@
 #pragma once
 
-// The four-letter words (operations 2, protocol 1.9 and Appendix A): which they are, who may use them, what they
-// answer. Pure formatting; the server fills the snapshot, writes the text and closes the connection.
+// The four-letter words, their whitelist and their answers (operations 2, protocol 1.9 and Appendix A). This code only
+// formats. The server fills the snapshot, writes the text and closes the connection.
 //
-// The course of one: recognise() its first four bytes (nothing: close without an answer), wait for argument_bytes()
-// more, gather what parts_of() names, answer(), do the effect, send the text, close.
+// The server passes a connection's first four bytes to recognise(), and closes without an answer if they are not a
+// word. It then waits for argument_bytes() more bytes, gathers the data that parts_of() names, and calls answer().
+// Finally it carries out the effect, sends the text and closes.
 
 #include <array>
 #include <cstddef>
@@ -43,14 +44,14 @@ inline constexpr std::size_t word_count = 19;
 [[nodiscard]] std::span<const Word> all_words();
 [[nodiscard]] std::string_view describe(Word word);
 
-// The word of exactly these four bytes, if there is one.
+// Returns the word that these four bytes spell, if any.
 [[nodiscard]] std::optional<Word> recognise(std::string_view four_bytes);
 
-// How many bytes belong to the word behind its name: 8 for `stmk`.
+// Returns how many argument bytes follow the word: 8 for `stmk`, otherwise 0.
 [[nodiscard]] std::size_t argument_bytes(Word word);
 
-// 4lw.commands.whitelist: `srvr` and `clid` always, `isro` while read-only mode is enabled, "*" for all. Names that are
-// no words are ignored.
+// Implements 4lw.commands.whitelist. `srvr` and `clid` are always allowed, and so is `isro` if read-only mode is
+// enabled. "*" allows all words, and unknown names are ignored.
 class Whitelist {
  public:
   Whitelist(std::span<const std::string> configured, bool read_only_mode_enabled);
@@ -82,9 +83,9 @@ struct Parts {
 enum class Effect : std::uint8_t {
   none,
   reset_server_statistics,      // Latency and packets, and a leader's proposal sizes.
-  reset_connection_statistics,  // Of every connection.
-  reset_observer_statistics,    // Their packets and requests.
-  set_trace_mask,               // To Answer::trace_mask.
+  reset_connection_statistics,  // Applies to every connection.
+  reset_observer_statistics,    // The observers' packet and request counts.
+  set_trace_mask,               // The new value is Answer::trace_mask.
 };
 
 struct Answer {
@@ -93,11 +94,11 @@ struct Answer {
   std::int64_t trace_mask = 0;
 };
 
-// An answer is at most this long, whatever there is to tell (S-112).
+// Longer answers are truncated to this size (S-112).
 inline constexpr std::size_t answer_bytes_max = std::size_t{1} << 20;
 
-// A word that is not allowed gets a line that says so; one that needs a serving server and finds none, another.
-// `argument`: argument_bytes(word) bytes.
+// Returns the answer to `word`. It is an error line if the word is not whitelisted, or if it needs a serving server and
+// this one is not serving. `argument` must hold argument_bytes(word) bytes.
 [[nodiscard]] Answer answer(Word word, std::string_view argument, const Whitelist& whitelist, const Snapshot& snapshot);
 
 }  // namespace quorate::admin

@@ -1,4 +1,4 @@
-// The texts of the admin server that a process test cannot bring about: odd bytes, long stalls, old quantiles.
+// Tests admin server output that a process test cannot provoke: odd bytes, long stalls and old quantiles.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

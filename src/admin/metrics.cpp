@@ -46,7 +46,7 @@ class List {
     number(maximum, Kind::gauge, sizes.maximum);
     number(minimum, Kind::gauge, sizes.minimum);
   }
-  // What is added from now on is not ZooKeeper's.
+  // Marks all metrics that are added from now on as Quorate's own.
   void begin_ours() { is_ours_ = true; }
   std::vector<Metric> take() { return std::move(metrics_); }
 
@@ -90,7 +90,8 @@ void list_ensemble(const EnsembleStatus& ensemble, List& list) {
     return;
   }
   const LeaderStatus& leader = *ensemble.leader;
-  // The name of `learners` up to ZooKeeper 3.5 (operations 2.9). Solr's status page needs it to include observers.
+  // Up to ZooKeeper 3.5, `learners` was called `followers` (operations 2.9). Solr's status page needs it to include
+  // observers.
   list.gauge("followers", leader.learners);
   list.gauge("synced_followers", leader.synced_followers);
   list.gauge("synced_non_voting_followers", leader.synced_non_voting_followers);
@@ -108,7 +109,7 @@ void list_ensemble(const EnsembleStatus& ensemble, List& list) {
   list.sizes("last_proposal_size", "max_proposal_size", "min_proposal_size", leader.proposal_sizes);
 }
 
-// Broken off by the client or by this server.
+// Returns how many connections the clients or this server have dropped.
 std::uint64_t connections_dropped(const replica::FrontCounters& clients) {
   return clients.clients_vanished + clients.slow_readers_closed + clients.malformed_closed +
          clients.handshakes_timed_out + clients.connections_rate_limited + clients.large_requests_rejected +
@@ -171,7 +172,7 @@ void list_summaries(const Metrics& metrics, List& list) {
 
 void list_migration(const MigrationStatus& migration, List& list) {
   list.gauge("migration_phase", migration.phase,
-             "Of the live migration: 0 not begun, 1 copying, 2 following, 3 switching, 4 done.");
+             "Phase of the live migration: 0 not begun, 1 copying, 2 following, 3 switching, 4 done.");
   list.number("migration_zxid", Kind::gauge, migration.zxid, "The last zxid of ZooKeeper that the copy has.");
   list.gauge("migration_blocked", migration.is_blocked ? 1 : 0,
              "1 if the copy differs from ZooKeeper's digest, or cannot hold its data.");
@@ -225,7 +226,8 @@ void list_repairs(const host::RepairStats& repairs, List& list) {
                "Times that the tree was compared with its digest between snapshots.");
 }
 
-// What ZooKeeper has no name for. Milliseconds are too coarse for this server: the same three in microseconds.
+// Lists the metrics that ZooKeeper does not have. They include its three latency metrics in microseconds, because
+// milliseconds are too coarse for this server.
 void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
   list.gauge("term", raw(server.term), "The current Raft term.");
   list.gauge("log_last_index", raw(server.log_last), "Index of the last entry in this server's log.");

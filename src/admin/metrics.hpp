@@ -1,7 +1,7 @@
 #pragma once
 
-// The named figures of a server, in one table that every way of showing them walks (operations 2.9, 4). Names are the
-// ones that dashboards of ZooKeeper read; what has no meaning here is left out, and ours come last.
+// A server's metrics, in one list that all output formats use (operations 2.9, 4). The names are those that ZooKeeper
+// dashboards read. Metrics that have no meaning in Quorate are omitted, and Quorate's own come last.
 
 #include <cstdint>
 #include <span>
@@ -20,22 +20,23 @@ struct Metric {
     counter,
     fraction,   // numerator / denominator, with decimals.
     summary,    // Average, minimum, maximum, count, sum.
-    detailed,   // The same, and percentiles.
+    detailed,   // A summary with percentiles.
     quantiles,  // Percentiles alone.
   };
   std::string_view name;       // Without prefix: "znode_count".
   std::string_view help = {};  // For Prometheus. Empty for ZooKeeper's names, whose help is the name.
-  NodeId server{};             // Whom a gauge is about, as its last part; 0: nobody in particular.
+  NodeId server{};  // The member that a gauge describes, or 0. Its id becomes a suffix of the name or a label.
   Kind kind = Kind::gauge;
   std::int64_t value = 0;
   std::uint64_t numerator = 0;
   std::uint64_t denominator = 1;
-  const Histogram* histogram = nullptr;  // Of summaries; borrowed from the Metrics.
+  const Histogram* histogram = nullptr;  // Set for summaries. It points into the Metrics.
   bool is_ours = false;                  // ZooKeeper has no such name.
-  std::uint64_t unit = 1;                // What is recorded, in units of what is shown: 1000 for microseconds.
+  // The divisor from recorded to shown values, such as 1000 for microseconds shown as milliseconds.
+  std::uint64_t unit = 1;
 };
 
-// `metrics` may be null: then the list has no summaries and no counters. The result borrows from both.
+// If `metrics` is null, the list has no summaries and no counters. The result borrows from both arguments.
 [[nodiscard]] std::vector<Metric> list_metrics(const ServerStatus& server, const Metrics* metrics);
 
 }  // namespace quorate::admin

@@ -10,7 +10,7 @@ namespace {
 
 struct ProbeCheck {
   std::string_view name;
-  std::string failure;  // Empty: it passes.
+  std::string failure;  // Empty if the check passes.
 };
 
 ProbeCheck check_event_loop(const Vitals& vitals, std::int64_t limit_ms) {
@@ -27,15 +27,16 @@ std::vector<ProbeCheck> checks_of(Probe probe, const Vitals& vitals) {
   if (probe == Probe::startup) {
     return {{"data", vitals.has_started ? "" : loading_text}};
   }
-  // The only check at this stage, so that excluding it lets an orchestrator go on to the servers that this one needs.
+  // This stage has only one check. By excluding it, an orchestrator can proceed to start the servers that this one is
+  // waiting for.
   if (vitals.stage == Stage::waiting_for_peers) {
     return {{"membership", "waiting for other servers to bootstrap or join the cluster"}};
   }
   if (vitals.stage != Stage::running) {
     return {{"running", vitals.stage == Stage::loading ? loading_text : "shutting down"}};
   }
-  // Likewise for a pod that returns with the volume it had before a scale-down: it rejoins only after the rolling
-  // update has reached the leader.
+  // A removed server also has only this check. A pod that returns with its volume from before a scale-down can rejoin
+  // only after the rolling update has reached the leader.
   if (vitals.is_removed) {
     return {{"membership", "removed from the cluster; waiting to be admitted again"}};
   }

@@ -12,12 +12,12 @@ enum class Probe : std::uint8_t { liveness, readiness, startup };
 
 enum class Stage : std::uint8_t {
   loading,            // Reading its own data.
-  waiting_for_peers,  // For the bootstrap, or to be admitted to a running cluster.
+  waiting_for_peers,  // Waiting for the bootstrap, or for admission to a running cluster.
   running,            // The event loop runs.
   stopping,
 };
 
-// A running event loop takes a turn at least twice a second.
+// A healthy event loop iterates at least twice a second.
 inline constexpr std::int64_t stall_until_unready_ms = 5'000;
 inline constexpr std::int64_t stall_until_dead_ms = 120'000;
 
@@ -25,13 +25,13 @@ struct Vitals {
   Stage stage = Stage::loading;
   bool has_started = false;  // This process has left the stage `loading` before.
   // The rest is meaningful while the event loop runs.
-  std::int64_t stalled_ms = 0;  // Since its last turn.
+  std::int64_t stalled_ms = 0;  // The time since the loop's last iteration.
   bool is_caught_up = false;
   bool has_leader = false;
-  bool is_removed = false;         // From the cluster, so that it must be admitted again.
+  bool is_removed = false;         // The cluster has removed this server, which must be admitted again.
   bool is_leaving = false;         // Its own server line was removed.
   bool follows_zookeeper = false;  // Its client port is closed until the switch.
-  std::string degradation = {};    // The level and its reason; empty: normal.
+  std::string degradation = {};    // The degradation level and its reason, or empty if normal.
 };
 
 struct Verdict {

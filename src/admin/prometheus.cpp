@@ -27,7 +27,7 @@ class Exposition {
       found->second.head = fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type);
     }
   }
-  // `labels`: with their braces, or empty.
+  // `labels` includes the braces, or is empty.
   void sample(std::string_view suffix, std::string_view labels, const std::string& value) {
     const std::string name = current_->first + std::string(suffix);
     if (wanted_.empty() || std::ranges::count(wanted_, name) + std::ranges::count(wanted_, current_->first) > 0) {
@@ -117,7 +117,8 @@ void export_process(const ProcessStatus& process, Exposition& out) {
             static_cast<std::uint64_t>(process.backup_seconds));
 }
 
-// Alerts made for ZooKeeper divide these two. They must fire before either the memory or the tree's limit is used up.
+// ZooKeeper's heap alerts divide used by max. The maximum is chosen so that they fire before either the memory or the
+// tree's limit is exhausted.
 void export_heap(const ProcessStatus& process, const ServerStatus& server, Exposition& out) {
   auto bytes_max = static_cast<double>(process.memory_limit_bytes);
   if (server.memory.tree_limit_bytes > 0 && server.memory.tree_live_bytes > 0) {
@@ -179,7 +180,8 @@ void export_high_counters(const Metrics& metrics, Exposition& out) {
 Histogram PrometheusExporter::recent(const std::string& name, const Histogram& all, MonoTime now) {
   const auto [found, is_new] = windows_.try_emplace(name);
   Window& window = found->second;
-  if (is_new || all.count() < window.newer.count()) {  // The server can restart inside its process.
+  // The counts go back when the server restarts within its process.
+  if (is_new || all.count() < window.newer.count()) {
     window.older.reset();
     window.newer.reset();
     window.newer_taken = now;

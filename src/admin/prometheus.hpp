@@ -17,7 +17,7 @@ struct ProcessStatus {
   double cpu_seconds = 0;
   std::int64_t start_seconds = 0;  // Since 1970.
   std::uint64_t resident_bytes = 0;
-  std::uint64_t memory_limit_bytes = 0;  // Of the machine or the control group.
+  std::uint64_t memory_limit_bytes = 0;  // The limit of the machine or the control group.
   std::uint64_t open_files = 0;
   std::uint64_t files_max = 0;
   struct Disk {
@@ -26,7 +26,8 @@ struct ProcessStatus {
     std::uint64_t size_bytes = 0;
   };
   std::vector<Disk> disks = {};
-  std::int64_t backup_seconds = 0;  // When the last backup was sent, since 1970; 0: none since the start.
+  // When the last backup was sent, in Unix time, or 0 if none was sent since the start.
+  std::int64_t backup_seconds = 0;
 };
 
 // Writes the metrics in Prometheus's text format 0.0.4 (operations 4). ZooKeeper's metrics keep their names and units;

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the four-letter words and the metrics show, as plain values that the server gathers from its fronts, its replica
-// and its storage.
+// The data for the four-letter words and the metrics, as plain values that the server gathers from its client loops,
+// its replica and its storage.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +23,7 @@
 namespace quorate::admin {
 
 enum class Role : std::uint8_t { standalone, leader, follower, observer, read_only };
-// As in `Mode:` and zk_server_state.
+// Returns the role's name as shown in `Mode:` and zk_server_state.
 [[nodiscard]] std::string_view describe(Role role);
 
 // Latencies since start or `srst`, in microseconds; shown in milliseconds.
@@ -34,46 +34,46 @@ struct LatencyStatus {
   std::uint64_t maximum_us = 0;
 };
 
-// Bytes; -1: none yet.
+// Sizes in bytes. -1 means that nothing has been measured yet.
 struct SizeStatus {
   std::int64_t last = -1;
   std::int64_t minimum = -1;
   std::int64_t maximum = -1;
 };
 
-// Of a leader only (operations 2.9).
+// The status that only a leader has (operations 2.9).
 struct LeaderStatus {
   std::uint64_t synced_followers = 0;
   std::uint64_t synced_non_voting_followers = 0;
   std::uint64_t synced_observers = 0;
   std::uint64_t learners = 0;
   std::uint64_t pending_syncs = 0;
-  std::uint64_t uptime_ms = 0;  // As the leader.
+  std::uint64_t uptime_ms = 0;  // The time since this server became the leader.
   SizeStatus proposal_sizes{};
   struct Lag {
     NodeId server{};
-    std::uint64_t entries = 0;  // Of the leader's log, which that member is not known to have on its disk.
+    std::uint64_t entries = 0;  // Entries in the leader's log that this member has not acknowledged.
     Index match{};              // matchIndex and nextIndex of the Raft paper.
     Index next{};
-    Zxid zxid{};  // Of `match`.
+    Zxid zxid{};  // The zxid of the entry at `match`.
     bool is_connected = false;
-    // Only of a connected observer.
+    // The remaining fields are set only for a connected observer.
     WallTime established{};
     std::uint64_t queued_bytes = 0;
     std::uint64_t packets_received = 0;
     std::uint64_t packets_sent = 0;
     std::uint64_t requests = 0;
   };
-  std::vector<Lag> lags = {};  // Of all other members, connected or not.
+  std::vector<Lag> lags = {};  // One for every other member, connected or not.
 };
 
-// Of a member of an ensemble.
+// The status of a cluster member. A standalone server has none.
 struct EnsembleStatus {
   std::string peer_state;         // "leading - broadcast" and so on.
-  std::uint64_t quorum_size = 0;  // Voters configured.
+  std::uint64_t quorum_size = 0;  // The number of configured voters.
   std::optional<LeaderStatus> leader;
   NodeId own_id{};
-  NodeId leader_id{};            // NodeId{}: none is known.
+  NodeId leader_id{};            // NodeId{} if no leader is known.
   std::string repair_wait = {};  // See host::RepairStats::wait.
 };
 
@@ -85,10 +85,10 @@ struct DegradationStatus {
   std::string_view reason = {};
   std::string_view forced_name = "normal";  // The level that an operator has set.
 };
-// "read-only (the log's disk is full)", or "normal".
+// Returns a text such as "read-only (the log's disk is full)" or "normal".
 [[nodiscard]] std::string describe(const DegradationStatus& degradation);
 
-// When the first certificate of each store expires, in seconds since 1970. nullopt: there is no such store.
+// The earliest certificate expiry in each store, in seconds since 1970, or nullopt if there is no such store.
 struct CertificateExpiry {
   std::optional<std::int64_t> key_store;
   std::optional<std::int64_t> trust_store;
@@ -101,27 +101,27 @@ struct HistoryStatus {
   std::int64_t oldest_time_ms = 0;
 };
 
-// Of a server with migration.source. Only the leader knows the link and the lag.
+// The live migration's status on a server with migration.source. Only the leader knows about the link and the lag.
 struct MigrationStatus {
   struct Leader {
     bool is_linked = false;
     std::int64_t lag_transactions = 0;
     std::int64_t lag_ms = 0;
     std::uint64_t sealers_ready = 0;
-    bool has_seen_zookeeper = false;  // An old server has led since the switch.
+    bool has_seen_zookeeper = false;  // A ZooKeeper server has become a leader since the switch.
   };
   std::uint64_t phase = 0;  // wire::MigrationPhase
   std::int64_t zxid = 0;
-  bool is_blocked = false;       // By a wrong digest, or by data that Quorate cannot hold.
-  std::int64_t verified_ms = 0;  // The time of the last comparison; 0: there has been none.
-  bool has_differences = false;  // In that comparison.
+  bool is_blocked = false;       // A digest mismatch, or data that Quorate cannot hold, blocks the migration.
+  std::int64_t verified_ms = 0;  // The time of the last comparison with ZooKeeper, or 0.
+  bool has_differences = false;  // The last comparison found differences.
   std::optional<Leader> leader = {};
 };
 
-// Where time goes and what happened since the start; `srst` does not touch them (operations 4.1). The records of the
-// server's parts are copied whole, so a new counter in one of them needs only its line in metrics.cpp.
+// Timings and counters since the server started. `srst` does not reset them (operations 4.1). The statistics of the
+// server's parts are copied whole, so a new counter in one of them needs only a line in metrics.cpp.
 struct Metrics {
-  replica::FrontStats clients;  // The sum over all fronts.
+  replica::FrontStats clients;  // The sum over all client loops.
   replica::ReplicaStats replica;
   node::NodeStats node;
   host::LogStats log;
@@ -130,34 +130,35 @@ struct Metrics {
   host::PeerPortStats peers;
 
   Histogram startup_us;                // The whole start: snapshot and log.
-  Histogram startup_snapshot_load_us;  // One value a start, here and below.
+  Histogram startup_snapshot_load_us;  // Each startup histogram gets one value per start.
   Histogram startup_log_load_us;
   Histogram startup_entries_loaded;
 
   std::uint64_t commits = 0;
   std::uint64_t snapshots_sent = 0;
-  std::uint64_t connections_rejected = 0;  // Over a limit.
+  std::uint64_t connections_rejected = 0;  // Connections that exceeded a limit.
   std::uint64_t tls_handshakes_outstanding = 0;
   std::uint64_t tls_handshakes_failed = 0;
   std::uint64_t tls_handshakes_over_limit = 0;
-  std::uint64_t plaintext_remote_connections = 0;  // Both counted only where TLS is configured.
+  std::uint64_t plaintext_remote_connections = 0;  // This and the next are counted only if TLS is configured.
   std::uint64_t plaintext_local_connections = 0;
-  CertificateExpiry client_certificates;  // Of ssl.*,
-  CertificateExpiry quorum_certificates;  // and of ssl.quorum.*.
+  CertificateExpiry client_certificates;  // The stores of the ssl.* settings.
+  CertificateExpiry quorum_certificates;  // The stores of the ssl.quorum.* settings.
   std::uint64_t certificate_reloads = 0;
   std::uint64_t certificate_reloads_failed = 0;
-  std::optional<HistoryStatus> history;  // Unless history.enabled is false.
+  std::optional<HistoryStatus> history;  // Empty if history.enabled is false.
   std::optional<MigrationStatus> migration;
   bool is_disk_full = false;  // Writes are refused until there is space again.
   std::uint64_t high_counter_count = 0;
-  std::vector<tree::HighCounter> high_counters;  // The highest first. Anybody may see the paths of the visible ones.
+  // The highest counter comes first. A path marked as visible may be shown to any caller.
+  std::vector<tree::HighCounter> high_counters;
 };
 
 struct MemoryStatus {
   std::uint64_t resident_bytes = 0;
   std::uint64_t tree_bytes = 0;
-  std::uint64_t tree_live_bytes = 0;   // What the budget counts; the rest is kept for what comes.
-  std::uint64_t tree_limit_bytes = 0;  // The budget; 0: none.
+  std::uint64_t tree_live_bytes = 0;   // The part that counts against the limit. The rest is kept for reuse.
+  std::uint64_t tree_limit_bytes = 0;  // 0 means no limit.
   std::uint64_t log_bytes = 0;         // The log's tail that is kept in memory.
   std::uint64_t watch_bytes = 0;
 };
@@ -165,24 +166,25 @@ struct MemoryStatus {
 struct ServerStatus {
   std::string version;     // From version_text().
   std::string cluster_id;  // In hexadecimal.
-  bool serving = true;     // False: no leader is known.
+  bool serving = true;     // False if no leader is known.
   bool read_only_mode = false;
   Role role = Role::standalone;
   LatencyStatus latency;
   std::uint64_t packets_received = 0;
   std::uint64_t packets_sent = 0;
-  std::uint64_t connections = 0;  // The asking one included.
+  std::uint64_t connections = 0;  // Includes the connection that asks.
   std::uint64_t outstanding = 0;
   Zxid last_zxid{};
   Term term{};
-  Index log_last{};  // R-906, as are the next three.
+  Index log_last{};  // R-906 covers this index and the next three.
   Index log_durable{};
   Index log_commit{};
   Index log_applied{};
-  std::uint32_t feature_level = 0;
-  std::uint64_t znodes = 0;         // The root counted once; what is shown is one more (operations 2.4).
+  std::uint32_t feature_level = 0;  // The cluster's feature level.
+  // Counts the root once. The reported count is one higher, as in ZooKeeper (operations 2.4).
+  std::uint64_t znodes = 0;
   std::uint64_t ephemerals = 0;
-  std::uint64_t watches = 0;  // Both registries.
+  std::uint64_t watches = 0;  // Data watches and child watches together.
   std::uint64_t data_bytes = 0;
   std::uint64_t sessions = 0;
   std::uint64_t open_files = 0;
@@ -200,16 +202,16 @@ struct ServerStatus {
   }
 };
 
-// One connection of the port that was asked (operations 2.6).
+// One client connection on the port that received the command (operations 2.6).
 struct ConnectionStatus {
   struct Session {
     SessionId id{};
     std::string_view last_operation = "NA";  // wire::OpcodeInfo::short_name
     WallTime established{};
     std::int32_t timeout_ms = 0;
-    std::int64_t last_xid = -1;    // Negative: not shown.
+    std::int64_t last_xid = -1;    // Not shown if negative.
     Zxid last_zxid{-1};            // Last sent to the client.
-    std::int64_t response_ms = 0;  // Time of the last response, of a monotonic clock.
+    std::int64_t response_ms = 0;  // The time of the last response, on a monotonic clock.
     std::uint64_t last_latency_us = 0;
     LatencyStatus latency;
   };
@@ -220,7 +222,7 @@ struct ConnectionStatus {
   std::uint64_t received = 0;
   std::uint64_t sent = 0;
   std::optional<Session> session;
-  WallTime expires{};  // When silence would close it; for `dump`.
+  WallTime expires{};  // When the connection times out if it stays silent. `dump` shows this.
   WallTime opened{};
   bool is_secure = false;
 };
@@ -237,8 +239,8 @@ struct ConfigurationStatus {
   };
   std::int64_t client_port = -1;
   std::int64_t secure_client_port = -1;
-  std::uint16_t admin_port = 0;  // 0: it is not open.
-  bool is_admin_https = false;   // It accepts nothing else.
+  std::uint16_t admin_port = 0;  // 0 if the admin port is not open.
+  bool is_admin_https = false;   // The admin port accepts only HTTPS.
   std::string data_directory;
   std::string log_directory;
   std::int64_t tick_ms = 0;
@@ -253,8 +255,8 @@ struct ConfigurationStatus {
 struct DirectoryStatus {
   std::uint64_t data_bytes = 0;
   std::uint64_t log_bytes = 0;
-  Zxid snapshot_zxid{-1};              // Of the newest snapshot; both -1 if there is none.
-  std::int64_t snapshot_seconds = -1;  // Since 1970.
+  Zxid snapshot_zxid{-1};              // The newest snapshot's zxid, or -1 if there is none.
+  std::int64_t snapshot_seconds = -1;  // Its time in seconds since 1970, or -1.
 };
 
 struct EnvironmentStatus {
@@ -273,7 +275,7 @@ struct EnvironmentStatus {
 struct SessionStatus {
   SessionId id{};
   std::int32_t timeout_ms = 0;
-  std::optional<WallTime> expires;  // Known to the leader alone.
+  std::optional<WallTime> expires;  // Only the leader knows this.
 };
 
 struct EphemeralStatus {
@@ -284,7 +286,7 @@ struct EphemeralStatus {
 struct WatchSummary {
   std::uint64_t watchers = 0;
   std::uint64_t paths = 0;
-  std::uint64_t watches = 0;  // All three: the data registry only (operations 2.8).
+  std::uint64_t watches = 0;  // All three counts cover only data watches (operations 2.8).
 };
 
 struct WatchStatus {
@@ -297,7 +299,7 @@ struct DigestStatus {
   std::uint64_t digest = 0;
 };
 
-// What was counted but not gathered, because a budget was spent.
+// Marks the lists that are incomplete because their GatherBudget ran out.
 struct Omitted {
   bool connections = false;
   bool sessions = false;
@@ -305,10 +307,10 @@ struct Omitted {
   bool watches = false;
 };
 
-// Everything a word may show. Whoever answers fills what parts_of(word) names.
+// All the data that a four-letter word may show. The server fills only the parts that parts_of(word) names.
 struct Snapshot {
   ServerStatus server;
-  std::unique_ptr<const Metrics> metrics;  // Large; null: not gathered.
+  std::unique_ptr<const Metrics> metrics;  // Null unless it was gathered, because it is large.
   std::vector<ConnectionStatus> connections;
   std::vector<SessionStatus> sessions;
   std::vector<EphemeralStatus> ephemerals;
@@ -322,7 +324,7 @@ struct Snapshot {
   Omitted omitted;
 };
 
-// Bounds what is gathered for one answer (S-112): the gatherer asks before each row and stops at the first refusal.
+// Limits the data gathered for one answer (S-112). Call spend() before adding each row, and stop when it returns false.
 class GatherBudget {
  public:
   static constexpr std::size_t rows_default = 10'000;
@@ -330,7 +332,7 @@ class GatherBudget {
 
   explicit GatherBudget(std::size_t rows = rows_default, std::size_t bytes = bytes_default)
       : rows_(rows), bytes_(bytes) {}
-  // `bytes`: of the row's texts. False once anything was refused.
+  // Charges one row with `bytes` of text. Returns false if it does not fit, and for every row after that.
   [[nodiscard]] bool spend(std::size_t bytes);
   [[nodiscard]] bool is_spent() const { return spent_; }
 
@@ -340,7 +342,8 @@ class GatherBudget {
   bool spent_ = false;
 };
 
-// "3.9.0-quorate-<version>-<build>, built on <date>": a number that tools compare, then the product (operations 2.11).
+// Returns "3.9.0-quorate-<version>-<build>, built on <date>". The ZooKeeper version comes first, because tools compare
+// it (operations 2.11).
 [[nodiscard]] std::string version_text(std::string_view version, std::string_view build, std::string_view built_on);
 
 }  // namespace quorate::admin

@@ -11,28 +11,29 @@
 
 namespace quorate::admin {
 
-// numerator / denominator with at least one and at most four decimals, rounded half up, never an exponent or NaN
-// (operations 2.4, 2.9); "0.0" for an empty denominator.
+// Formats numerator / denominator with one to four decimals, rounded half up, and never as an exponent or NaN
+// (operations 2.4, 2.9). Returns "0.0" if the denominator is 0.
 [[nodiscard]] std::string decimal(std::uint64_t numerator, std::uint64_t denominator);
 
-// "Sat Nov 21 12:48:39 UTC 2026"
+// Returns a text such as "Sat Nov 21 12:48:39 UTC 2026".
 [[nodiscard]] std::string date_text(WallTime time);
 
-// Text from a client or a setting, fit for one line of a terminal. Control characters could forge lines or command the
-// terminal, so each becomes '?'. Bytes that are not UTF-8 become U+FFFD.
+// Makes text from a client or a setting safe for one line of a terminal. Control characters could forge lines or
+// control the terminal, so each becomes '?'. Bytes that are not UTF-8 become U+FFFD.
 [[nodiscard]] std::string one_line(std::string_view text);
 
-// An answer of bounded size (S-112): lines are taken whole or not at all, and the first that is refused ends it.
+// Builds an answer of bounded size (S-112). Lines are never split, and the text ends before the first that does not
+// fit.
 class CappedText {
  public:
   explicit CappedText(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // False if nothing more is taken.
+  // Returns false if the lines do not fit, and for every call after that.
   bool add(std::string_view lines);
-  // Says at the end that rows are missing, although all that came were taken.
+  // Marks the text as truncated, for when rows were omitted before they reached add().
   void mark_cut() { cut_ = true; }
   [[nodiscard]] bool is_full() const { return full_; }
-  // The text, with a last line if it was cut.
+  // Returns the text, with a final notice if it was truncated.
   [[nodiscard]] std::string take();
 
  private:

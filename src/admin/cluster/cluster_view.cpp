@@ -33,7 +33,8 @@ std::string ailment_of(const MemberAnswer& answer) {
   return report && !report->is_serving ? "is not serving clients" : "";
 }
 
-// A leader that can be asked must confirm it, because its followers may not have noticed its end yet.
+// Returns the leader of `term`. If that server has answered the survey, it must name itself, because its followers may
+// not have noticed yet that it has stepped down.
 NodeId confirmed_leader(const Survey& survey, Term term) {
   for (const MemberAnswer& answer : survey.members) {
     const std::optional<MemberReport>& report = answer.report.member;
@@ -48,7 +49,8 @@ NodeId confirmed_leader(const Survey& survey, Term term) {
   return NodeId{};
 }
 
-// Entries behind the leader, or without its report behind the highest commit index.
+// Returns how many entries the member is behind the leader. Without the leader's report, it compares the member's
+// commit index with the highest one.
 std::optional<std::uint64_t> lag_of(const Survey& survey, const MemberAnswer& member, NodeId leader) {
   if (member.server == leader) {
     return 0;
@@ -95,8 +97,13 @@ void write_member_report(JsonWriter& json, const MemberReport& report) {
   json.field("watches", report.watches);
   json.field("znodes", report.znodes);
   json.field("sessions", report.sessions);
-  report.flushes ? json.field("flush_p50_us", report.flushes->p50_us) : json.field("flush_p50_us", nullptr);
-  report.flushes ? json.field("flush_p99_us", report.flushes->p99_us) : json.field("flush_p99_us", nullptr);
+  if (report.flushes) {
+    json.field("flush_p50_us", report.flushes->p50_us);
+    json.field("flush_p99_us", report.flushes->p99_us);
+  } else {
+    json.field("flush_p50_us", nullptr);
+    json.field("flush_p99_us", nullptr);
+  }
   write_load(json, report.load);
   json.end();
 }
@@ -124,7 +131,11 @@ void write_member(JsonWriter& json, const Survey& survey, const MemberAnswer& an
   json.text_or_null("link_error", answer.trouble);
   const std::optional<std::uint64_t> lag = lag_of(survey, answer, leader);
   json.text_or_null("lag", lag ? std::to_string(*lag) : "");
-  report ? write_member_report(json, *report) : json.key("report").value(nullptr);
+  if (report) {
+    write_member_report(json, *report);
+  } else {
+    json.key("report").value(nullptr);
+  }
   json.end();
 }
 
@@ -202,8 +213,11 @@ JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
     server_field(json, "leader", change.leader);
     server_field(json, "previous_leader", change.previous);
     time_field(json, "time_ms", change.cause == LeaderCause::unknown ? 0 : change.time_ms);
-    change.previous == NodeId{} ? json.field("leaderless_ms", nullptr)
-                                : json.field("leaderless_ms", change.leaderless_ms);
+    if (change.previous == NodeId{}) {
+      json.field("leaderless_ms", nullptr);
+    } else {
+      json.field("leaderless_ms", change.leaderless_ms);
+    }
     json.field("cause", name_of(change.cause));
     json.field("reason", explain(change));
     json.end();

@@ -14,7 +14,7 @@ namespace quorate::admin {
 
 struct ClusterHealth {
   std::string_view state;  // "healthy", "degraded", "electing" or "no_quorum".
-  std::string summary;     // In whole sentences.
+  std::string summary;     // A description in whole sentences.
   NodeId leader{};
   Term term{};
 };

@@ -8,7 +8,8 @@
 namespace quorate::admin {
 namespace {
 
-// Anyone can read the caps. But next to a client, a target says who the client is or which znodes it uses.
+// Returns the cap's target if the viewer may see it. The caps themselves are public, but shown next to a client, a
+// target reveals that client's identity or znodes.
 std::string_view visible_target(const HoldReport& hold, const Viewer& viewer) {
   const bool is_visible =
       hold.scope == "address" || viewer.sees_identities || (hold.scope == "subtree" && viewer.sees_path(hold.target));

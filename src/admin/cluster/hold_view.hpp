@@ -1,6 +1,7 @@
 #pragma once
 
-// Whom the caps of `quorate limit` are holding, in the answers about traffic and sessions (docs/http-api.md).
+// Shows which clients the caps of `quorate limit` are delaying, in the answers about traffic and sessions
+// (docs/http-api.md).
 
 #include <string>
 
@@ -8,9 +9,10 @@
 
 namespace quorate::admin {
 
-// The key "held".
+// Writes the JSON array "held".
 void write_holds(JsonWriter& json, const Survey& survey, const Viewer& viewer);
-// A sentence with a blank before it, or empty if no cap has held the session lately.
+// Returns a sentence, with a leading space, about the caps that have recently delayed the session. It is empty if there
+// are none.
 [[nodiscard]] std::string explain_holds(const Survey& survey, SessionId session, const Viewer& viewer);
 
 }  // namespace quorate::admin

@@ -9,7 +9,11 @@ void server_field(JsonWriter& json, std::string_view name, NodeId server) {
 }
 
 void time_field(JsonWriter& json, std::string_view name, std::uint64_t time_ms) {
-  time_ms == 0 ? json.field(name, nullptr) : json.field(name, time_ms);
+  if (time_ms == 0) {
+    json.field(name, nullptr);
+  } else {
+    json.field(name, time_ms);
+  }
 }
 
 void survey_fields(JsonWriter& json, const Survey& survey) {

@@ -20,13 +20,13 @@ struct Viewer {
   std::function<bool(std::string_view path)> sees_path;
 };
 
-// Each of these writes null for none or for 0.
+// These write null for NodeId{} and for a time of 0.
 void server_field(JsonWriter& json, std::string_view name, NodeId server);
 void time_field(JsonWriter& json, std::string_view name, std::uint64_t time_ms);
 
-// "server", "time_ms", and "unreachable": the ids of the members whose part of the answer is missing.
+// Writes "server", "time_ms" and "unreachable". The last lists the members whose part of the answer is missing.
 void survey_fields(JsonWriter& json, const Survey& survey);
-// "address" and "identities", which is null if the viewer may not see them.
+// Writes "address" and "identities". The latter is null if the viewer may not see identities.
 void client_fields(JsonWriter& json, std::string_view address, std::string_view identities, const Viewer& viewer);
 
 // The latest connection of a session that any member has reported; null if there is none.

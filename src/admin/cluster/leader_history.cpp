@@ -11,14 +11,14 @@
 namespace quorate::admin {
 namespace {
 
-// Evidence that is older than so many election timeouts when the leader is lost has nothing to do with it.
+// An event can explain the loss of a leader only if it happened at most this many election timeouts before.
 constexpr std::int64_t evidence_timeouts = 3;
 
 std::uint64_t milliseconds_between(MonoTime earlier, MonoTime later) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(elapsed_us(earlier, later) / 1000, 0));
 }
 
-// A member that missed a term blames the wrong leader, so the latest predecessor counts first.
+// Prefers the report with the later previous term, because a member that missed a term blames the wrong leader.
 bool explains_better(const LeaderChange& a, const LeaderChange& b) {
   return std::pair(a.previous_term, a.cause) > std::pair(b.previous_term, b.cause);
 }
@@ -88,7 +88,8 @@ LeaderChange LeaderHistory::change_to(NodeId successor) const {
     change.cause = abdication.cause;
     since = reign_.abdicated;
   } else if (reign_.process_ended && *reign_.process_ended <= after_ms(reign_.contact, election_ms_)) {
-    change.cause = LeaderCause::process_ended;  // If it ended later, it was its silence that cost it the term.
+    // A process that ended any later had already lost its leadership through silence.
+    change.cause = LeaderCause::process_ended;
     since = *reign_.process_ended;
   } else if (reign_.pause_ended > std::max(recent, reign_.pause_began)) {
     change.cause = LeaderCause::paused;

@@ -21,15 +21,15 @@ class LeaderHistory {
   struct Observation {
     Term term{};
     NodeId leader{};
-    bool has_voted = false;  // In this term.
-    MonoTime contact{};      // With the leader, or of this leader with a quorum.
+    bool has_voted = false;  // This server has voted in `term`.
+    MonoTime contact{};      // The last contact with the leader or, on the leader, with a quorum.
     MonoTime now{};
     std::uint64_t wall_ms = 0;
   };
 
   LeaderHistory(NodeId self, std::int64_t election_ms) : self_(self), election_ms_(election_ms) {}
 
-  // In every turn of the loop.
+  // Call this in every iteration of the event loop.
   void observe(const Observation& seen);
   void note_abdication(const Abdication& abdication, MonoTime now);
   void note_process_ended(NodeId server, MonoTime now);
@@ -69,7 +69,7 @@ class LeaderHistory {
 [[nodiscard]] std::string_view name_of(LeaderCause cause);
 // One sentence, such as "The process of server 2 ended."
 [[nodiscard]] std::string explain(const LeaderChange& change);
-// "40 ms" or "1.5 s".
+// Returns a text such as "40 ms" or "1.5 s".
 [[nodiscard]] std::string duration_text(std::uint64_t milliseconds);
 
 }  // namespace quorate::admin

@@ -17,7 +17,7 @@ class LoadHistory {
  public:
   static constexpr std::size_t seconds_max = 300;
 
-  // Since the server started, in microseconds.
+  // All latencies since the server started, in microseconds.
   struct Totals {
     Histogram reads;
     Histogram writes;

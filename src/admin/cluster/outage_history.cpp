@@ -61,7 +61,7 @@ void OutageHistory::note_ends(Zxid newest, MonoTime now) {
   }
   if (ends_.size() == ends_max) {
     ends_.pop_front();
-    ends_.front().second.reset();  // It would stand for all the ends that were forgotten.
+    ends_.front().second.reset();  // Otherwise this time would also be reported for all forgotten ends.
   }
   ends_.emplace_back(newest, is_out() ? std::nullopt : std::optional(now));
 }

@@ -18,7 +18,7 @@ constexpr std::int64_t expiry_delay_ms_min = 4000;
 constexpr std::int64_t notice_ms = 1000;
 constexpr std::int64_t long_ago = INT64_MIN / 4;
 
-// Milliseconds after the survey, so all are negative or 0.
+// Times are in milliseconds relative to the survey, so all are negative or 0.
 struct Interval {
   std::int64_t from = long_ago;
   std::int64_t to = 0;
@@ -39,7 +39,7 @@ Interval interval_of(const Outage& outage, const Report& report) {
           .to = outage.ended_ms == 0 ? 0 : before_survey(outage.ended_ms, report.time_ms)};
 }
 
-// It continues "server 2".
+// Returns a phrase to follow a server's name, as in "server 2 was down".
 std::string_view outage_words(OutageCause cause) {
   constexpr auto words = std::to_array<std::string_view>(
       {"was down", "was cut off from the other servers", "was behind the leader or was not heard by it",
@@ -49,7 +49,8 @@ std::string_view outage_words(OutageCause cause) {
   return std::to_underlying(cause) < words.size() ? words.at(std::to_underlying(cause)) : "could not serve clients";
 }
 
-// The outage of `server` in `witness`'s report that has most in common with `interval`. Any says more than a start.
+// Returns the outage of `server` in the witness's report that overlaps `interval` the most. Any other cause is
+// preferred to `starting`, which is the least informative.
 const Outage* outage_during(const MemberAnswer& witness, NodeId server, const Interval& interval) {
   const Outage* longest = nullptr;
   std::int64_t longest_ms = -1;
@@ -65,8 +66,8 @@ const Outage* outage_during(const MemberAnswer& witness, NodeId server, const In
   return longest;
 }
 
-// The longest time in which no reporting voter served, among those that ended within `ending`. It proves that the
-// whole cluster was out if those voters are a majority.
+// Returns the longest period that ended within `ending` and in which none of the reporting voters was serving. If those
+// voters are a majority, it proves that the whole cluster was unavailable.
 std::optional<Interval> common_outage(const Survey& survey, const Interval& ending, bool needs_majority) {
   std::vector<Interval> common{Interval{}};
   std::ptrdiff_t witnesses = 0;
@@ -96,7 +97,7 @@ std::optional<Interval> common_outage(const Survey& survey, const Interval& endi
   return std::ranges::max(common, {}, [](const Interval& each) { return each.to - each.from; });
 }
 
-// "The cluster had no quorum for 33 s: server 1 was down, and server 2 was down."
+// Returns a sentence such as "The cluster had no quorum for 33 s: server 1 was down, server 2 was down."
 std::string describe_common(const Survey& survey, const Interval& outage) {
   if (outage.from == long_ago) {
     return survey.members.size() == 1 ? "The server was down."
@@ -117,8 +118,8 @@ std::string describe_common(const Survey& survey, const Interval& outage) {
                      causes.empty() ? "the servers could not reach each other" : causes);
 }
 
-// For an outage that too few members report. A server without a leader cannot tell by itself whether it was cut off or
-// the others were down. Empty if those that report know another cause.
+// Describes an outage that fewer than a majority report. A server without a leader cannot tell whether it was cut off
+// or the others were down. Returns an empty text if the reporting members know another cause.
 std::string describe_unproven(const Survey& survey, const Interval& outage) {
   std::string leaderless;
   std::string missing;
@@ -139,11 +140,11 @@ std::string describe_unproven(const Survey& survey, const Interval& outage) {
       leaderless.contains(',') ? "s" : "", leaderless, outage.length(), missing.contains(',') ? "s" : "", missing);
 }
 
-// The part of a session's last timeout in which an outage can have taken its client away. What the client did on its
-// own, such as a ping or the close of its connection, shows that earlier outages were not the cause.
+// The time before a session's expiry in which an outage could have caused it. An action of the client, such as a ping
+// or closing its connection, shows that earlier outages were not the cause.
 struct Suspicion {
   Interval window;
-  std::int64_t client_left = 0;  // When it closed its connection itself; an outage that began later is innocent.
+  std::int64_t client_left = 0;  // When the client closed its connection. An outage that began later is not the cause.
   bool stayed_connected = false;
 };
 
@@ -156,7 +157,7 @@ Suspicion suspicion_of(const Survey& survey, const EndReport& end, const ClientR
     return suspicion;
   }
   const std::uint64_t now_ms = owner->report.time_ms;
-  // A server that was paused reads the last pings when it is too late.
+  // Ignore a ping heard shortly before the expiry or after it, because a paused server reads pings late.
   if (const std::int64_t heard = before_survey(client->heard_ms, now_ms); heard < ended - (timeout / 2)) {
     suspicion.window.from = std::clamp(heard + notice_ms, suspicion.window.from, ended);
   }
@@ -169,7 +170,7 @@ Suspicion suspicion_of(const Survey& survey, const EndReport& end, const ClientR
 
 // What was wrong with the server that a session's client was connected to.
 struct OwnerOutage {
-  std::string words;  // They continue "Server 2".
+  std::string words;  // A phrase to follow the server's name, such as "was restarted".
   Interval time;
 };
 
@@ -206,7 +207,7 @@ std::optional<OwnerOutage> outage_of_owner(const Survey& survey, NodeId owner, c
   const Interval& window = suspicion.window;
   const auto answer = std::ranges::find(survey.members, owner, &MemberAnswer::server);
   if (answer == survey.members.end()) {
-    return witness_account(survey, owner, window);  // It may have been removed long after the expiry.
+    return witness_account(survey, owner, window);  // The server may have been removed long after the expiry.
   }
   const Outage* own = outage_during(*answer, owner, window);
   if (own != nullptr && own->cause != OutageCause::starting) {
@@ -246,8 +247,8 @@ std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& e
   const std::optional<Interval> common =
       proven ? proven : common_outage(survey, suspicion.window, /*needs_majority=*/false);
   const std::optional<OwnerOutage> owner = outage_of_owner(survey, end.owner, suspicion, client != nullptr);
-  // An outage that was over before that server failed is no cause, and a short one that the failure outlasted is only
-  // the election that followed it.
+  // A cluster-wide outage is not the cause if it ended before the session's server failed. Nor is it if it was short
+  // and that server stayed down longer, because then it was only the election after the failure.
   const bool is_beside_the_point = common && owner &&
                                    (common->to < owner->time.from || (common->to - common->from < expiry_delay_ms_min &&
                                                                       owner->time.to > common->to + notice_ms));

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the members' outages say about a session. Each member's times are turned into ages with its own clock, so the
-// clocks need not agree.
+// Explains a session's expiry by the members' outages. Each member's timestamps are converted to ages with its own
+// clock, so the clocks need not agree.
 
 #include <cstdint>
 #include <optional>
@@ -14,14 +14,14 @@ namespace quorate::admin {
 
 struct ServerFault {
   std::string_view kind;  // "no_quorum", or "server" if only the session's own server failed.
-  std::string reason;     // In whole sentences.
+  std::string reason;     // An explanation in whole sentences.
 };
 
 // How long ago the session ended.
 [[nodiscard]] std::int64_t age_ms_of(const Survey& survey, const EndReport& end);
 
-// The outage that cost an expired session its client; nullopt if there was none. `client` is its last connection, or
-// null if no member has a record of it.
+// Returns the outage that caused the session to expire, or nullopt if there was none. `client` is the session's last
+// connection, or null if no member has a record of it.
 [[nodiscard]] std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& end,
                                                       const ClientReport* client);
 

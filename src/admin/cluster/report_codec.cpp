@@ -7,7 +7,7 @@
 namespace quorate::admin {
 namespace {
 
-// An empty record takes one byte on the wire and hundreds in memory.
+// The element count is limited, because an empty record takes one byte on the wire and hundreds in memory.
 constexpr std::size_t status_elements_max = 4096;
 
 template <class T>

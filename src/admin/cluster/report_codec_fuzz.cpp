@@ -1,4 +1,4 @@
-// Status frames: whatever decodes has a stable encoding, and every view can be written from it.
+// Checks that any status frame that decodes has a stable encoding, and that every view can be written from it.
 
 #include <cstddef>
 #include <cstdint>

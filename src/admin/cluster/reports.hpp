@@ -14,11 +14,11 @@
 
 namespace quorate::admin {
 
-// Why a leader's term ended. Where members saw different things, the later enumerator explains the earlier ones.
+// Why a leader's term ended. If members report different causes, the later enumerator wins as the better explanation.
 enum class LeaderCause : std::uint8_t {
   unknown,      // The reporting server started afterwards.
   startup,      // There was no leader before.
-  unexplained,  // It was not silent, and gave no reason.
+  unexplained,  // The leader neither timed out nor announced a reason.
   timeout,
   lost_quorum,
   paused,
@@ -39,7 +39,7 @@ struct LeaderChange {
   LeaderCause cause = LeaderCause::unknown;
   std::uint64_t time_ms = 0;
   std::uint64_t leaderless_ms = 0;
-  std::uint64_t silence_ms = 0;  // For timeout, lost_quorum and paused.
+  std::uint64_t silence_ms = 0;  // How long the leader was out of contact, for timeout, lost_quorum and paused.
 
   static void fields(auto& it, auto& pass) {
     pass(it.term, it.leader, it.previous_term, it.previous, it.cause, it.time_ms, it.leaderless_ms, it.silence_ms);
@@ -55,7 +55,7 @@ struct Abdication {
   static void fields(auto& it, auto& pass) { pass(it.term, it.cause, it.successor); }
 };
 
-// The median and the 99th percentile of one second's operations, which were `rate` a second.
+// The operations of one second: their rate, and the median and 99th percentile of their latency.
 struct Latencies {
   std::uint64_t rate = 0;
   std::uint64_t p50_us = 0;
@@ -75,7 +75,7 @@ struct LoadPoint {
 
 struct FollowerLag {
   NodeId server{};
-  std::uint64_t entries = 0;  // Of the leader's log that it has not acknowledged.
+  std::uint64_t entries = 0;  // Entries in the leader's log that this follower has not acknowledged.
 
   static void fields(auto& it, auto& pass) { pass(it.server, it.entries); }
 };
@@ -89,10 +89,10 @@ struct GapReport {
 
 struct HistoryReport {
   bool is_enabled = false;
-  Zxid oldest{};  // Its journal begins here.
+  Zxid oldest{};  // The first zxid in the member's journal.
   std::uint64_t gap_count = 0;
   std::vector<GapReport> gaps = {};  // The newest few, oldest first.
-  Zxid erased_until{};               // It has carried out the log's erasure with this zxid, and all earlier ones.
+  Zxid erased_until{};               // The member has carried out all history erasures up to this zxid.
   // How far back the journal reaches, if its size limits that to less than half of history.maxAge. Otherwise it is 0.
   std::uint64_t short_reach_ms = 0;
 
@@ -105,7 +105,7 @@ struct MemberReport {
   std::string version = {};
   std::string role = {};  // "leader", "follower", "candidate", "observer", "learner" or "standalone".
   Term term{};
-  NodeId leader{};  // None unless it has been in contact with that leader lately.
+  NodeId leader{};  // Set only if the member has recently been in contact with the leader.
   Index commit{};
   Index applied{};
   bool is_serving = false;
@@ -115,12 +115,12 @@ struct MemberReport {
   std::uint64_t watches = 0;
   std::uint64_t znodes = 0;
   std::uint64_t sessions = 0;
-  std::optional<Latencies> flushes = {};  // Of the latest second that had any.
-  std::vector<FollowerLag> lags = {};     // From a leader.
+  std::optional<Latencies> flushes = {};  // From the latest second in which there was a flush.
+  std::vector<FollowerLag> lags = {};     // Only a leader reports these.
   std::vector<LeaderChange> changes = {};
   std::optional<LeaderChange> vacancy = {};
   std::vector<LoadPoint> load = {};
-  std::uint64_t console_port = 0;  // 0: it serves no console.
+  std::uint64_t console_port = 0;  // 0 if the member serves no console.
   bool is_https = false;
   std::optional<HistoryReport> history = {};  // Missing if its release is older than 0.3.0.
 
@@ -150,9 +150,9 @@ struct ClientReport {
   std::uint64_t requests = 0;
   std::uint64_t watch_count = 0;
   std::vector<WatchReport> watches = {};
-  std::uint64_t closed_ms = 0;     // 0: it is open.
+  std::uint64_t closed_ms = 0;     // 0 if the connection is open.
   bool outlasted_session = false;  // It was open until the session ended.
-  std::string close_reason = {};   // Empty unless the server closed it for another reason.
+  std::string close_reason = {};   // Why the server closed the connection, unless the session's end was the reason.
 
   static void fields(auto& it, auto& pass) {
     pass(it.session, it.server, it.generation, it.address, it.identities, it.opened_ms, it.heard_ms, it.requests,
@@ -171,12 +171,13 @@ struct EndReport {
   NodeId owner{};
   NodeId ended_on{};
   std::uint64_t timeout_ms = 0;
-  std::uint64_t heard_ms = 0;  // 0: unknown.
+  std::uint64_t heard_ms = 0;  // When the client was last heard, or 0 if unknown.
   std::string closer_ip = {};
   std::string closer_identities = {};
   std::uint64_t ephemeral_count = 0;
   std::vector<std::string> ephemerals = {};
-  std::uint64_t seen_ms = 0;  // When this member applied it. 0: it was catching up then, so that means nothing.
+  // When this member applied the end, or 0 if it was catching up then and the time is meaningless.
+  std::uint64_t seen_ms = 0;
 
   static void fields(auto& it, auto& pass) {
     pass(it.session, it.cause, it.time_ms, it.zxid, it.owner, it.ended_on, it.timeout_ms, it.heard_ms, it.closer_ip,
@@ -184,7 +185,7 @@ struct EndReport {
   }
 };
 
-// Why a server could not serve its clients. The last two are what another member saw of it.
+// Why a server could not serve its clients. The last two causes are observed by other members.
 enum class OutageCause : std::uint8_t {
   starting,  // It was down before, for an unknown time.
   no_leader,
@@ -203,7 +204,7 @@ struct Outage {
   NodeId server{};
   OutageCause cause = OutageCause::starting;
   std::uint64_t began_ms = 0;
-  std::uint64_t ended_ms = 0;  // 0: it lasts.
+  std::uint64_t ended_ms = 0;  // 0 if the outage is ongoing.
 
   static void fields(auto& it, auto& pass) { pass(it.server, it.cause, it.began_ms, it.ended_ms); }
 };
@@ -212,7 +213,7 @@ struct Outage {
 struct RequestCounts {
   std::uint64_t reads = 0;
   std::uint64_t writes = 0;
-  std::uint64_t bytes = 0;        // Of requests.
+  std::uint64_t bytes = 0;        // The bytes of the requests.
   std::uint64_t reply_bytes = 0;  // Watch events included.
   std::uint64_t new_sessions = 0;
   std::uint64_t resumed_sessions = 0;
@@ -261,7 +262,7 @@ struct GroupTraffic {
   static void fields(auto& it, auto& pass) { pass(it.name, it.counts, it.operations); }
 };
 
-// What makes a row of traffic the busiest. `cost` weighs the other three together.
+// The sort key for rows of traffic. `cost` is a weighted sum of the other three.
 enum class TrafficOrder : std::uint8_t { requests, bytes, sessions, cost };
 
 struct TrafficReport {
@@ -269,7 +270,8 @@ struct TrafficReport {
   std::uint64_t samples = 0;
   std::vector<PathTraffic> paths = {};  // All lists have the busiest first.
   std::vector<SessionTraffic> sessions = {};
-  bool has_groups = false;  // False: its release lacks the following, and counts only requests and their bytes.
+  // False from an older release, which lacks the following lists and counts only requests and their bytes.
+  bool has_groups = false;
   std::vector<OperationTraffic> operations = {};
   std::vector<GroupTraffic> addresses = {};
   std::vector<GroupTraffic> identities = {};
@@ -291,10 +293,10 @@ struct DiskReport {
 };
 
 struct MachineReport {
-  std::string kernel = {};  // The same for all processes and containers of one host; empty: unknown.
+  std::string kernel = {};  // An id shared by all processes and containers of one host, or empty if unknown.
   std::vector<DiskReport> disks = {};
-  std::uint64_t memory_free_bytes = 0;  // That this process can still take,
-  std::uint64_t memory_bytes = 0;       // of so many. 0: unknown.
+  std::uint64_t memory_free_bytes = 0;  // The memory that this process can still allocate.
+  std::uint64_t memory_bytes = 0;       // The total memory, or 0 if unknown.
 
   static void fields(auto& it, auto& pass) { pass(it.kernel, it.disks, it.memory_free_bytes, it.memory_bytes); }
 };
@@ -317,7 +319,7 @@ struct SettingReport {
 // How far the cluster's time is from what a majority of the voters' clocks shows.
 struct TimeError {
   bool is_ahead = false;
-  std::uint64_t amount_ms = 0;  // 0: they agree.
+  std::uint64_t amount_ms = 0;  // 0 if they agree.
 
   static void fields(auto& it, auto& pass) { pass(it.is_ahead, it.amount_ms); }
 };
@@ -333,26 +335,27 @@ struct DamageReport {
   static void fields(auto& it, auto& pass) { pass(it.found, it.repaired, it.latest_fault, it.wait, it.accepted_loss); }
 };
 
-// What `quorate doctor` examines beyond the MemberReport.
-// How a member's server lines differ from the membership, and how that ends.
+// How a member's server lines differ from the membership, and how to resolve that.
 struct FileDifference {
-  std::string text = {};  // Empty: they do not differ.
+  std::string text = {};  // Empty if they do not differ.
   std::string remedy = {};
   std::vector<NodeId> foreign = {};  // The listed servers that belong to another cluster.
 
   static void fields(auto& it, auto& pass) { pass(it.text, it.remedy, it.foreign); }
 };
 
+// What `quorate doctor` examines beyond the MemberReport.
 struct Checkup {
   std::optional<MachineReport> machine = {};  // Missing if the operating system did not answer in time.
   std::uint64_t tree_bytes = 0;
-  std::uint64_t tree_bytes_max = 0;  // 0: no limit.
-  std::uint64_t flush_wait_ms = 0;   // Of the flush in progress.
+  std::uint64_t tree_bytes_max = 0;  // 0 means no limit.
+  std::uint64_t flush_wait_ms = 0;   // How long the current flush has been running.
   std::vector<CertificateReport> certificates = {};
-  std::vector<std::string> open_ports = {};  // Of "peer", "client" and "admin": reachable, and unprotected.
-  std::vector<SettingReport> settings = {};  // Those that should be the same on all members.
+  // Which of the ports "peer", "client" and "admin" are reachable and unprotected.
+  std::vector<std::string> open_ports = {};
+  std::vector<SettingReport> settings = {};  // The settings that should be the same on all members.
   std::optional<TimeError> time_error = {};  // Missing unless a majority of the clocks agrees.
-  std::string zookeeper_leader = {};         // Its address, if ZooKeeper has come back after a live migration.
+  std::string zookeeper_leader = {};  // The address of ZooKeeper's leader, if one has appeared after a live migration.
   DamageReport damage = {};
   FileDifference file_difference = {};
 
@@ -377,21 +380,21 @@ struct HoldReport {
   }
 };
 
-// Rows of any one list that a member reports. With the limits on texts, a report fits into a status frame.
+// The most rows in any list of a report. Together with the limits on texts, it makes a report fit into a status frame.
 inline constexpr std::size_t report_rows_max = 200;
 
 // What a member is asked for. The member enforces the limits.
 struct Inquiry {
   bool wants_member = false;
   std::uint64_t load_seconds = 0;
-  std::vector<SessionId> sessions = {};  // Their clients are wanted.
-  bool wants_details = false;            // Of the first of them: its watches, and its end.
-  std::uint64_t ended = 0;               // So many of the latest ends, with their clients.
+  std::vector<SessionId> sessions = {};  // The sessions whose connections should be reported.
+  bool wants_details = false;            // Also report the watches and the end of the first of `sessions`.
+  std::uint64_t ended = 0;               // How many recently ended sessions to report, with their connections.
   bool with_closed = false;
   bool wants_traffic = false;
-  std::uint64_t path_depth = 0;  // Traffic is summed by so many path components; 0: by whole paths.
-  NodeId transfer_to{};          // Asks the leader to hand over,
-  Term transfer_term{};          // unless the inquiry arrives in another term.
+  std::uint64_t path_depth = 0;  // Group traffic by this many path components. 0 means whole paths.
+  NodeId transfer_to{};          // Asks the leader to transfer its leadership to this server.
+  Term transfer_term{};          // The transfer happens only if the inquiry arrives in this term.
   bool wants_checkup = false;
   TrafficOrder traffic_order = TrafficOrder::requests;
 
@@ -407,10 +410,10 @@ struct Report {
   std::vector<EndReport> ends = {};
   TrafficReport traffic = {};
   std::string transfer_refusal = {};
-  std::uint64_t time_ms = 0;         // 0: its release has neither this nor the following.
-  std::vector<Outage> outages = {};  // With details, and with ends.
+  std::uint64_t time_ms = 0;         // 0 from an older release, which also lacks the following fields.
+  std::vector<Outage> outages = {};  // Sent if the inquiry asks for details or ended sessions.
   std::optional<Checkup> checkup = {};
-  std::vector<HoldReport> holds = {};  // With traffic, details and a checkup.
+  std::vector<HoldReport> holds = {};  // Sent if the inquiry asks for traffic, details or a checkup.
 
   static void fields(auto& it, auto& pass) {
     pass(it.member, it.clients, it.ends, it.traffic, it.transfer_refusal, it.time_ms, it.outages, it.checkup, it.holds);
@@ -423,27 +426,27 @@ struct StatusMessage {
   std::optional<Inquiry> inquiry = {};
   std::optional<Report> report = {};
   std::optional<Abdication> abdication = {};
-  std::uint64_t priority = 0;  // The sender's electionPriority; 0: this message does not give it.
+  std::uint64_t priority = 0;  // The sender's electionPriority, or 0 if this message does not carry it.
 
   static void fields(auto& it, auto& pass) { pass(it.number, it.inquiry, it.report, it.abdication, it.priority); }
 };
 
-// What came of asking one member. It is not sent.
+// The result of asking one member. This record is local and never sent.
 struct MemberAnswer {
   enum class Reach : std::uint8_t {
     up,
     down,           // There is no connection to it.
     not_answering,  // It is connected, and sent no report in time.
-    older_release,  // It is connected, and cannot be asked.
+    older_release,  // It is connected, but its release does not support inquiries.
   };
   NodeId server{};
   bool is_voter = true;
   std::string host = {};          // From its server line, with brackets around an IPv6 address; may be empty.
-  std::uint16_t client_port = 0;  // 0: the line names none.
+  std::uint16_t client_port = 0;  // 0 if the server line has no client port.
   Reach reach = Reach::up;
   std::string trouble = {};  // Why it is down, if that is known.
   Report report = {};
-  // On the asking server's clock. The report was made in between.
+  // Both times are on the asking server's clock. The report was made between them.
   std::uint64_t asked_ms = 0;
   std::uint64_t answered_ms = 0;
 };

@@ -20,7 +20,8 @@ namespace {
 
 using EndsByZxid = std::map<Zxid, const EndReport*, std::greater<>>;
 
-// Every member applies the same ends, but only the leader that decided an expiry knows the last contact.
+// Every member applies the same session ends. Prefer the report of the leader that decided an expiry, because only it
+// knows when the client was last heard.
 EndsByZxid merge_ends(const Survey& survey) {
   EndsByZxid ends;
   for (const MemberAnswer& answer : survey.members) {
@@ -32,7 +33,7 @@ EndsByZxid merge_ends(const Survey& survey) {
   return ends;
 }
 
-// A connection to any other server than the last owner is not the session's last one.
+// Returns the session's latest reported connection, but only if it was to `owner`, the session's last server.
 const ClientReport* client_at(const Survey& survey, SessionId session, NodeId owner) {
   const ClientReport* client = latest_client(survey, session);
   return client != nullptr && client->server == owner ? client : nullptr;
@@ -82,8 +83,13 @@ void write_live(JsonWriter& json, const LiveSession& session, const ClientReport
   time_field(json, "connected_ms", known.opened_ms);
   time_field(json, "last_heard_ms", known.heard_ms);
   json.field("ephemeral_count", session.ephemeral_count);
-  client != nullptr ? json.field("watch_count", client->watch_count) : json.field("watch_count", nullptr);
-  client != nullptr ? json.field("packets", client->requests) : json.field("packets", nullptr);
+  if (client != nullptr) {
+    json.field("watch_count", client->watch_count);
+    json.field("packets", client->requests);
+  } else {
+    json.field("watch_count", nullptr);
+    json.field("packets", nullptr);
+  }
 }
 
 void write_end(JsonWriter& json, const Survey& survey, const EndReport& end, const Viewer& viewer) {
@@ -185,7 +191,7 @@ std::optional<JsonWriter> session_json(const Survey& survey, SessionId id, const
   survey_fields(json, survey);
   json.key("session").begin_object();
   for (const auto& [zxid, end] : merge_ends(survey)) {
-    if (end->session == id) {  // Even if this server has not applied it yet.
+    if (end->session == id) {  // Report the end even if this server has not applied it yet.
       write_end(json, survey, *end, viewer);
       return json;
     }

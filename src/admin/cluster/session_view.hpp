@@ -1,7 +1,7 @@
 #pragma once
 
-// The answers under /api/v1/sessions (docs/http-api.md). Which sessions exist is replicated state; their connections
-// and the stories of their ends are put together from the members' reports.
+// The answers under /api/v1/sessions (docs/http-api.md). The set of sessions is replicated state. Their connections,
+// and the reasons why they ended, are assembled from the members' reports.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +21,7 @@ struct LiveSession {
   std::uint32_t generation = 0;
   std::int32_t timeout_ms = 0;
   std::size_t ephemeral_count = 0;
-  std::vector<std::string> ephemerals = {};  // Some of them, for session_json().
+  std::vector<std::string> ephemerals = {};  // Some of the session's ephemeral paths, for session_json().
 };
 
 struct SessionPage {
@@ -31,9 +31,10 @@ struct SessionPage {
 };
 
 [[nodiscard]] JsonWriter sessions_json(const Survey& survey, const SessionPage& page, const Viewer& viewer);
-// At most `limit`, newest first.
+// Lists at most `limit` ended sessions, newest first.
 [[nodiscard]] JsonWriter ended_sessions_json(const Survey& survey, std::size_t limit, const Viewer& viewer);
-// `live` is the session as this server has it. nullopt: it has none, and no member remembers its end.
+// `live` is the session in this server's state, if it exists there. Returns nullopt if it does not and no member
+// remembers its end.
 [[nodiscard]] std::optional<JsonWriter> session_json(const Survey& survey, SessionId id,
                                                      const std::optional<LiveSession>& live, const Viewer& viewer);
 

@@ -21,7 +21,7 @@ std::string_view first_components(std::string_view path, std::uint64_t depth) {
   return path.substr(0, end);
 }
 
-// "10.0.0.1" of "10.0.0.1:4000", and "::1" of "[::1]:4000".
+// Strips the port, so that "10.0.0.1:4000" becomes "10.0.0.1" and "[::1]:4000" becomes "::1".
 std::string_view ip_in(std::string_view address) {
   const std::string_view host = address.substr(0, address.rfind(':'));
   return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
@@ -33,7 +33,7 @@ auto& sum_named(auto& sums, std::string_view name) {
   return found != sums.end() ? found->second : sums[std::string(name)];
 }
 
-// The cost decides between rows that the order finds equal.
+// Returns the sort key. The cost breaks ties.
 std::pair<std::uint64_t, std::uint64_t> rank_of(const RequestCounts& counts, TrafficOrder order) {
   constexpr std::uint64_t bytes_a_request = 1024;
   constexpr std::uint64_t requests_a_handshake = 10;

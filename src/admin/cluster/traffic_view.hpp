@@ -1,7 +1,7 @@
 #pragma once
 
-// The busiest paths, sessions, addresses, identities and operations: sums of the fronts' samples, and the answer of
-// /api/v1/traffic (docs/http-api.md).
+// Finds the busiest paths, sessions, addresses, identities and operations by summing the client loops' samples, and
+// writes the answer of /api/v1/traffic (docs/http-api.md).
 
 #include <cstddef>
 #include <cstdint>
@@ -16,22 +16,22 @@
 
 namespace quorate::admin {
 
-// What one sample is summed by.
+// The keys under which one sample is counted.
 struct TrafficKeys {
-  std::string_view path = {};  // Empty: it counts for no path.
+  std::string_view path = {};  // Empty if the sample has no path.
   SessionId session{};
   std::string_view operation = {};
   std::string_view ip = {};
-  std::string_view identities = {};  // See replica::ClientNames. It counts for each of them.
+  std::string_view identities = {};  // See replica::ClientNames. The sample is counted for each identity.
 };
 
-// Adds up samples, or the reports of several fronts or servers.
+// Adds up samples, or the reports of several client loops or servers.
 class TrafficSum {
  public:
-  // A path counts for its first `depth` components; 0: for itself.
+  // Counts the sample under the first `depth` components of its path, or under the whole path if `depth` is 0.
   void add(const TrafficKeys& keys, std::uint64_t depth, const RequestCounts& counts);
   void add(const TrafficReport& report);
-  // For a report that has no groups: counts its sessions for the addresses and identities of their clients.
+  // Derives the sums by address and identity from the report's sessions. Use it for a report that has no groups.
   void add_groups_of_sessions(const Report& report);
 
   [[nodiscard]] TrafficReport busiest(std::size_t rows, TrafficOrder order) const;

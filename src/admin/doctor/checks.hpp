@@ -17,9 +17,9 @@ void check_configuration(const Survey& survey, Diagnoses& findings);
 // Gaps in the members' journals.
 void check_history(const Survey& survey, Diagnoses& findings);
 
-// "server 1", or "servers 1, 2 and 3".
+// Returns a text such as "server 1" or "servers 1, 2 and 3".
 [[nodiscard]] std::string servers_text(const std::vector<NodeId>& servers);
-// "512 KiB" or "1.5 GiB".
+// Returns a text such as "512 KiB" or "1.5 GiB".
 [[nodiscard]] std::string bytes_text(std::uint64_t bytes);
 
 }  // namespace quorate::admin

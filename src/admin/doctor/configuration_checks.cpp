@@ -1,4 +1,4 @@
-// What the doctor finds in the members' certificates, ports, versions, settings and server lines.
+// The doctor's checks of the members' certificates, ports, versions, settings and server lines.
 
 #include <algorithm>
 #include <array>
@@ -35,7 +35,7 @@ void check_certificate(const MemberAnswer& answer, const CertificateReport& cert
   }
   const std::string when =
       has_expired ? "has expired" : (days < 2 ? "expires within 2 days" : fmt::format("expires in {} days", days));
-  // A trust store may hold old authorities that nobody uses any more.
+  // An expiry in a trust store is only a warning, because the store may hold old authorities that are no longer used.
   findings.push_back({days < 7 && !certificate.is_trusted ? critical : warning,
                       "certificate_expiry",
                       {answer.server},
@@ -71,7 +71,7 @@ void check_ports(const Survey& survey, Diagnoses& findings) {
   }
 }
 
-// "2000 on servers 1 and 2; 3000 on server 3". `odd` gets the servers outside the largest group.
+// Returns a text such as "2000 on servers 1 and 2; 3000 on server 3". `odd` gets the servers outside the largest group.
 std::string differences_text(const ServersByValue& groups, std::vector<NodeId>& odd) {
   const auto usual = std::ranges::max_element(groups, {}, [](const auto& group) { return group.second.size(); });
   std::string text;
@@ -101,8 +101,8 @@ void check_versions(const Survey& survey, Diagnoses& findings) {
   }
 }
 
-// An observer may keep the history alone, or for longer than the voters. But a secret is kept out only if all members
-// that record exclude it.
+// An observer's history settings may differ, because it may be the only member that keeps the history, or keep it
+// longer. But history.exclude must agree on all recording members, or an excluded secret is recorded somewhere.
 bool must_agree_on(const MemberAnswer& answer, const std::string& setting) {
   if (!setting.starts_with("history.")) {
     return true;
@@ -130,7 +130,8 @@ void check_old_zookeeper(const Survey& survey, Diagnoses& findings) {
   }
 }
 
-// A member lists every setting that it knows, so one that a release has added is compared only among those who have it.
+// A member reports every setting that it knows, so a new setting is compared only among the members whose release has
+// it.
 void check_settings(const Survey& survey, Diagnoses& findings) {
   std::map<std::string, ServersByValue> settings;
   for (const MemberAnswer& answer : survey.members) {

@@ -9,7 +9,8 @@
 
 namespace quorate::admin {
 
-// Whole sentences. `count` is the number of all znodes with high counters. The path is left out unless it is visible.
+// Both return whole sentences. `count` is the number of znodes with high counters. The path appears only if it is
+// visible.
 [[nodiscard]] std::string counter_problem(const tree::HighCounter& counter, std::size_t count);
 [[nodiscard]] std::string counter_remedy(const tree::HighCounter& counter);
 

@@ -105,7 +105,7 @@ void check_sizes(const LargeZnodes& large, Diagnoses& findings) {
 }
 
 void check_counters(const HighCounters& counters, Diagnoses& findings) {
-  bool has_hidden = false;  // One finding stands for all that the caller may not see.
+  bool has_hidden = false;  // All counters that the caller may not see share one finding.
   for (const tree::HighCounter& counter : counters.highest) {
     if (counter.is_visible || !std::exchange(has_hidden, true)) {
       findings.push_back({counter.creates >= tree::HighCounter::critical_from ? critical : warning,
@@ -151,7 +151,8 @@ void check_expiries(const Survey& survey, Diagnoses& findings) {
   }
 }
 
-// Only a note, because an operator has asked for it. It explains a slow client to whoever does not know of the cap.
+// A cap that delays clients is only a note, because an operator has set it. The note explains the slowness to users
+// unaware of the cap.
 void check_holds(const Survey& survey, Diagnoses& findings) {
   std::map<std::string, std::vector<NodeId>> servers_of_caps;
   for (const MemberAnswer& answer : survey.members) {

@@ -19,7 +19,7 @@ struct Diagnosis {
   enum class Severity : std::uint8_t { critical, warning, note };
 
   Severity severity = Severity::warning;
-  std::string_view id{};  // For scripts, such as "shared_host".
+  std::string_view id{};  // A stable name for scripts, such as "shared_host".
   std::vector<NodeId> servers{};
   std::string problem{};  // This and the next are whole sentences.
   std::string next_step{};
@@ -32,12 +32,12 @@ struct LargeZnodes {
 
   struct Kind {
     std::size_t count = 0;
-    std::string path{};  // Of the largest, as are the next two.
+    std::string path{};  // This field and the next two describe the largest znode.
     std::uint64_t bytes = 0;
     std::uint64_t children = 0;
   };
   Kind values{};
-  Kind directories{};  // By the size of the reply that lists the children.
+  Kind directories{};  // Measured by the size of the reply that lists the children.
   bool is_complete = true;
 };
 
@@ -47,10 +47,10 @@ struct HighCounters {
   std::size_t count = 0;
 };
 
-// The inquiry whose survey diagnose() needs.
+// Returns the inquiry to send to the members to get a survey for diagnose().
 [[nodiscard]] Inquiry doctor_inquiry();
 
-// Worst first.
+// Returns the findings, the most severe first.
 [[nodiscard]] Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters = {});
 [[nodiscard]] JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings);
 

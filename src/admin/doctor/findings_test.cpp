@@ -12,7 +12,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// Sound voters, each on a host of its own. Server 1 leads.
+// Returns a survey of healthy voters, each on its own host. Server 1 leads.
 Survey sound_survey(std::uint64_t voters) {
   Survey survey{.self = NodeId{1}, .time_ms = 1'000'000};
   for (std::uint64_t id = 1; id <= voters; ++id) {

@@ -1,4 +1,4 @@
-// What the doctor finds in the members' journals.
+// The doctor's checks of the members' history journals.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -26,7 +26,7 @@ std::int64_t first_missing_zxid(const HistoryReport& journal, std::int64_t zxid)
   return gap == journal.gaps.end() ? INT64_MAX : std::max(zxid, raw(gap->first));
 }
 
-// Clients go from server to server, so it is enough if the journals have the range between them.
+// Returns whether the journals together cover the gap. That is enough, because clients query one server after another.
 bool is_kept_elsewhere(const Survey& survey, const GapReport& gap) {
   for (std::int64_t zxid = raw(gap.first); zxid <= raw(gap.last);) {
     std::int64_t reached = zxid;
@@ -43,7 +43,7 @@ bool is_kept_elsewhere(const Survey& survey, const GapReport& gap) {
   return true;
 }
 
-// An hour is little time to notice a mistake and undo it.
+// A history of less than an hour is a warning, because that leaves little time to notice a mistake and undo it.
 void check_reach(const Survey& survey, Diagnoses& findings) {
   constexpr std::uint64_t hour_ms = 3'600'000;
   for (const MemberAnswer& answer : survey.members) {

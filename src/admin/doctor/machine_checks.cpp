@@ -1,4 +1,4 @@
-// What the doctor finds in the members' machines.
+// The doctor's checks of the members' machines.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -108,8 +108,8 @@ void check_flushes(const MemberAnswer& answer, Diagnoses& findings) {
   }
 }
 
-// A report was made between the question and the answer, so only a difference beyond that round trip is certain. The
-// clock in the middle counts as right.
+// Compares each clock with the median clock. A report was made at some time between the request and the answer, so only
+// a difference larger than that round trip is certain.
 void check_clocks(const Survey& survey, Diagnoses& findings) {
   constexpr std::int64_t difference_ms_min = 1000;
   struct Offset {
@@ -145,7 +145,7 @@ void check_clocks(const Survey& survey, Diagnoses& findings) {
   }
 }
 
-// The leader stamps the entries, so its view counts. That of another member serves if the leader has none.
+// Prefers the leader's report, because the leader timestamps the entries. Another member's report is the fallback.
 void check_cluster_time(const Survey& survey, Diagnoses& findings) {
   const TimeError* error = nullptr;
   for (const MemberAnswer& answer : survey.members) {
