@@ -1,7 +1,7 @@
 #pragma once
 
-// CallQueue holds the calls that no node has taken yet. It outlives the restarts of a member, and any thread may use
-// it. A call that ends here has had no effect.
+// CallQueue holds the user's calls until the node takes them. It outlives the restarts of a member, and any thread may
+// use it. A call that fails while it is still queued has had no effect.
 
 #include <array>
 #include <cstddef>
@@ -23,36 +23,41 @@ struct Call {
   enum class Kind : std::uint8_t { write, set_members, read, local_read, transfer, snapshot };
   Kind kind = Kind::write;
   std::string bytes{};  // The command, or the server lines.
-  NodeId target{};      // Of a transfer.
+  NodeId target{};      // The target of a leadership transfer.
   MonoTime deadline{};
-  const void* owner = nullptr;       // Names the call of a thread that waits for it.
-  Callback<std::string> on_reply{};  // A read has the other one.
+  const void* owner = nullptr;       // Identifies a blocking call, so that its caller can withdraw it.
+  Callback<std::string> on_reply{};  // Reads use `on_read` instead.
   Callback<const StateMachine*> on_read{};
 
   void fail(Error why) {
-    on_read ? on_read(std::unexpected(std::move(why))) : on_reply(std::unexpected(std::move(why)));
+    if (on_read) {
+      on_read(std::unexpected(std::move(why)));
+    } else {
+      on_reply(std::unexpected(std::move(why)));
+    }
   }
 };
 
 class CallQueue {
  public:
-  static constexpr std::size_t calls_max = 65536;  // In each lane.
+  static constexpr std::size_t calls_max = 65536;  // The limit for each lane.
 
   // Calls keep their order within a lane, and never wait for another lane.
   enum class Lane : std::uint8_t { writes, reads, local_reads, requests };
 
-  // One call is taken whatever its size.
+  // An empty queue accepts one call of any size.
   explicit CallQueue(std::size_t queued_bytes_max = 4 * bytes_max) : queued_bytes_max_(queued_bytes_max) {}
 
-  // Returns whether its lane was empty, so that the reader has to be woken. Errors: refused, if it is full or closed.
+  // Returns true if the call's lane was empty, so that the member's thread must be woken. Fails with Code::refused if
+  // the queue is full or closed.
   Result<bool> push(Call&& call);
-  // Offers the calls in order, and removes them while `take` returns true. It must not use the queue.
+  // Offers the calls to `take` in order, and removes them while it returns true. `take` must not use the queue.
   void take_while(Lane lane, const std::function<bool(Call&)>& take);
   // Refuses the calls whose deadline has passed, with this reason.
   void expire(MonoTime now, const std::function<std::string()>& reason);
-  // Removes this owner's call without its callback. False: it has been taken.
+  // Removes this owner's call without running its callback. Returns false if the call has already been taken.
   bool withdraw(const void* owner);
-  // Refuses all calls with this reason, now and from now on.
+  // Refuses all queued and future calls with this reason.
   void close(const std::string& reason);
   [[nodiscard]] bool empty() const;
   [[nodiscard]] bool has_writes() const;

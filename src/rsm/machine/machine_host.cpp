@@ -21,7 +21,7 @@ Folder::Folder(const std::filesystem::path& parent) {
   path_ = name;
 }
 
-// What cannot be removed is left to the next start.
+// If the removal fails, the next start cleans up.
 Folder::~Folder() {
   std::error_code ignored;
   std::filesystem::remove_all(path_, ignored);

@@ -1,8 +1,9 @@
 #pragma once
 
-// MachineHost is what a user's state machine needs besides the log: objects with their directories, a way for files
-// between those directories and the member's disk, and a place to save in the background. The defaults suit a real
-// disk. The simulator overrides them, because the user's files are real and the member's disk is not.
+// MachineHost provides what a user's state machine needs besides the log. It creates the state machines and their
+// directories, moves files between those directories and the member's disk, and runs background saves. The defaults
+// suit a real disk. The simulator overrides them, because there the user's files are real but the member's disk is
+// simulated.
 
 #include <filesystem>
 #include <memory>
@@ -30,10 +31,10 @@ class Folder {
   std::filesystem::path path_;
 };
 
-// An object of the user's, and the directories that last as long as it does.
+// A user's state machine, and the directories that live as long as it does.
 struct Instance {
   std::unique_ptr<Folder> directory;
-  std::unique_ptr<Folder> attachments;  // Of the snapshot that it has loaded.
+  std::unique_ptr<Folder> attachments;  // The files of the snapshot that it has loaded.
   std::unique_ptr<StateMachine> machine;
 };
 
@@ -48,12 +49,12 @@ class MachineHost {
   MachineHost(const MachineHost&) = delete;
   MachineHost& operator=(const MachineHost&) = delete;
 
-  // The state is on disk, and its snapshots may have attachments.
+  // Returns whether the state machine keeps its state on disk, so that its snapshots may have attachments.
   [[nodiscard]] bool has_files() const { return maker_.takes_directory; }
   // These pass on the exceptions of the user's code and of the file system.
   [[nodiscard]] std::shared_ptr<Instance> make_instance() const;
   [[nodiscard]] std::unique_ptr<Folder> make_folder() const { return std::make_unique<Folder>(scratch_); }
-  // Removes the folders that an earlier process has left. The caller has the lock of the member's directory.
+  // Removes the folders that an earlier process has left. The caller must hold the lock on the member's directory.
   void clear_scratch() const;
 
   // Replaces the paths of the user's files by paths on the member's disk.
@@ -62,7 +63,7 @@ class MachineHost {
   virtual quorate::Result<void> link_from_disk(const formats::AttachedFile& file, const std::filesystem::path& to);
   // Calls SaveJob::run(), by default at once.
   virtual void start(const std::shared_ptr<SaveJob>& job);
-  // Command::time for an entry's time.
+  // Converts an entry's time to the time that the user sees in Command::time.
   [[nodiscard]] virtual WallTime time_of_command(WallTime time) const { return time; }
 
  private:

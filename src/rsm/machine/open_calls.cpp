@@ -18,7 +18,7 @@ node::Caller caller_of(std::uint64_t number) {
 
 bool OpenCalls::take(Call& call, MonoTime now) {
   if (ended_writes_.size() + ended_reads_.size() >= CallQueue::calls_max) {
-    return false;  // The callbacks are slower than the calls.
+    return false;  // Back-pressure: too many callbacks are waiting to run.
   }
   if (call.kind == Call::Kind::local_read) {
     ended_reads_.emplace_back(std::move(call.on_read), std::nullopt);
@@ -41,7 +41,8 @@ bool OpenCalls::take(Call& call, MonoTime now) {
   }
   const std::uint64_t number = node_.writes().first_unapplied() + node_.writes().unapplied();
   const std::uint8_t kind = call.kind == Call::Kind::write ? formats::opaque_kind : set_members_kind;
-  ensure(node_.writes().enqueue(caller_of(number), kind, call.bytes) == number, "a stream has no gaps (R-715)");
+  ensure(node_.writes().enqueue(caller_of(number), kind, call.bytes) == number,
+         "a member's writes have consecutive numbers (R-715)");
   writes_.push_back(
       {.number = number, .in_flight = writes_.size() + 1, .deadline = call.deadline, .done = std::move(call.on_reply)});
   return true;
@@ -66,7 +67,7 @@ void OpenCalls::tick(MonoTime now) {
 void OpenCalls::expire(MonoTime now) {
   for (std::size_t position = 0; position < writes_.size(); ++position) {
     if (Write& write = writes_[position]; write.done && now >= write.deadline) {
-      node_.writes().withdraw(caller_of(write.number));  // The next leader does not get it.
+      node_.writes().withdraw(caller_of(write.number));  // Do not resend it to the next leader.
       end(write, error(Code::unknown, obstacle_()));
     }
   }
@@ -103,7 +104,7 @@ void OpenCalls::on_output(const node::Output& output, MonoTime now) {
   }
 }
 
-// The node's own commands have numbers in the same stream.
+// Returns nothing for the node's internal commands, which share the numbering with the user's writes.
 std::optional<OpenCalls::Write> OpenCalls::take_write(std::uint64_t number) {
   return !writes_.empty() && writes_.front().number == number ? std::optional(writes_.pop_front()) : std::nullopt;
 }

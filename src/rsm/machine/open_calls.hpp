@@ -20,23 +20,23 @@ namespace quorate::rsm {
 
 class OpenCalls {
  public:
-  // `obstacle` says why calls do not get on, as the reason for those that time out.
+  // `obstacle` returns why calls are making no progress. That text becomes the error of calls that time out.
   OpenCalls(node::Node& node, std::function<std::string()> obstacle)
       : node_(node), obstacle_(std::move(obstacle)), window_(node.core().config().timing.election_us) {}
 
-  // Passes the call to the node, or refuses it. False: it has to wait, and is unchanged.
+  // Passes the call to the node, or refuses it. Returns false, and leaves the call unchanged, if it has to wait.
   bool take(Call& call, MonoTime now);
   // Asks for one read barrier for all reads that need one, and ends the calls whose deadline has passed.
   void tick(MonoTime now);
   // Takes the read barriers that have passed or failed.
   void on_output(const node::Output& output, MonoTime now);
 
-  // This member's command with that number has been applied.
+  // Completes this member's command with this number, which has been applied.
   void answer(std::uint64_t number, Result<std::string> reply);
-  // It has begun a change of members, so its caller waits for end_change().
+  // Records that this command has started a membership change. Its caller now waits for end_change().
   void begin_change(std::uint64_t number);
   void end_change(Result<std::string> outcome);
-  // A snapshot has replaced the state, and may include commands of this member.
+  // Call this after a snapshot has replaced the state. The open writes that it covers end as unknown.
   void on_installed();
   // Ends all calls, because the node stops.
   void abandon(const std::string& reason);
@@ -44,19 +44,19 @@ class OpenCalls {
   [[nodiscard]] WriteWindow& window() { return window_; }
   [[nodiscard]] bool has_writes() const { return !writes_.empty() || !ended_writes_.empty(); }
   [[nodiscard]] bool has_callbacks() const { return !ended_writes_.empty() || !ended_reads_.empty(); }
-  // Runs the callback of one call that has ended. It may make new calls.
+  // Runs the callback of one completed call. The callback may make new calls.
   void deliver_one(const StateMachine& machine);
   [[nodiscard]] bool empty() const { return writes_.empty() && reads_.empty() && !change_; }
 
  private:
   struct Write {
-    std::uint64_t number = 0;   // In this member's stream.
-    std::size_t in_flight = 0;  // When it was sent, itself included.
+    std::uint64_t number = 0;   // Its sequence number among this member's writes.
+    std::size_t in_flight = 0;  // How many writes were in flight when it was sent, including itself.
     MonoTime deadline{};
     Callback<std::string> done;  // Empty once the deadline has passed.
   };
   struct Read {
-    std::uint64_t barrier = 0;  // 0: none has been asked for.
+    std::uint64_t barrier = 0;  // 0 until a read barrier has been requested.
     MonoTime deadline{};
     Callback<const StateMachine*> done;
   };
@@ -70,11 +70,11 @@ class OpenCalls {
   node::Node& node_;
   std::function<std::string()> obstacle_;
   WriteWindow window_;
-  Ring<Write> writes_;           // By number.
+  Ring<Write> writes_;           // Sorted by number.
   std::optional<Write> change_;  // The caller of the pending change of members.
   std::vector<Read> reads_;
   std::uint64_t last_barrier_ = 0;
-  MonoTime next_barrier_{};  // Not before this, after a refusal.
+  MonoTime next_barrier_{};  // The earliest time to retry after a refused barrier.
   MonoTime next_expiry_{};
   std::deque<std::pair<Callback<std::string>, Result<std::string>>> ended_writes_;
   std::deque<std::pair<Callback<const StateMachine*>, std::optional<Error>>> ended_reads_;

@@ -13,7 +13,8 @@ namespace quorate::rsm {
 namespace {
 
 constexpr std::int64_t waiting_expiry_ms = 10;
-constexpr std::uint64_t saved_bytes_an_entry = 256;  // Saving so many costs about as much as applying one entry.
+// Saving this many bytes costs about as much as applying one entry.
+constexpr std::uint64_t saved_bytes_an_entry = 256;
 
 }  // namespace
 
@@ -97,7 +98,7 @@ bool ReplicatedMachine::is_voter() const {
          member->incarnation_high == own.incarnation.value_or(raft::Incarnation{}).high;
 }
 
-// Without a majority nobody knows which state is right, so no member can heal itself.
+// If no majority agrees on a digest, the correct state is unknown, so the member fails instead of resyncing.
 void ReplicatedMachine::notice_failure() {
   if (const std::optional<Index> disputed = node_.stats().disputed_at; disputed && !failure_) {
     failure_ = fmt::format(
@@ -235,8 +236,8 @@ void ReplicatedMachine::complete_header(formats::SnapshotHeader& header) const {
   header.extensions = header_extensions;
   if (host_.has_files()) {
     header.version = formats::snapshot_version_with_attachments;
-    header.feature_level =
-        std::max(header.feature_level, formats::attachments_level);  // A rescue does not wait for it.
+    // A rescue writes a snapshot without waiting for the feature level to rise.
+    header.feature_level = std::max(header.feature_level, formats::attachments_level);
   }
 }
 

@@ -27,7 +27,8 @@ class ReplicatedMachine final : private node::Application {
   ReplicatedMachine(MachineHost& host, LoadedState& loaded, const node::NodeConfig& config, node::StoredLog stored,
                     Prng prng, Observer observer = nullptr);
 
-  // Once a turn, before the node's output is taken: takes the calls that can go on, and expires those that are late.
+  // Takes the queued calls that can proceed, and fails those that have timed out. Call this once per loop iteration,
+  // before taking the node's output.
   void take_calls(CallQueue& waiting, MonoTime now);
   // These run the callbacks of the calls that have ended: all of them, or the next one.
   void deliver() {
@@ -43,15 +44,15 @@ class ReplicatedMachine final : private node::Application {
   [[nodiscard]] const OpenCalls& calls() const { return calls_; }
   [[nodiscard]] StateSaver& saver() { return saver_; }
   [[nodiscard]] const StateMachine& machine() const { return *machine_; }
-  // This member's log says that it has been removed, or it has no leader and a peer has said so.
+  // Returns true if this member's log shows its removal, or if it has no leader and a peer has reported its removal.
   [[nodiscard]] bool is_removed() const;
   void note_removal_by_peer() { is_removed_by_peer_ = true; }
-  // Its snapshots would have attachments, which some member is not known to understand.
+  // Returns true if snapshots would have attachments, but not all members are known to support them yet.
   [[nodiscard]] bool awaits_feature_level() const;
   [[nodiscard]] bool is_serving() const;
-  // It has caught up, and its own data directory has a vote.
+  // Returns true if this member has caught up, and is a voter with its current data directory.
   [[nodiscard]] bool is_voter() const;
-  // The user's code has failed, or the members' states differ. Nothing may be applied or read any more.
+  // Is set if the user's code has failed or the members' states differ. After that, nothing may be applied or read.
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
 
  private:
@@ -78,15 +79,16 @@ class ReplicatedMachine final : private node::Application {
   void install(const formats::SnapshotHeader& header, node::DetachedState& state) override;
 
   MachineHost& host_;
-  const bool is_memory_limited_;  // The log may not grow as large as the state.
+  const bool is_memory_limited_;  // If set, the log is not allowed to grow as large as the state.
   LoadedState state_;
   StateSaver saver_{host_};
-  formats::AttachedFiles attached_;  // From the last step of a snapshot until they are taken.
-  StateMachine* machine_;            // That of `state_`.
+  formats::AttachedFiles attached_;  // Held from a snapshot's last step until take_attachments().
+  StateMachine* machine_;            // Points into `state_`.
   Observer observer_;
   std::optional<std::string> failure_;
   mutable std::mutex refusal_mutex_;
-  mutable std::optional<std::string> refusal_;  // Of the leader's snapshot, by the user's load() on a disk thread.
+  // Why the user's load() refused the leader's snapshot. A disk thread sets it.
+  mutable std::optional<std::string> refusal_;
   node::Node node_;
   OpenCalls calls_{node_, [this] { return obstacle(); }};
   MonoTime next_expiry_{};

@@ -20,11 +20,12 @@ namespace quorate::rsm {
 
 class SaveJob {
  public:
-  // It keeps `instance` until the view is gone, because the view may refer to it.
+  // The job keeps `instance` alive until the view is destroyed, because the view may refer to it.
   SaveJob(const MachineHost& host, std::shared_ptr<Instance> instance, std::unique_ptr<FrozenState> view, WallTime time)
       : host_(host), time_(time), instance_(std::move(instance)), view_(std::move(view)) {}
 
-  // On the saving thread. It waits while `batches_max` are queued, and calls `on_news` after each change of the queue.
+  // Runs on the saving thread. It blocks while `batches_max` batches are queued, and calls `on_news` after each change
+  // of the queue.
   void run(std::size_t batches_max, const std::function<void()>& on_news);
 
   // ---- On the member's thread.
@@ -33,9 +34,9 @@ class SaveJob {
   [[nodiscard]] bool has_news() const;
   // Blocks until has_news().
   void await_news();
-  // The rest of the records is thrown away.
+  // Discards the remaining records.
   void abandon();
-  // The view is gone.
+  // Returns true once the save has finished and the view is destroyed.
   [[nodiscard]] bool has_ended() const { return has_ended_; }
 
  private:

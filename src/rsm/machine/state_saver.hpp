@@ -1,7 +1,7 @@
 #pragma once
 
-// StateSaver makes the items and attachments of one snapshot at a time: from a frozen view in the background if the
-// state machine offers one, and otherwise at once.
+// StateSaver produces the items and attachments of one snapshot at a time. If the state machine offers a frozen view,
+// that is saved in the background. Otherwise the state is saved synchronously.
 
 #include <memory>
 #include <optional>
@@ -17,14 +17,14 @@ class StateSaver {
   StateSaver(const StateSaver&) = delete;
   StateSaver& operator=(const StateSaver&) = delete;
 
-  // An abandoned view may still be in its save().
+  // Returns true while a view's save() is running, even if that snapshot was abandoned.
   [[nodiscard]] bool is_busy() const { return job_ && !job_->has_ended(); }
   void begin(const std::shared_ptr<Instance>& instance, WallTime time, formats::ItemWriter write);
   // Writes some more items. Returns the outcome after the last one.
   std::optional<quorate::Result<SavedState>> step();
   // Whether step() would find nothing to do.
   [[nodiscard]] bool is_waiting() const { return write_ && job_ && !job_->has_news(); }
-  // From now on step() waits for the background, because its caller has nothing else to do.
+  // Makes step() block until the background job has output, for callers that have nothing else to do.
   void block() { blocks_ = true; }
   void abandon();
 

@@ -97,7 +97,7 @@ class ItemRecordWriter final : public RecordWriter {
     write_(item_);
   }
 
-  // The user may remove the file before the snapshot's thread comes to it, so it is linked into a folder at once.
+  // Links the file into a folder at once, because the user may remove it before the snapshot thread gets to it.
   void attach(const std::filesystem::path& file) override {
     if (!host_.has_files()) {
       return mistake.note("attached a file, which needs a factory that takes a directory");
@@ -136,7 +136,7 @@ class ItemRecordWriter final : public RecordWriter {
   std::string item_;
 };
 
-// It holds one block at a time. After an error of the disk it is at its end.
+// Reads records with one block in memory at a time. After a disk error, at_end() is true.
 class BlockRecordReader final : public RecordReader {
  public:
   explicit BlockRecordReader(const formats::SnapshotContents& contents) : contents_(contents) { fetch(); }

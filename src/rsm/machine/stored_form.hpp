@@ -20,45 +20,45 @@ namespace quorate::rsm {
 
 extern const formats::ContentFormat content_format;
 
-// The body is the server lines of the new members. A user's command has formats::opaque_kind.
+// The kind of a membership change, whose body is the new server lines. A user's command has formats::opaque_kind.
 inline constexpr std::uint8_t set_members_kind = 14;
-// The payload of the no-op that starts a term, and the extensions of a snapshot's header. The server's formats have
-// neither, so it refuses such data as that of a newer version and does not take it for damage.
+// The payload of the no-op that starts a term, and the extensions of a snapshot's header. The Quorate server knows
+// neither value, so it refuses a library's data as a newer version instead of treating it as damaged.
 inline constexpr std::string_view term_start_payload = "\xF1";
 inline constexpr std::string_view header_extensions = "\x64\x01\x01";
 
-// What the exception says that is being handled.
+// Returns the message of the exception that is currently being handled.
 [[nodiscard]] std::string describe_exception();
 
 struct SavedState {
-  std::uint64_t bytes = 0;  // Of the items.
+  std::uint64_t bytes = 0;  // The total size of the items.
   formats::AttachedFiles attached = {};
 };
 
-// Has `save` write the items of a snapshot. Fails if it throws, or breaks a rule of RecordWriter.
+// Calls `save` to write the items of a snapshot. Fails if it throws, or breaks a rule of RecordWriter.
 quorate::Result<SavedState> save_state(const MachineHost& host, const std::function<void(RecordWriter&)>& save,
                                        WallTime time, const formats::ItemWriter& write,
                                        const std::atomic<bool>* is_abandoned = nullptr);
 
-// A state that is not in use. It is empty until its sink has taken a whole snapshot.
+// Holds a state machine that is loaded from a snapshot. It is empty until its sink has received the whole snapshot.
 class LoadedState final : public node::DetachedState {
  public:
   using OnRefusal = std::function<void(const std::string& why)>;
 
-  // If the user's load() fails, the checksums have held, so no repair would help. The sink's error is then
-  // `unsupported`, and `on_refusal` is called on the loading thread.
+  // If the user's load() fails, the sink returns `unsupported` and calls `on_refusal` on the loading thread. That is
+  // not treated as damage, because the checksums were correct and no repair would help.
   explicit LoadedState(MachineHost& host, OnRefusal on_refusal = nullptr)
       : host_(host), on_refusal_(std::move(on_refusal)) {}
 
   [[nodiscard]] formats::SnapshotSink sink() override;
 
-  // These make the empty state if none was loaded, and pass on the exceptions of that.
+  // These create an empty state if none was loaded, and pass on any exception from creating it.
   [[nodiscard]] const std::shared_ptr<Instance>& instance();
   [[nodiscard]] StateMachine& machine() { return *instance()->machine; }
   void swap(LoadedState& other) noexcept;
 
-  WallTime time{};          // Of the last applied entry.
-  std::uint64_t bytes = 0;  // Of the latest snapshot.
+  WallTime time{};          // The time of the last applied entry.
+  std::uint64_t bytes = 0;  // The size of the latest snapshot.
 
  private:
   quorate::Result<void> load(const formats::SnapshotContents& contents);

@@ -12,7 +12,7 @@ namespace quorate::rsm {
 
 namespace {
 
-// The name and its checksum, so that damage can be told from another name.
+// Returns the file's contents. The checksum distinguishes a damaged file from another application's name.
 std::string claim_of(std::string_view application) {
   return fmt::format("{}\n{:016x}\n", application, checksum(application));
 }

@@ -11,11 +11,13 @@ namespace quorate::rsm {
 
 inline constexpr const char* application_file = "application";
 
-// Whether the file names this application. False: it is damaged or missing. Errors: refused if it names another one.
+// Returns true if the file names this application, and false if it is damaged or missing. Fails with ErrorCode::refused
+// if it names another application.
 quorate::Result<bool> read_claim(storage::Disk& disk, const std::string& directory, const std::string& application);
 quorate::Result<void> write_claim(storage::Disk& disk, const std::string& directory, const std::string& application);
-// Makes the directory if it is missing, and writes the file before anything else. Returns false if the directory has an
-// identity, and the file is damaged or missing: the recovery then shows whether the data is a member's or a server's.
+// Creates the directory if necessary, and writes the file before any other. Returns false if the directory already has
+// an identity but the file is damaged or missing. Recovery then shows whether the data belongs to a library member or
+// to a Quorate server.
 quorate::Result<bool> claim_directory(storage::Disk& disk, const std::string& directory,
                                       const std::string& application);
 

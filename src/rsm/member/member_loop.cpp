@@ -14,7 +14,7 @@ namespace quorate::rsm {
 
 namespace {
 
-constexpr std::int64_t busy_wait_ms = 10;  // While calls are open, whose deadlines must be noticed.
+constexpr std::int64_t busy_wait_ms = 10;  // The longest wait while calls are open, so that their timeouts are noticed.
 constexpr std::int64_t idle_wait_ms = 500;
 
 node::NodeConfig with_identity(node::NodeConfig config, const storage::Identity& identity) {
@@ -164,7 +164,7 @@ void MemberLoop::deliver(MonoTime until) {
   }
 }
 
-// It precedes the callbacks, so that a caller finds its own call's effect in the status.
+// This runs before the callbacks, so that a caller sees the effect of its own call in the status.
 void MemberLoop::publish() {
   shared_.status.update([this](Status& status) {
     status.is_serving = machine_.is_serving();
@@ -192,7 +192,8 @@ void MemberLoop::publish_refusal() {
     refusal = "going on could leave two groups: " + *refusal +
               ". Open the absent members, or list the group's real members in Options::members";
   } else if (has_files_ && node_.core().log().last().index == Index{}) {
-    // One bad file is enough for that, and the others are still there.
+    // One damaged attachment makes a whole snapshot unusable. Do not discard the state, because its other files are
+    // still there.
     refusal =
         "this member has no usable snapshot, so the group would go on with the empty state. Put back a copy of the "
         "file "

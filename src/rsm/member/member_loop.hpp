@@ -1,7 +1,7 @@
 #pragma once
 
-// MemberLoop is a member between one start and the next. It waits for events, and runs a host::Member whose application
-// is the user's state machine and the calls to it.
+// MemberLoop is a member's event loop, from one start until it stops or restarts. It runs a host::Member whose
+// application is the user's state machine and the calls to it.
 
 #include <atomic>
 #include <memory>
@@ -22,12 +22,12 @@
 
 namespace quorate::rsm {
 
-// What a member's thread shares with its callers, through all its starts.
+// The state that a member's thread shares with the calling threads. It survives restarts.
 struct Shared {
   explicit Shared(const Settings& settings) : calls(settings.queued_bytes_max), status(settings) {}
 
   CallQueue calls;
-  net::Waker waker;  // For new calls, saved records and a stop.
+  net::Waker waker;  // Wakes the loop for new calls, saved records and a stop.
   std::atomic<bool> must_stop = false;
   std::atomic<bool> accepts_loss = false;
   StatusBoard status;
@@ -80,8 +80,8 @@ class MemberLoop final : private host::MemberApplication {
   std::optional<raft::LogId> published_members_;
   std::vector<net::Ready> ready_;
   std::vector<host::Task> tasks_;
-  bool has_entries_left_ = false;  // The last turn had no time to apply them.
-  bool has_new_room_ = false;      // Applying may have made room for the writes that wait.
+  bool has_entries_left_ = false;  // The last iteration ran out of time before applying all entries.
+  bool has_new_room_ = false;      // Applying may have made room in the write window for queued writes.
   bool was_removed_ = false;
   std::uint64_t ticks_without_level_ = 0;
 };

@@ -17,7 +17,7 @@ class MemberRequests {
   MemberRequests(host::Member& member, host::Snapshotter& snapshotter, ReplicatedMachine& machine)
       : member_(member), snapshotter_(snapshotter), machine_(machine) {}
 
-  // Begins the call. False: too many are open, and it is unchanged.
+  // Starts the call. Returns false, and leaves the call unchanged, if too many are open.
   bool take(Call& call);
   [[nodiscard]] bool empty() const { return open_.empty(); }
   [[nodiscard]] bool wants_snapshot() const;
@@ -29,8 +29,8 @@ class MemberRequests {
  private:
   struct Request {
     Call call;
-    Index index{};  // A snapshot has to reach it.
-    Term term{};    // In which a transfer began.
+    Index index{};  // The index that a requested snapshot must cover.
+    Term term{};    // The term in which a transfer began.
     std::optional<Result<std::string>> outcome{};
   };
 

@@ -29,7 +29,7 @@ Timeout bounded(Timeout timeout) {
 
 thread_local const Runner* running_here = nullptr;
 
-// The program's signals go to the program's threads. The disk threads inherit this mask.
+// Blocks signals on this thread, so that they go to the program's own threads. The disk threads inherit the mask.
 void block_signals() {
   sigset_t signals;
   sigfillset(&signals);
@@ -81,7 +81,7 @@ Result<void> Runner::submit(Call&& call, Timeout timeout) {
   return {};
 }
 
-// The member's thread knows best why a call has timed out, so it gets a moment to say that.
+// Waits a little longer than the timeout, so that the member's thread can report the exact reason for it.
 Result<std::string> Runner::await(Call&& call, Timeout timeout, const Waiter::Reader* reader) {
   constexpr Timeout grace{30};
   if (is_own_thread()) {
@@ -115,7 +115,8 @@ void Runner::run() {
   try {
     outcome = serve();
   } catch (...) {
-    outcome = error(Code::failed, describe_exception());  // A constructor of the user's, or no thread is left.
+    // A user's constructor has thrown, or a thread could not be started.
+    outcome = error(Code::failed, describe_exception());
   }
   if (!outcome && is_open_ && !shared_.must_stop) {
     settings_.start.logger.error("the member has stopped: " + outcome.error().message);

@@ -15,16 +15,16 @@ class Runner {
  public:
   Runner(Settings settings, Maker maker) : settings_(std::move(settings)), maker_(std::move(maker)) {}
 
-  // Returns once the first start has succeeded, has failed, or depends on the other members.
+  // Returns once the first start has succeeded, has failed, or has begun to wait for the other members.
   static Result<std::shared_ptr<Runner>> start(Settings settings, Maker maker);
-  // Waits for the thread to end, unless that is the caller.
+  // Stops the member and waits for its thread to end, unless it is called on that thread.
   void stop();
 
-  // Sets the call's deadline. Errors: refused.
+  // Sets the call's deadline and queues it. Fails with Code::refused if the queue is full or closed.
   Result<void> submit(Call&& call, Timeout timeout);
-  // Submits a call that has no callback yet, and waits for its result. `reader` is that of a read.
+  // Submits a call that has no callback yet, and waits for its result. For a read, `reader` is the function to run.
   Result<std::string> await(Call&& call, Timeout timeout, const Waiter::Reader* reader = nullptr);
-  // With an empty directory it would found a group of one.
+  // Returns whether this member, given an empty directory, would bootstrap a group of one.
   [[nodiscard]] bool may_found_alone() const {
     return settings_.peers.cluster.servers.size() == 1 && !settings_.peers.cluster.only_joins;
   }
@@ -40,7 +40,7 @@ class Runner {
   const Maker maker_;
   Shared shared_{settings_};
   Waiter opening_;
-  bool is_open_ = false;  // The first start has been announced.
+  bool is_open_ = false;  // The result of the first start has been reported to start().
   std::thread thread_;
 };
 

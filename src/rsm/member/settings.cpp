@@ -93,7 +93,8 @@ node::NodeConfig node_config_of(const Options& options, const host::ClusterOptio
   timing.catch_up_us = std::max(timing.catch_up_us, 2 * timing.election_us);
   config.snapshot_entries_grow = options.snapshot_commands == 0;
   config.snapshot_entries = config.snapshot_entries_grow ? config.snapshot_entries : options.snapshot_commands;
-  // The queue of waiting calls gets half of the memory. The usual size gives the core's own limits.
+  // The queue of waiting calls gets half of the memory. With the default size, these fractions equal the Raft core's
+  // default limits.
   const std::size_t memory = command_memory_of(options);
   raft::Limits& limits = config.raft.limits;
   limits.backlog_bytes_max = memory / 4;
@@ -144,7 +145,7 @@ Members members_of(const node::ServerList& lines) {
 }
 
 Result<Settings> settings_of(const Options& options) {
-  // One that joins lists the present members and the new ones.
+  // A joining member lists both the current members and the new ones, so its list may be twice as long.
   Result<node::ServerList> lines = lines_of(options.members, options.joins ? 2 * members_max : members_max);
   if (const Result<void> checked = check_options(options); !lines || !checked) {
     return std::unexpected(lines ? checked.error() : lines.error());
@@ -165,7 +166,7 @@ Result<Settings> settings_of(const Options& options) {
   cluster.election_ms = options.election_timeout.count();
   cluster.heartbeat_ms = cluster.election_ms / 10;
   const host::Logger logger = logger_of(options);
-  std::error_code ignored;  // The program may change its working directory later.
+  std::error_code ignored;  // The path is made absolute, because the program may change its working directory.
   const std::string directory = std::filesystem::absolute(options.directory, ignored).string();
   return Settings{.application = options.application,
                   .start = {.format = &content_format,

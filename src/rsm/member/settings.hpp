@@ -1,6 +1,6 @@
 #pragma once
 
-// Turns a user's Options into those of the host and the node, and refuses what makes no sense.
+// Validates a user's Options, and converts them to the settings of the host and the node.
 
 #include <cstddef>
 #include <functional>
@@ -24,13 +24,13 @@ struct Settings {
   host::StartOptions start;
   host::PeerOptions peers;
   host::StorageOptions storage;
-  node::NodeConfig node;  // Without the identity, which the directory holds.
+  node::NodeConfig node;  // Lacks the identity, which is read from the data directory.
   std::optional<net::HostPort> listen_address;
   std::size_t queued_bytes_max = 0;
   std::function<void(const Status&)> on_status;
 };
 
-// Errors: invalid.
+// These two fail with Code::invalid if their input is not valid.
 [[nodiscard]] Result<Settings> settings_of(const Options& options);
 [[nodiscard]] Result<node::ServerList> lines_of(const Members& members, std::size_t count_max = members_max);
 [[nodiscard]] Members members_of(const node::ServerList& lines);

@@ -1,6 +1,6 @@
 #pragma once
 
-// StatusBoard holds a member's Status for its callers, and tells the log and Options::on_status of the changes. Only
+// StatusBoard holds a member's Status for its callers, and reports changes to the log and to Options::on_status. Only
 // the member's thread changes it.
 
 #include <functional>
@@ -16,7 +16,8 @@ class StatusBoard {
   explicit StatusBoard(const Settings& settings) : settings_(settings) {}
 
   [[nodiscard]] Status get() const;
-  // `change` returns true if it has changed the members, which are not compared.
+  // `change` must return true if it has changed Status::members. Changes of the other reported fields are detected
+  // here.
   void update(const std::function<bool(Status&)>& change);
 
  private:

@@ -13,7 +13,7 @@ namespace quorate::rsm {
 
 class ThreadedHost final : public MachineHost {
  public:
-  // `wake` is called on that thread when there are records. The destructor waits for a save() that is running.
+  // `wake` is called on the saving thread when records are ready. The destructor waits for a running save().
   ThreadedHost(Maker maker, const std::filesystem::path& directory, std::function<void()> wake)
       : MachineHost(std::move(maker), directory / "scratch"), wake_(std::move(wake)) {}
 

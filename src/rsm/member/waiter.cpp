@@ -5,13 +5,14 @@
 
 namespace quorate::rsm {
 
-// The last owner thereby sees all that the other one has done.
+// Taking the lock makes everything that the other thread has done visible to the destroying thread.
 Waiter::~Waiter() {
   const std::scoped_lock lock(mutex_);
 }
 
 void Waiter::attach(Call& call, const Reader* reader) {
-  // A member that an exception stops destroys its callbacks without calling them.
+  // If an exception stops the member, callbacks are destroyed without being called. This deleter still wakes the
+  // waiter.
   const auto on_drop = [self = shared_from_this()](Waiter* /*same*/) {
     self->finish(error(Code::unknown, "the member has stopped, because a callback threw"));
   };

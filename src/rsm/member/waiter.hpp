@@ -2,8 +2,8 @@
 
 // Waiter lets a thread wait for the callback of its call, and stop waiting at a deadline.
 //
-// All that the two threads share is behind one mutex. A program's ThreadSanitizer sees that even in a library which was
-// built without it, whereas it does not see the atomics of a future or a shared_ptr.
+// One mutex guards everything that the two threads share. ThreadSanitizer in a user's program sees a mutex even if this
+// library was built without it, but would not see the atomics inside a future or a shared_ptr.
 
 #include <chrono>
 #include <condition_variable>
@@ -28,9 +28,10 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
 
-  // Sets the call's callback. `reader` is that of a read. It is not called after wait() has returned.
+  // Sets the call's callback. For a read, `reader` is the function to run. It is never called after wait() has
+  // returned.
   void attach(Call& call, const Reader* reader);
-  // The first result counts.
+  // Only the first result is kept.
   void finish(Result<std::string> result);
   // Returns nothing if there is no result in time, and throws what the reader threw.
   std::optional<Result<std::string>> wait(std::chrono::milliseconds timeout);
@@ -40,7 +41,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
 
   std::mutex mutex_;
   std::condition_variable finished_;
-  bool is_over_ = false;  // There is a result, or nobody waits any more.
+  bool is_over_ = false;  // There is a result, or the caller has stopped waiting.
   std::optional<Result<std::string>> result_;
   std::exception_ptr thrown_;
 };

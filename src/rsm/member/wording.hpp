@@ -1,7 +1,7 @@
 #pragma once
 
-// The code that a member shares with the server advises the server's operators. This puts the library's options and
-// calls in place of the server's files and commands.
+// Messages from code that is shared with the server mention the server's files and commands. This replaces them with
+// the library's options and calls.
 
 #include <string>
 #include <string_view>

@@ -1,7 +1,7 @@
 #pragma once
 
-// RunStore is a small log-structured store for the tests of states on disk. A command "KEY VALUE" sets a key, and its
-// reply is the former value. Every fifth one writes an immutable file, and four files are merged into one.
+// RunStore is a small log-structured store for testing states on disk. A command "KEY VALUE" sets a key, and its reply
+// is the former value. Every fifth command writes an immutable file, and four files are merged into one.
 
 #include <cstdint>
 #include <filesystem>
@@ -90,7 +90,7 @@ class RunStore : public StateMachine {
   [[nodiscard]] const Runs& runs() const { return runs_; }
 
  private:
-  // Each object counts from 1, so equal names do not mean equal files.
+  // Each store numbers its files from 1, so files with equal names may differ.
   std::filesystem::path next_path() { return directory_ / ("run-" + std::to_string(++files_)); }
 
   void write_run() {
@@ -107,7 +107,7 @@ class RunStore : public StateMachine {
 
   std::filesystem::path directory_;
   Values values_;
-  Values recent_;  // In no file yet.
+  Values recent_;  // The values that are not in any file yet.
   Runs runs_;
   int commands_ = 0;
   int files_ = 0;

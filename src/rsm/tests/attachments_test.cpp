@@ -67,7 +67,8 @@ class Machine {
 
   bool purge() { return storage::SnapshotKeeper(*directory).purge(1).has_value(); }
 
-  // The last step is the log's. `between` is called after each part.
+  // Fetches and installs the other machine's snapshot. A real member's log does the final rename. `between` is called
+  // after each part.
   bool fetch_from(Machine& other, std::size_t part_bytes, const std::function<void()>& between = [] {}) {
     storage::SnapshotSender sender(*other.directory);
     storage::SnapshotReceiver receiver(*directory);
@@ -86,7 +87,7 @@ class Machine {
            disk.sync_directory(directory->snapshot_directory());
   }
 
-  // Every snapshot has to be whole, and no other attachment may be there.
+  // Returns the snapshots, after checking that each is complete and that no stray attachment exists.
   std::set<std::uint64_t> whole_snapshots() {
     std::set<std::uint64_t> whole;
     std::size_t attachments = 0;

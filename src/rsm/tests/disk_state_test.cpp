@@ -32,7 +32,7 @@ class DiskGroup : public Group {
       open_store(options(id, list({1, 2, 3})));
     }
   }
-  // The values are large, so that the first segment of the log goes.
+  // The values are large, so that the first segment of the log is released.
   void fill(std::uint32_t id, int first, int count) {
     for (int key = first; key < first + count; ++key) {
       ASSERT_TRUE(stores_.at(id).write(fmt::format("key{} {}", key, std::string(30'000, 'v')), 60s));
@@ -95,7 +95,7 @@ TEST_F(DiskGroup, damage_that_nobody_can_repair_is_named_and_a_copy_of_the_file_
   const RunStore::Values values = values_at(1);
   stores_.clear();
   const auto flip_all = [this](std::uint32_t id) {
-    std::set<std::uintmax_t> sizes;  // They tell the files apart, of which each has several names.
+    std::set<std::uintmax_t> sizes;  // Each file has several hard links, so files are identified by size.
     for (const std::filesystem::path& path : attachments_of(id)) {
       if (sizes.insert(std::filesystem::file_size(path)).second) {
         std::fstream file(path, std::ios::in | std::ios::out);
@@ -146,7 +146,7 @@ TEST_F(DiskGroup, a_rescued_member_founds_a_group_with_all_that_it_had) {  // R-
   EXPECT_TRUE(values_at(2) == values) << "the old directories are unchanged";
 }
 
-// Its views write records until the test lets them end.
+// A state machine whose frozen views write records until they are abandoned.
 struct Endless : Lines {
   struct View final : FrozenState {
     explicit View(const Endless& endless) : owner(endless) {}

@@ -65,7 +65,7 @@ TEST_F(Group, a_leader_that_is_closed_hands_over) {  // R-505
   EXPECT_TRUE(becomes_true([&] { return at(3 - before.leader).status().term > before.term; }));
 }
 
-// The member serves its peers and runs its callbacks in the same turn, so a callback shows when a turn has ended.
+// Each loop iteration serves the peers and then runs the callbacks, so a callback marks the end of an iteration.
 TEST_F(Group, a_slow_apply_ends_the_turn_after_one_command) {
   open_all(list({1}));
   write_many(1, 1);
@@ -91,7 +91,7 @@ TEST_F(Group, slow_callbacks_do_not_keep_the_member_from_its_other_work) {
   std::atomic<int> called = 0;
   std::atomic<int> called_before_write = callbacks;
   std::uint64_t applied = 0;
-  // The first callback starts a write. The callbacks are slow until a turn between two of them has applied it.
+  // The first callback starts a write. The callbacks stay slow until the member has applied it between two of them.
   const auto on_read = [&](const Result<const Lines*>& /*state*/) {
     if (called == 0) {
       applied = at(1).status().applied;
@@ -104,7 +104,7 @@ TEST_F(Group, slow_callbacks_do_not_keep_the_member_from_its_other_work) {
     }
     ++called;
   };
-  // While this read runs on the member's thread, the others can only queue up, so they end together.
+  // While this read runs on the member's thread, the other reads can only queue up, so they complete together.
   const auto queue_reads = [&](const Lines& /*state*/) {
     for (int each = 0; each < callbacks; ++each) {
       EXPECT_TRUE(at(1).read_async(on_read, 60s));

@@ -161,7 +161,8 @@ TEST(Simulate, finds_an_unsaved_field_behind_a_long_lease) {
   EXPECT_THAT(failure_of<Job>(), ::testing::HasSubstr("given up"));
 }
 
-// Only a member that goes on after a load has a stale copy; the check that reloads before each command does not.
+// This bug appears only in a member that keeps running after a load, so the check that reloads before each command
+// cannot find it.
 TEST(Simulate, finds_what_goes_wrong_only_long_after_a_load) {
   struct Delayed : Tickets {
     int applied_since_load = -1'000'000;
