@@ -11,8 +11,8 @@
 namespace quorate::sim {
 namespace {
 
-// For each event and chain: how many of the chain's events come before it, itself included. Each relation that is kept
-// so contains the order of every chain.
+// A vector clock for each event. For each chain, it counts that chain's events up to and including this event. It can
+// represent any partial order that contains the order within every chain.
 class Clocks {
  public:
   Clocks(std::size_t events, std::size_t chains) : chains_(chains), counts_(events * chains) {}
@@ -23,7 +23,7 @@ class Clocks {
   [[nodiscard]] std::span<const std::uint32_t> of(EventId event) const {
     return std::span(counts_).subspan(std::to_underlying(event) * chains_, chains_);
   }
-  // True: `event` learned something.
+  // Merges the clock of `cause` into that of `event`, and returns whether that has changed.
   bool join(EventId event, EventId cause) {
     bool has_grown = false;
     const std::span<std::uint32_t> mine = of(event);
@@ -74,7 +74,7 @@ class Judge {
     std::uint32_t chain = 0;
     std::vector<EventId> list;
   };
-  // Follows from a client's reads: `earlier` must come before `later`, or a read would have seen the other.
+  // An order of two writes that a client's reads imply. In the opposite order, a read would have seen `earlier`.
   struct Implied {
     EventId earlier{};
     EventId later{};
@@ -122,7 +122,7 @@ class Judge {
     return false;
   }
 
-  // Sorts the events so that causes come first, and fills `causes_`. False: a cycle (CyclicCO).
+  // Sorts the events so that causes come first, and fills `causes_`. Returns false if there is a cycle (CyclicCO).
   bool order_by_cause() {
     const std::size_t count = events_.list.size();
     std::vector<std::uint32_t> waits_for(count, 0);
@@ -164,8 +164,8 @@ class Judge {
     return has_grown;
   }
 
-  // WriteCOInitRead and WriteCORead. Of each chain the latest write is enough: an earlier one in between has it in
-  // between.
+  // Looks for WriteCOInitRead and WriteCORead. It checks only each chain's latest write before the read. If an earlier
+  // write lies between the source and the read, then so does the latest.
   bool check_causes(EventId read) {
     const EventId source = at(read).source;
     for (const Writes& writes : writes_[std::to_underlying(at(read).key)]) {
@@ -183,7 +183,8 @@ class Judge {
     return true;
   }
 
-  // The reads of the client whose last event this is, with those that a branch comes after.
+  // Returns the reads in the chain that ends at `last`. For a branch, that includes the client's reads before the
+  // branch.
   [[nodiscard]] std::vector<EventId> reads_before(EventId last) const {
     std::vector<EventId> reads;
     for (EventId event = last; event != no_event; event = at(event).before) {
@@ -194,8 +195,8 @@ class Judge {
     return reads;
   }
 
-  // The order of writes as the reads up to `last` imply it: grown until nothing new follows (WriteHBInitRead,
-  // CyclicHB).
+  // Derives the order of writes that the reads up to `last` imply, repeating until nothing new follows. Returns false
+  // if it finds WriteHBInitRead or CyclicHB, or runs out of budget.
   bool check_view(EventId last) {
     const std::vector<EventId> reads = reads_before(last);
     std::vector<Implied> implied;
@@ -251,7 +252,7 @@ class Judge {
     return found_.verdict != Verdict::gave_up;
   }
 
-  // False: the budget is used up.
+  // Propagates the implied orders through `view_`. Returns false if the budget is used up.
   bool spread(const std::vector<Implied>& implied) {
     for (bool has_grown = true; has_grown;) {
       has_grown = false;
@@ -272,7 +273,7 @@ class Judge {
   Clocks causes_;
   Clocks view_;  // Equal to `causes_` between two calls of check_view().
   WorkBudget* work_;
-  std::vector<std::vector<Writes>> writes_;  // By key.
+  std::vector<std::vector<Writes>> writes_;  // Indexed by key.
   std::vector<EventId> order_;
   CausalConsistency found_;
 };
@@ -323,7 +324,7 @@ std::string describe(const History& history, const CausalConsistency& found) {
   if (found.verdict == Verdict::gave_up) {
     return "not decided whether causally consistent: values are not unique, or the history is too long for its clients";
   }
-  ensure(found.pattern != CausalPattern::none, "who finds a history broken says why");
+  ensure(found.pattern != CausalPattern::none, "a broken history has a pattern");
   const std::span operations = history.operations();
   std::string text = "not causally consistent: " + std::string(describe(found.pattern)) + ":\n  " +
                      describe(history, operations[found.operation]) + "\n";

@@ -1,15 +1,16 @@
 #pragma once
 
-// Is a history causally consistent (CONS-06)? The law is causal memory (Ahamad and others 1995): each client sees all
-// writes and its own reads in an order that keeps causes before effects; different clients may see unrelated writes in
-// different orders, for ever. A cause is what the same client did before, or the write that a read saw, or a cause of a
-// cause.
+// Checks whether a history is causally consistent (CONS-06). The model is causal memory (Ahamad and others 1995). Each
+// client sees all writes and its own reads in an order that puts causes before their effects, but different clients may
+// permanently see unrelated writes in different orders. The causes of an operation are the same client's earlier
+// operations, the write that a read saw, and transitively their causes.
 //
-// Decided in polynomial time by the absence of the bad patterns of Bouajjani, Enea, Guerraoui and Hamza (POPL 2017, "On
-// verifying causal consistency", model CM), each of which is named below. They need to know which write a read saw: the
-// values written to a register are all different, and none is the initial value. A compare-and-set that succeeded is a
-// read and a write; one that was refused says nothing here. A call of unknown outcome counts if its value was seen;
-// what its client did later is not ordered behind it. Memory: four bytes for each operation and client, two times over.
+// The check takes polynomial time. It looks for the bad patterns of Bouajjani, Enea, Guerraoui and Hamza (POPL 2017,
+// "On verifying causal consistency", model CM), which are listed below. It must know which write each read saw, so the
+// values written to a register must be unique and differ from the initial value.
+// A successful compare-and-set counts as a read and a write, and a refused one is ignored. A call with an unknown
+// outcome counts only if its value was read, and its client's later operations are not ordered after it. The check
+// needs eight bytes of memory for each pair of an operation and a client.
 
 #include <cstdint>
 #include <optional>
@@ -22,25 +23,27 @@ namespace quorate::sim {
 
 enum class CausalPattern : std::uint8_t {
   none,
-  thin_air_read,         // A read saw a value that nobody wrote.
-  cyclic_causes,         // CyclicCO: something is a cause of itself.
-  write_causes_initial,  // WriteCOInitRead: a read saw the initial value, a cause of it wrote another.
-  write_between,         // WriteCORead: a read saw a write that another one, a cause of the read, had replaced.
-  write_seen_initial,  // WriteHBInitRead: as above, by what one client's earlier reads imply about the order of writes.
-  cyclic_view,         // CyclicHB: one client's reads imply that a write came before itself.
+  thin_air_read,  // A read saw a value that was never written.
+  cyclic_causes,  // CyclicCO: an operation is its own cause.
+  // WriteCOInitRead: a read saw the initial value, although one of its causes had overwritten it.
+  write_causes_initial,
+  write_between,  // WriteCORead: a read saw a written value, although one of its causes had overwritten it.
+  // WriteHBInitRead: a read saw the initial value, although its client's reads imply that a write came before it.
+  write_seen_initial,
+  cyclic_view,  // CyclicHB: one client's reads imply that a write came before itself.
 };
 
 struct CausalConsistency {
-  Verdict verdict = Verdict::holds;             // `gave_up`: values are not unique, or a limit was reached.
-  CausalPattern pattern = CausalPattern::none;  // When broken: which pattern, and its operations,
-  History::Position operation = 0;              // the read, or one of those in the cycle,
-  std::optional<History::Position> source;      // the write that it saw,
-  std::optional<History::Position> other;       // and the write that contradicts it.
+  Verdict verdict = Verdict::holds;             // It is `gave_up` if the values are not unique or a limit was reached.
+  CausalPattern pattern = CausalPattern::none;  // The pattern that was found, if the verdict is `broken`.
+  History::Position operation = 0;              // The offending read, or an operation in the cycle.
+  std::optional<History::Position> source;      // The write that the read saw.
+  std::optional<History::Position> other;       // The write that contradicts the read.
 };
 
 struct CausalLimits {
   std::size_t bytes = std::size_t{512} << 20U;
-  WorkBudget* work = nullptr;  // Null: no limit.
+  WorkBudget* work = nullptr;  // Null means no limit.
 };
 CausalConsistency check_causal(const History& history, const CausalLimits& limits = {});
 std::string_view describe(CausalPattern pattern);

@@ -26,7 +26,7 @@ bool may_write(const Operation& operation) {
   std::unreachable();
 }
 
-// What the operation found there, if it acted and tells.
+// Returns the value that the operation found in the register if it took effect, or nothing if it reveals none.
 std::optional<std::int64_t> found_value(const Operation& operation) {
   if (operation.kind == Kind::read && operation.outcome == Outcome::done) {
     return operation.result;
@@ -73,7 +73,8 @@ class Builder {
     return true;
   }
 
-  // What acted: all that was answered, and calls of unknown outcome whose value something that acted saw.
+  // Selects the operations that took effect. These are the completed ones, and any call with an unknown outcome whose
+  // value a selected operation saw. Returns false if a value was read but never written.
   bool choose() {
     std::vector<Position> fresh;
     for (Position position = 0; position < operations_.size(); ++position) {
@@ -157,7 +158,7 @@ class Builder {
   std::span<const Operation> operations_;
   std::map<std::pair<KeyId, std::int64_t>, Position> writers_;
   std::vector<bool> is_chosen_;
-  std::vector<EventId> write_of_;  // By position.
+  std::vector<EventId> write_of_;  // Indexed by position in the history.
   CausalEvents events_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// A history as reads and writes of chains: what the checker of causal consistency works on (causal.hpp).
+// Converts a history to chains of read and write events, the input of the causal consistency checker (causal.hpp).
 
 #include <cstdint>
 #include <vector>
@@ -12,27 +12,27 @@ namespace quorate::sim {
 enum class EventId : std::uint32_t {};
 constexpr EventId no_event{0xFFFF'FFFF};
 
-// A chain is a client's program, or one call of unknown outcome, which branches off from it.
+// A chain is one client's sequence of operations. A call with an unknown outcome branches off as a separate chain.
 struct Event {
   History::Position position = 0;
   std::uint32_t chain = 0;
-  std::uint32_t index = 0;    // In its chain, from 1.
-  EventId before = no_event;  // What comes before it in its chain, or what its chain branches off from.
+  std::uint32_t index = 0;    // The position in its chain, counted from 1.
+  EventId before = no_event;  // The previous event in its chain, or the event from which its chain branches off.
   KeyId key{};
-  bool is_write = false;      // Else a read.
-  EventId source = no_event;  // Of a read: the write that it saw; none: it saw the initial value.
+  bool is_write = false;
+  EventId source = no_event;  // The write that a read saw, or no_event if it saw the initial value.
 };
 
 struct CausalEvents {
   enum class Source : std::uint8_t {
     found,
-    ambiguous,  // Two writes of one value, or one of the initial value: nobody can tell what a read saw.
-    missing,    // A read saw what nobody wrote.
+    ambiguous,  // A value was written twice, or the initial value was written, so the source of a read is unknown.
+    missing,    // A read saw a value that was never written.
   };
 
   Source sources = Source::found;
-  History::Position missing = 0;  // The read, if `missing`.
-  std::vector<Event> list;        // Each chain's in their order.
+  History::Position missing = 0;  // The offending read, if `sources` is `missing`.
+  std::vector<Event> list;        // The events of each chain appear in that chain's order.
   std::uint32_t chains = 0;
 };
 

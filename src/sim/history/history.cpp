@@ -53,7 +53,7 @@ bool read_number(std::string_view word, Number& into) {
   return number.has_value();
 }
 
-// `<invoked>..<returned>`; nothing behind the dots: never.
+// Parses `<invoked>..<returned>`. A missing `<returned>` means that the call never returned.
 bool read_times(std::string_view word, Operation& into) {
   const std::size_t dots = word.find("..");
   if (dots == std::string_view::npos || !read_number(word.substr(0, dots), into.invoked)) {
@@ -68,7 +68,7 @@ bool read_times(std::string_view word, Operation& into) {
          into.outcome != Outcome::unknown;
 }
 
-// What stands between the arguments and the times: the outcome and, for reads and compare-and-set, the answer.
+// Parses the words between the arguments and the times: the outcome, and the result of a read or compare-and-set.
 bool read_outcome(Words& words, Operation& into) {
   if (words.take_if("unknown")) {
     into.outcome = Outcome::unknown;
@@ -205,7 +205,7 @@ History::Position History::add(const Operation& operation) {
   ensure(std::to_underlying(operation.key) < key_names_.size(), "a key belongs to the history that names it");
   ensure(operation.invoked <= operation.returned, "an answer comes after its call");
   ensure((operation.outcome == Outcome::unknown) == (operation.returned == never),
-         "who has no answer has no time of it");
+         "an operation has a return time exactly if its outcome is known");
   operations_.push_back(operation);
   return operations_.size() - 1;
 }

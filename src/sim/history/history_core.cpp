@@ -23,9 +23,9 @@ class CoreSearch {
              WorkBudget* work)
       : operations_(operations), positions_(std::move(positions)), is_broken_(is_broken), work_(work) {}
 
-  // Reads can always go: the others' order stands without them. So can a value with all who write or read it: who read
-  // another value found it there before and finds it there still. But then a refused compare-and-set may find what it
-  // says was not there; so these go first, or else all values stay.
+  // A removal must not create a new inconsistency. Removing a read is always safe. Removing a value with all its writes
+  // and reads does not affect the reads of other values, but a refused compare-and-set may then find the value that it
+  // expected. So values are removed only if all refused compare-and-sets can be removed first.
   std::vector<Position> find() {
     std::vector<Position> without_refusals;
     std::ranges::copy_if(positions_, std::back_inserter(without_refusals),
@@ -74,7 +74,7 @@ class CoreSearch {
     return groups;
   }
 
-  // Leaves out as many groups as possible: all, halves, then smaller and smaller runs of them.
+  // Removes as many groups as possible. It tries all of them at once, then halves, and then ever smaller runs.
   void leave_out(std::vector<Group> groups) {
     for (std::size_t run = groups.size(); run > 0; run /= 2) {
       for (std::size_t start = 0; start < groups.size();) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// The part of a broken history that contradicts itself: small enough to be read.
+// Shrinks an inconsistent history to its core, a few operations that contradict each other and are easy to read.
 
 #include <functional>
 #include <span>
@@ -11,13 +11,13 @@
 
 namespace quorate::sim {
 
-// Whether these operations are certainly broken by themselves, by a law that asks for one order of them all
-// (linearizability, sequential consistency): the rest of an order is an order of the rest.
+// Returns true if these operations alone are certainly inconsistent. The model must require one total order, as
+// linearizability and sequential consistency do, so that a valid order of a history also orders its subsets.
 using IsBroken = std::function<bool(std::span<const History::Position>)>;
 
-// Leaves out of `positions`, which are broken, what is not needed for that: single reads, and all the operations that
-// write or read one value where no compare-and-set ties it to another. What is left is broken, in the order given.
-// It leaves out no more once `work` is used up.
+// Removes operations from the inconsistent set `positions` as long as it stays inconsistent, and keeps their order. It
+// tries to remove single reads, and all writes and reads of one value unless a compare-and-set uses that value. It
+// stops when `work` is used up.
 std::vector<History::Position> find_core(std::span<const Operation> operations,
                                          std::vector<History::Position> positions, const IsBroken& is_broken,
                                          WorkBudget* work);

@@ -51,13 +51,13 @@ class Diagnosis {
   }
 
  private:
-  // `true` is certain; without a decision nothing is claimed.
+  // Returns false also if the search gives up, so true is always certain.
   [[nodiscard]] bool is_broken(std::span<const Position> positions) const {
     RegisterSearch search(operations_, positions);
     return search.run(limits_) == Verdict::broken;
   }
 
-  // What was known at the moment of the answer `last`: later calls were not made yet, later answers not given.
+  // Cuts the history at the time of answers[last]. Later calls are omitted, and later answers become unknown outcomes.
   [[nodiscard]] std::vector<Position> cut_after(std::span<const Position> answers, std::size_t last,
                                                 std::vector<Operation>& operations) const {
     operations = operations_;
@@ -75,14 +75,15 @@ class Diagnosis {
     return known;
   }
 
-  // What fits up to an answer fits up to every earlier one: the first answer that does not is found by halving.
+  // Finds the first answer that does not fit. Binary search works, because every prefix of a linearizable history is
+  // linearizable.
   void find_prefix() {
     std::vector<Position> answers;
     std::ranges::copy_if(positions_, std::back_inserter(answers),
                          [this](Position position) { return operations_[position].outcome == Outcome::done; });
     std::ranges::sort(answers, {},
                       [this](Position position) { return std::pair(operations_[position].returned, position); });
-    ensure(!answers.empty(), "what nobody answered contradicts nothing");
+    ensure(!answers.empty(), "a broken history has at least one answer");
     std::size_t low = 0;
     std::size_t high = answers.size() - 1;
     std::vector<Operation> cut;
@@ -101,13 +102,14 @@ class Diagnosis {
     operations_ = std::move(cut);
   }
 
-  std::vector<Operation> operations_;  // Of the whole history; after find_prefix() as they were known then.
+  // The whole history. find_prefix() removes the answers after the first one that does not fit.
+  std::vector<Operation> operations_;
   SearchLimits limits_;
   std::vector<Position> positions_;
   Misfit misfit_;
 };
 
-// The value that an operation says it found there.
+// Returns the value that the operation has observed in the register, if it reveals one.
 std::optional<std::int64_t> found_value(const Operation& operation) {
   if (operation.kind == Kind::read) {
     return operation.result;
@@ -124,7 +126,7 @@ bool may_set(const Operation& operation, KeyId key, std::int64_t value) {
           (operation.kind == Kind::compare_and_set && (operation.outcome != Outcome::done || operation.result == 1)));
 }
 
-// Where the value could come from, if from nowhere. Else the core has to speak for itself.
+// Returns an explanation if no write can have produced the observed value in time, and otherwise an empty text.
 std::string describe_source(const History& history, const Operation& misfit) {
   const std::optional<std::int64_t> value = found_value(misfit);
   if (!value || *value == initial_value) {
@@ -182,7 +184,7 @@ std::string describe(const History& history, const Linearizability& found) {
   if (found.verdict == Verdict::gave_up) {
     return "not decided whether linearizable: gave up after " + std::to_string(found.steps) + " steps";
   }
-  ensure(found.misfit.has_value(), "who finds a history broken says where");
+  ensure(found.misfit.has_value(), "a broken history has a misfit");
   const Misfit& misfit = *found.misfit;
   const std::span operations = history.operations();
   const Operation& operation = operations[misfit.operation];

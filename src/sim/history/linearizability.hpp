@@ -1,11 +1,12 @@
 #pragma once
 
-// Is a history linearizable: does every operation act at one moment between its call and its answer (CONS-04, I-503)?
-// The search is Wing and Gong's with Lowe's memoisation, one register at a time, for linearizability is local (Herlihy
-// and Wing 1990). A configuration is kept as what is open at the first answer still to come, not as all that is placed:
-// its size is the number of calls in flight. Memory: under 200 bytes for each operation of the busiest register, 8 for
-// each of the others, and at most SearchLimits::seen_bytes for configurations (in good histories some 50 bytes a
-// write).
+// Checks whether a history is linearizable, which means that every operation takes effect at one moment between its
+// call and its answer (CONS-04, I-503). It uses Wing and Gong's search with Lowe's memoisation. Each register is
+// checked separately, because linearizability is a local property (Herlihy and Wing 1990).
+// A memoised search state (a "configuration") stores only the calls that are open at the earliest answer not yet
+// ordered, so its size is the number of calls in flight. The check needs under 200 bytes for each operation on the
+// busiest register, and 8 bytes for each other operation. Configurations take at most SearchLimits::seen_bytes, and
+// about 50 bytes per write in a linearizable history.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,24 +19,25 @@
 
 namespace quorate::sim {
 
-// Why a register's operations fit no order.
+// Explains why a register's operations have no valid order.
 struct Misfit {
   KeyId key{};
-  std::size_t fitting = 0;              // So many answers, in the order of their times, still fit one order,
-  History::Position operation = 0;      // and the next one does not: the answer of this operation.
-  std::vector<History::Position> core;  // A few operations that fit no order even alone, this one among them.
+  std::size_t fitting = 0;              // How many answers, in order of time, still have a valid order.
+  History::Position operation = 0;      // The operation whose answer is the first that does not fit.
+  std::vector<History::Position> core;  // A few operations, including that one, that have no valid order by themselves.
 };
 
 struct Linearizability {
   Verdict verdict = Verdict::holds;
-  std::uint64_t steps = 0;       // Of the search, over all registers.
-  std::size_t seen_bytes = 0;    // The most that remembered configurations took.
-  std::optional<Misfit> misfit;  // Of the first broken register; set when the verdict is `broken`.
+  std::uint64_t steps = 0;       // The search steps, summed over all registers.
+  std::size_t seen_bytes = 0;    // The peak memory of the memoised configurations.
+  std::optional<Misfit> misfit;  // Describes the first non-linearizable register, if the verdict is `broken`.
 };
 
-// The limits hold for each register by itself.
+// The limits apply to each register separately.
 Linearizability check_linearizable(const History& history, const SearchLimits& limits = {});
-// What was found, in words: for a failure the misfit, the operations that contradict each other, and the reason.
+// Describes the result. For a failure, it shows the first answer that does not fit, the reason, and the operations that
+// contradict each other.
 std::string describe(const History& history, const Linearizability& found);
 
 }  // namespace quorate::sim

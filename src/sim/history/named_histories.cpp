@@ -8,7 +8,7 @@ namespace {
 constexpr std::array histories = {
     NamedHistory{
         .name = "one moment each",
-        .says = "CONS-04: reads during a write see the old value, then the new one, and nobody the old one again",
+        .says = "CONS-04: reads during a write see the old value, then the new one, and never the old one again",
         .text = R"(
 1 write x 1 @ 0..100
 2 read x = 0 @ 10..20
@@ -19,7 +19,7 @@ constexpr std::array histories = {
         .is_sequential = true,
         .is_causal = true},
     NamedHistory{.name = "two registers, both new",
-                 .says = "CONS-04: who reads the new value of the later write finds the earlier one too",
+                 .says = "CONS-04: a client that sees the later write also sees the earlier one",
                  .text = R"(
 1 write a 1 @ 0..10
 1 write b 1 @ 20..60
@@ -30,24 +30,23 @@ constexpr std::array histories = {
                  .is_sequential = true,
                  .is_causal = true},
     NamedHistory{.name = "two registers, b new and a old",
-                 .says = "CONS-04: real time binds unrelated registers as well; here not even the cause is seen",
+                 .says = "CONS-04: real time also orders different registers; this read even misses a cause",
                  .text = R"(
 1 write a 1 @ 0..10
 1 write b 1 @ 20..60
 2 read b = 1 @ 30..40
 2 read a = 0 @ 50..55
 )"},
-    NamedHistory{
-        .name = "two registers, two writers",
-        .says = "CONS-04: a was written before b, by another client: only real time forbids to see b new, a old",
-        .text = R"(
+    NamedHistory{.name = "two registers, two writers",
+                 .says = "CONS-04: two clients wrote a and then b, so only real time forbids seeing b new and a old",
+                 .text = R"(
 1 write a 1 @ 0..10
 3 write b 1 @ 20..30
 2 read b = 1 @ 40..50
 2 read a = 0 @ 60..70
 )",
-        .is_sequential = true,
-        .is_causal = true},
+                 .is_sequential = true,
+                 .is_causal = true},
     NamedHistory{.name = "a replica that lags",
                  .says = "CONS-05: a read answered by a replica that has not heard of the write yet: old, but in order",
                  .text = R"(
@@ -84,7 +83,7 @@ constexpr std::array histories = {
 )",
         .is_causal = true},
     NamedHistory{.name = "both write, neither sees the other",
-                 .says = "CONS-06: each reads the other's register before the news arrive (store buffers, Dekker)",
+                 .says = "CONS-06: each client reads before the other write arrives (store buffers, Dekker)",
                  .text = R"(
 1 write x 1 @ 0..10
 2 write y 1 @ 0..10

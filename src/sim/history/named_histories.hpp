@@ -1,7 +1,7 @@
 #pragma once
 
-// Small histories with a name: what each consistency model allows and the next stronger one refuses (CONS-04 to
-// CONS-07), as tests of the checkers and as examples for a reader. The page docs/internals/simulator.md explains them.
+// Small named histories that show what each consistency model allows and the next stronger one forbids (CONS-04 to
+// CONS-07). They test the checkers and serve as examples. docs/internals/simulator.md explains them.
 
 #include <span>
 #include <string_view>
@@ -11,7 +11,7 @@ namespace quorate::sim {
 struct NamedHistory {
   std::string_view name;
   std::string_view says;  // What it shows, in a sentence.
-  std::string_view text;  // As parse_history() reads it.
+  std::string_view text;  // In the format of parse_history().
   bool is_linearizable = false;
   bool is_sequential = false;
   bool is_causal = false;

@@ -72,7 +72,7 @@ bool ProgramSearch::settle() {
   return remaining_ == 0;
 }
 
-// A register's value that nobody asks for is left out, and so are optional steps that nobody would see.
+// Omits the register values and optional steps that no remaining step could observe.
 void ProgramSearch::write_configuration(std::vector<std::uint32_t>& words) const {
   for (const Program& program : programs_) {
     words.push_back(static_cast<std::uint32_t>(program.next));
@@ -87,7 +87,7 @@ void ProgramSearch::write_configuration(std::vector<std::uint32_t>& words) const
   }
 }
 
-// Collects the steps that may come next; false if one can never be placed any more.
+// Collects the steps that may come next. Returns false if a mandatory step has become impossible to place.
 bool ProgramSearch::offer_steps() {
   awaited_.clear();
   for (std::uint32_t who = 0; who < programs_.size() + optional_.size(); ++who) {
@@ -109,7 +109,8 @@ bool ProgramSearch::offer_steps() {
   return true;
 }
 
-// The time of the first answer that shows that the step was placed: its own, or of one that waits for its value.
+// Returns the earliest answer time that shows the step has taken effect. That is its own answer, or the answer of a
+// step that needs its value.
 std::int64_t ProgramSearch::due_time(std::uint32_t who) const {
   std::int64_t due = answered_[index_of(who)];
   for (const auto& [value, since] : awaited_) {
@@ -118,7 +119,7 @@ std::int64_t ProgramSearch::due_time(std::uint32_t who) const {
   return due;
 }
 
-// What shows first comes first, for weak reads are late but writes seldom are.
+// Tries steps in the order of due_time(), because reads are often stale, but writes seldom take effect late.
 void ProgramSearch::list_candidates() {
   const std::size_t begin = candidates_.size();
   if (!offer_steps()) {

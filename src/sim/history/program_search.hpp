@@ -1,32 +1,32 @@
 #pragma once
 
-// The search for an order of all registers' operations that keeps each client's program: see sequential.hpp.
+// Searches for an order of all operations that preserves each client's program order. See sequential.hpp.
 
 #include "sim/history/register_steps.hpp"
 
 namespace quorate::sim {
 
-// A choice is the number of a program, for its next step. The optional steps have their numbers behind the programs'.
+// A choice is the index of a client's program, and means its next step. Higher numbers stand for the optional steps.
 class ProgramSearch final : public OrderSearch {
  public:
   ProgramSearch(std::span<const Operation> history, std::span<const History::Position> positions);
 
  private:
   struct Program {
-    std::vector<std::uint32_t> steps;  // What must be placed, in the client's order.
+    std::vector<std::uint32_t> steps;  // The client's mandatory steps, in program order.
     std::size_t next = 0;
   };
-  // A step that may be left out, and what must be placed before it: so much of its client's program.
+  // A step that may be omitted. It can only be placed after the first `after` steps of its client's program.
   struct Optional {
     std::uint32_t step = 0;
     std::uint32_t program = 0;
     std::size_t after = 0;
     bool is_placed = false;
   };
-  // A value that a client waits for.
+  // A value that a client's next step needs, and that its register does not hold now.
   struct Awaited {
     ValueId value{};
-    std::int64_t since = 0;  // The time of that client's answer.
+    std::int64_t since = 0;  // When that step was answered.
   };
 
   std::uint32_t take(std::uint32_t who) override;
@@ -43,7 +43,7 @@ class ProgramSearch final : public OrderSearch {
   bool offer_steps();
   [[nodiscard]] std::int64_t due_time(std::uint32_t who) const;
 
-  std::vector<std::int64_t> answered_;  // Of a step: when, as a hint of the order to try.
+  std::vector<std::int64_t> answered_;  // Each step's answer time, a hint for the order in which to try steps.
   std::vector<Program> programs_;
   std::vector<Optional> optional_;
   std::size_t remaining_ = 0;  // Steps that must still be placed.

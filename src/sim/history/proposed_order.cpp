@@ -13,7 +13,7 @@ using Kind = Operation::Kind;
 using Outcome = Operation::Outcome;
 using Place = History::Position;
 
-// What an operation does to its register; false: its client was told something else.
+// Applies the operation to the register's `value`. Returns false if its client got a different result.
 bool act(const Operation& operation, std::int64_t& value) {
   const bool is_told = operation.outcome == Outcome::done;
   if (operation.kind == Kind::read) {
@@ -27,7 +27,7 @@ bool act(const Operation& operation, std::int64_t& value) {
   return true;
 }
 
-// Every answer is there, nothing twice, and nothing that failed.
+// Returns whether the order has every completed operation, no duplicate and no failed operation.
 bool is_whole(std::span<const Operation> operations, std::span<const Place> order) {
   std::vector<bool> is_placed(operations.size());
   for (const Place position : order) {

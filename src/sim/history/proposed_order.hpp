@@ -1,7 +1,7 @@
 #pragma once
 
-// An order that somebody proposes for a history. To find one is a search that may not end; to check one is a walk. So
-// nobody has to be trusted who proposes it: an order that holds is a proof (I-503).
+// Checks a proposed order of a history. Finding an order may take too long, but checking one takes a single pass. A
+// valid order proves the history consistent, so its source need not be trusted (I-503).
 
 #include <cstdint>
 #include <span>
@@ -11,12 +11,12 @@
 namespace quorate::sim {
 
 enum class OrderLaw : std::uint8_t {
-  linearizable,  // What was answered before another call was made stands before it.
-  sequential,    // Each client's operations stand in the order of its calls.
+  linearizable,  // An operation that was answered before another was called comes first.
+  sequential,    // Each client's operations appear in the order of its calls.
 };
 
-// Whether the history holds by this very order. `order`: of all that was answered, and of calls without an answer those
-// that took effect. False says nothing about other orders.
+// Returns whether `order` is valid for the history under `law`. It must list all completed operations, and the
+// unanswered ones that took effect. If it is not valid, another order may still be.
 bool explains(const History& history, std::span<const History::Position> order, OrderLaw law);
 
 }  // namespace quorate::sim

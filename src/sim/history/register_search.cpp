@@ -10,12 +10,12 @@ namespace quorate::sim {
 
 RegisterSearch::RegisterSearch(std::span<const Operation> history, std::span<const History::Position> positions)
     : OrderSearch(history, positions), is_placed_(steps_.list.size()) {
-  ensure(steps_.places <= 1, "one search, one register");
+  ensure(steps_.places <= 1, "a RegisterSearch covers at most one register");
   link_events(history);
 }
 
-// Nodes are numbered by time, calls before answers at equal times (I-503): whoever is called at the moment of an answer
-// is concurrent with it.
+// Nodes are numbered by time. At equal times calls come before answers, so that the two operations count as concurrent
+// (I-503).
 void RegisterSearch::link_events(std::span<const Operation> history) {
   const auto count = static_cast<std::uint32_t>(steps_.list.size());
   call_.resize(count);
@@ -59,7 +59,7 @@ std::uint32_t RegisterSearch::take(std::uint32_t step) {
   if (steps_.list[step].is_optional) {
     is_placed_[step] = true;
   } else {
-    // The answer first: a walk that stands on the call goes on from there.
+    // Unlink the answer first, so that the call's `next_` stays valid for a loop that is positioned on the call.
     for (const Node node : {answer_[step], call_[step]}) {
       next_[previous_[node]] = next_[node];
       previous_[next_[node]] = previous_[node];
@@ -79,7 +79,7 @@ void RegisterSearch::put_back(std::uint32_t step) {
   }
 }
 
-// Also finds what is open at the first answer that remains.
+// Also updates `first_answer_` and `open_`.
 bool RegisterSearch::settle() {
   open_.clear();
   for (Node node = next_[0]; node != 0; node = next_[node]) {
@@ -97,8 +97,8 @@ bool RegisterSearch::settle() {
   return true;
 }
 
-// Visits the optional steps that are called and not placed. Those that nobody will see are left out, for whether they
-// were placed makes no difference any more.
+// Visits the optional steps that have been called and are not placed. It skips those that no remaining step could
+// observe, because placing them makes no difference.
 template <class Visit>
 void RegisterSearch::for_each_open_optional(Visit visit) const {
   for (const std::uint32_t step : optional_) {
@@ -117,7 +117,7 @@ void RegisterSearch::write_configuration(std::vector<std::uint32_t>& words) cons
   for_each_open_optional([&words](std::uint32_t step) { words.push_back(step); });
 }
 
-// First what the next answer waits for, then by call, optional steps last.
+// Steps that the next answer depends on are tried first. The rest follow in call order, with optional steps last.
 void RegisterSearch::list_candidates() {
   const std::size_t begin = candidates_.size();
   const std::uint32_t due = owner_[first_answer_];

@@ -1,6 +1,6 @@
 #pragma once
 
-// The search for an order of one register's operations that keeps their real time: see linearizability.hpp.
+// Searches for an order of one register's operations that respects real time. See linearizability.hpp.
 
 #include "sim/history/register_steps.hpp"
 
@@ -9,11 +9,11 @@ namespace quorate::sim {
 // A choice is the index of a step.
 class RegisterSearch final : public OrderSearch {
  public:
-  // `positions`: operations of one key, in the order of their calls.
+  // `positions` must be the operations on one key, in the order of their calls.
   RegisterSearch(std::span<const Operation> history, std::span<const History::Position> positions);
 
  private:
-  using Node = std::uint32_t;  // A call or an answer in the list of what is not placed yet; 0 is its end.
+  using Node = std::uint32_t;  // A call or an answer in the linked list of unplaced steps. Node 0 is the sentinel.
 
   std::uint32_t take(std::uint32_t step) override;
   void put_back(std::uint32_t step) override;
@@ -29,13 +29,14 @@ class RegisterSearch final : public OrderSearch {
 
   std::vector<Node> next_;
   std::vector<Node> previous_;
-  std::vector<std::uint32_t> owner_;  // Of a node: its step.
-  std::vector<Node> call_;            // Of a step. An optional step is not in the list; it has the place behind which
-  std::vector<Node> answer_;          // it may be placed, and no answer.
-  std::vector<std::uint32_t> optional_;  // Optional steps, by call.
-  std::vector<bool> is_placed_;          // Of optional steps.
-  Node first_answer_ = 0;                // Of those that are not placed.
-  std::vector<std::uint32_t> open_;      // Called before `first_answer_`, not placed.
+  std::vector<std::uint32_t> owner_;  // Each node's step.
+  // Each step's call node. An optional step is not in the list, so this is the node after which it may be placed.
+  std::vector<Node> call_;
+  std::vector<Node> answer_;             // Each step's answer node. An optional step has none.
+  std::vector<std::uint32_t> optional_;  // The optional steps, in the order of their calls.
+  std::vector<bool> is_placed_;          // Used only for optional steps.
+  Node first_answer_ = 0;                // The earliest answer of an unplaced step.
+  std::vector<std::uint32_t> open_;      // The unplaced steps that were called before `first_answer_`.
 };
 
 }  // namespace quorate::sim

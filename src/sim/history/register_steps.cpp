@@ -17,7 +17,7 @@ struct NamedValue {
   auto operator<=>(const NamedValue&) const = default;
 };
 
-// Gives the values of each register their numbers: first the initial ones, then the others in their order.
+// Assigns the ValueIds. The registers' initial values come first, and then all other values in sorted order.
 class Numbering {
  public:
   Numbering(std::span<const Operation> history, std::span<const History::Position> positions) {
@@ -143,7 +143,7 @@ void Demand::count(const Step& step, std::int32_t change) {
 SeenConfigurations::SeenConfigurations() : slots_(64) {}
 
 bool SeenConfigurations::insert(std::span<const std::uint32_t> configuration) {
-  ensure(words_.size() + configuration.size() < no_row, "the limit on bytes is below what a word can count");
+  ensure(words_.size() + configuration.size() < no_row, "the offsets of all rows fit in 32 bits");
   if (2 * rows_ >= slots_.size()) {
     grow();
   }
@@ -169,7 +169,7 @@ bool SeenConfigurations::is_at(std::uint32_t start, std::span<const std::uint32_
   return std::ranges::equal(row(start), configuration);
 }
 
-// FNV's multiply and xor over words, then the high bits folded down, as the table uses the low ones.
+// An FNV-style hash over words. The high bits are folded down, because the table uses the low ones.
 std::size_t SeenConfigurations::hash(std::span<const std::uint32_t> configuration) {
   std::uint64_t mixed = 0xCBF2'9CE4'8422'2325U;
   for (const std::uint32_t word : configuration) {
@@ -249,7 +249,7 @@ Verdict OrderSearch::run(const SearchLimits& limits) {
     }
     configuration.clear();
     write_configuration(configuration);
-    if (seen_.insert(configuration)) {  // One that was visited before has led nowhere.
+    if (seen_.insert(configuration)) {  // A configuration that was visited before is a dead end.
       open_frame();
     }
     (void)spend(limits.work, work_of(placed_.size() - frame.placed, candidates_.size() - frame.candidates));

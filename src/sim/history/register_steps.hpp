@@ -1,8 +1,8 @@
 #pragma once
 
-// What the searches for an order of a history share: operations as steps of registers, what the steps that are still to
-// be placed ask of each other, the memory of configurations that led nowhere (Lowe's memoisation, I-503), and the
-// backtracking itself.
+// The common parts of the searches for a valid order of a history. Each operation becomes a Step, and a search "places"
+// steps one by one at the end of the order. Demand counts the values that the unplaced steps need, SeenConfigurations
+// remembers dead ends (Lowe's memoisation, I-503), and OrderSearch does the backtracking.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,26 +15,27 @@
 
 namespace quorate::sim {
 
-// A search ends undecided where it would need more; of memory up to twice as much, as buffers grow by doubling.
+// A search gives up when it exceeds a limit. It may use up to twice the memory limit, because buffers grow by doubling.
 struct SearchLimits {
-  std::uint64_t steps = 20'000'000;                  // Operations placed, those taken back included.
-  std::size_t seen_bytes = std::size_t{256} << 20U;  // Of remembered configurations; the only part that can grow fast.
-  WorkBudget* work = nullptr;                        // Shared by all searches of a check. Null: no limit.
+  std::uint64_t steps = 20'000'000;  // Placements of operations, including those that are undone.
+  // The memory for memoised configurations, the only part that can grow fast.
+  std::size_t seen_bytes = std::size_t{256} << 20U;
+  WorkBudget* work = nullptr;  // Shared by all searches of a check. Null means no limit.
 };
 
-// A value of one register: every register has numbers of its own, the initial value's is the register's place.
+// Identifies a pair of a register and a value. The id of a register's initial value is that register's index.
 enum class ValueId : std::uint32_t {};
 inline constexpr ValueId no_value{0xFFFF'FFFF};
 
-// One operation as a condition and an assignment. What fits and sets nothing may always be placed at once: it changes
-// nothing for the others.
+// One operation, expressed as a condition and an assignment. A step that assigns nothing can be placed as soon as its
+// condition holds, because it does not affect other steps.
 struct Step {
   History::Position position = 0;
-  std::uint32_t place = 0;     // Of its register; dense.
-  ValueId needs = no_value;    // The value that must be there.
-  ValueId refuses = no_value;  // The value that must not be there.
-  ValueId sets = no_value;     // The value that is there afterwards; `no_value`: as before.
-  bool is_optional = false;    // Its outcome is unknown: it may be left out.
+  std::uint32_t place = 0;     // The index of its register, counted from 0.
+  ValueId needs = no_value;    // The value that the register must hold.
+  ValueId refuses = no_value;  // The value that the register must not hold.
+  ValueId sets = no_value;     // The register's new value, or `no_value` if it is unchanged.
+  bool is_optional = false;    // Its outcome is unknown, so it may be omitted.
 
   [[nodiscard]] bool fits(ValueId state) const {
     return (needs == no_value || needs == state) && (refuses == no_value || refuses != state);
@@ -43,14 +44,14 @@ struct Step {
 };
 
 struct Steps {
-  std::vector<Step> list;  // In the order of `positions`; without what failed and what cannot matter.
+  std::vector<Step> list;  // In the order of `positions`, without failed or irrelevant operations.
   std::uint32_t places = 0;
   std::uint32_t values = 0;
 };
-// `positions`: into `history`, none twice.
+// `positions` are distinct indexes into `history`.
 Steps make_steps(std::span<const Operation> history, std::span<const History::Position> positions);
 
-// Counts what the steps that are not placed yet ask for.
+// Counts how many unplaced steps need, refuse or set each value.
 class Demand {
  public:
   explicit Demand(const Steps& steps);
@@ -58,41 +59,43 @@ class Demand {
   void add(const Step& step) { count(step, 1); }
   void remove(const Step& step) { count(step, -1); }
 
-  // The step can never be placed any more: its register has `state`, and nothing brings the value that it needs.
+  // Returns true if the step can never be placed, because it needs another value than `state` and no unplaced step sets
+  // it.
   [[nodiscard]] bool is_lost(const Step& step, ValueId state) const {
     return step.needs != no_value && step.needs != state && counts(step.needs).setters == 0;
   }
-  // Placing `step` in a register with `state` takes away a value that is still needed and that nothing brings again.
+  // Returns true if `step` would overwrite `state`, although a mandatory step still needs it and no step can restore
+  // it.
   [[nodiscard]] bool would_strand(const Step& step, ValueId state) const;
-  // Whether it can make any difference to the others that `step` is placed.
+  // Returns whether any unplaced step could observe the effect of `step`.
   [[nodiscard]] bool is_wanted(const Step& step) const { return is_asked_for(step.place, step.sets); }
-  // Whether anyone will ask if the register has this value.
+  // Returns whether any unplaced step depends on whether the register holds this value.
   [[nodiscard]] bool is_asked_for(std::uint32_t place, ValueId value) const {
     return counts(value).needs > 0 || refusals_[place] > 0;
   }
-  // Nobody will see what `step` sets, and nobody misses what was there: placing it at once is never wrong.
+  // Returns true if it is safe to place `step` at once, because no step depends on the old value or the new one.
   [[nodiscard]] bool is_free(const Step& step, ValueId state) const {
     return step.needs == no_value && !is_wanted(step) && counts(state).needs == 0;
   }
 
  private:
   struct Counts {
-    std::int32_t needs = 0;       // Optional steps included.
-    std::int32_t must_needs = 0;  // Without them.
-    std::int32_t setters = 0;     // Optional steps included.
+    std::int32_t needs = 0;       // The steps that need this value, including optional ones.
+    std::int32_t must_needs = 0;  // The mandatory steps that need it.
+    std::int32_t setters = 0;     // The steps that set it, including optional ones.
   };
   [[nodiscard]] const Counts& counts(ValueId value) const { return counts_[std::to_underlying(value)]; }
   void count(const Step& step, std::int32_t change);
 
-  std::vector<Counts> counts_;  // By value.
+  std::vector<Counts> counts_;  // Indexed by ValueId.
   std::vector<std::int32_t> refusals_;
 };
 
-// A set of configurations, each a row of words, compared in full.
+// A hash set of search states ("configurations"). Each is a row of words and is compared in full, not just by hash.
 class SeenConfigurations {
  public:
   SeenConfigurations();
-  // False: it was there.
+  // Returns false if the configuration was already in the set.
   bool insert(std::span<const std::uint32_t> configuration);
   [[nodiscard]] std::size_t bytes() const { return (words_.capacity() + slots_.capacity()) * sizeof(std::uint32_t); }
 
@@ -103,13 +106,14 @@ class SeenConfigurations {
   [[nodiscard]] bool is_at(std::uint32_t start, std::span<const std::uint32_t> configuration) const;
   void grow();
 
-  std::vector<std::uint32_t> words_;  // Each row behind its length.
-  std::vector<std::uint32_t> slots_;  // Where a row starts, plus one; 0: free. A power of two, at most half full.
+  std::vector<std::uint32_t> words_;  // All rows, each preceded by its length.
+  // Each slot is a row's offset plus one, or 0 if free. The size is a power of two, and at most half is used.
+  std::vector<std::uint32_t> slots_;
   std::size_t rows_ = 0;
 };
 
-// A depth-first search for an order in which every step fits. A subclass says which steps its consistency model lets
-// come next, and names each by a number of its own, a "choice".
+// A depth-first search for an order in which every step's condition holds. A subclass decides which steps its
+// consistency model allows next, and identifies each by a number called a "choice".
 class OrderSearch {
  public:
   virtual ~OrderSearch() = default;
@@ -124,33 +128,33 @@ class OrderSearch {
 
   Steps steps_;
   Demand demand_;
-  std::vector<ValueId> state_;             // By place.
-  std::vector<std::uint32_t> candidates_;  // The choices of all frames, the newest frame's last.
+  std::vector<ValueId> state_;             // The current value of each register.
+  std::vector<std::uint32_t> candidates_;  // The choices of all frames, with those of the newest frame at the end.
 
  private:
-  // What a step did, so that it can be taken back.
+  // The record for undoing a placed step.
   struct Placed {
     std::uint32_t choice = 0;
     std::uint32_t step = 0;
     ValueId before{};
   };
-  // A configuration on the way from the start to here, and the choices that it has left.
+  // One level of the search's stack, with the choices that remain to be tried there.
   struct Frame {
     std::size_t placed = 0;      // The length of `placed_`.
-    std::size_t candidate = 0;   // The next one to try, in `candidates_`,
-    std::size_t candidates = 0;  // and the end of this frame's.
+    std::size_t candidate = 0;   // The index in `candidates_` of the next choice to try.
+    std::size_t candidates = 0;  // The end of this frame's choices in `candidates_`.
   };
 
   // Removes a choice from what remains, and returns the index of its step. put_back() undoes the newest one.
   virtual std::uint32_t take(std::uint32_t choice) = 0;
   virtual void put_back(std::uint32_t choice) = 0;
-  // Places whatever fits and changes nothing. Returns true if all that must be placed is.
+  // Places all steps that fit and assign nothing. Returns true if all mandatory steps are now placed.
   virtual bool settle() = 0;
   // Appends what may come next to `candidates_`, in the order in which it is tried.
   virtual void list_candidates() = 0;
   // Appends words that are equal for two configurations only if the same orders can follow them.
   virtual void write_configuration(std::vector<std::uint32_t>& words) const = 0;
-  // The work of a round that has placed so many steps and listed so many candidates.
+  // Returns the cost, in WorkBudget units, of a round that has placed `placed` steps and listed `listed` candidates.
   [[nodiscard]] virtual std::uint64_t work_of(std::size_t placed, std::size_t listed) const = 0;
 
   void open_frame();

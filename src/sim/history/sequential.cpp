@@ -13,7 +13,8 @@ namespace {
 
 using Position = History::Position;
 
-// Far less than a verdict may take: a core is a help to the reader, and there are many searches for it.
+// The step limit while shrinking a history to its core. It is low, because that takes many searches and only improves
+// the report.
 constexpr std::uint64_t core_steps = 100'000;
 
 }  // namespace

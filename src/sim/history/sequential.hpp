@@ -1,10 +1,11 @@
 #pragma once
 
-// Is a history sequentially consistent (CONS-05): is there one order of all operations on all registers that keeps the
-// order of each client's program, whatever the times between clients? Not local: registers that are each sequentially
-// consistent need not be so together, so the search is over all of them, and may need exponential time (the problem is
-// NP-complete, Gibbons and Korach 1997). A client's program order is the order of its calls. A call of unknown outcome
-// acts after what its client did before it; nobody waited for it, so what follows is not ordered behind it.
+// Checks whether a history is sequentially consistent (CONS-05). That requires one order of all operations that
+// preserves the order of each client's calls, regardless of real time. Registers that are each sequentially consistent
+// need not be so together, so the search covers all of them at once. It may need exponential time, because the problem
+// is NP-complete (Gibbons and Korach 1997).
+// A call with an unknown outcome is ordered after its client's earlier operations. The client did not wait for it, so
+// later operations are not ordered after it.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,7 +21,8 @@ struct SequentialConsistency {
   Verdict verdict = Verdict::holds;
   std::uint64_t steps = 0;
   std::size_t seen_bytes = 0;
-  std::vector<History::Position> core;  // When broken: a few operations that fit no order even alone.
+  // If the verdict is `broken`, a few operations that have no valid order by themselves.
+  std::vector<History::Position> core;
 };
 
 SequentialConsistency check_sequential(const History& history, const SearchLimits& limits = {});

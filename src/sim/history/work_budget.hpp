@@ -5,14 +5,15 @@
 
 namespace quorate::sim {
 
-// Bounds the time of a whole check, for histories that come from users. A limit on steps does not: a step looks at all
-// calls in flight, and a verdict is followed by many searches for its reason. A unit is one look at an operation or a
-// register, a few nanoseconds, so the verdict does not depend on the machine.
+// Limits the time of a whole check, for histories that come from users. A step limit is not enough, because each step
+// examines all calls in flight, and explaining a verdict takes many more searches. One unit is one access to an
+// operation or a register, a few nanoseconds. Counting units instead of time keeps the verdict independent of the
+// machine.
 class WorkBudget {
  public:
   explicit WorkBudget(std::uint64_t units) : left_(units) {}
 
-  // False: the budget is used up.
+  // Returns false if the budget is used up.
   bool take(std::uint64_t units) {
     left_ -= std::min(units, left_);
     return left_ > 0;
@@ -22,12 +23,12 @@ class WorkBudget {
   std::uint64_t left_;
 };
 
-// As WorkBudget::take(). A null budget has no end.
+// Like WorkBudget::take(), but a null budget is unlimited.
 inline bool spend(WorkBudget* budget, std::uint64_t units) {
   return budget == nullptr || budget->take(units);
 }
 
-// What it costs to sort an operation or to look up a configuration, compared with looking at one.
+// The cost, in units, of sorting one operation or looking up one configuration.
 inline constexpr std::uint64_t sorting_work = 16;
 
 }  // namespace quorate::sim

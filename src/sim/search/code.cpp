@@ -30,7 +30,7 @@ struct BodyWriter {
 
 }  // namespace
 
-// Seven bits a byte: almost every number here is small.
+// Writes a varint, because almost every number here is small.
 void Code::put_number(std::uint64_t number) {
   while (number >= 0x80U) {
     text_ += static_cast<char>(0x80U | (number & 0x7fU));

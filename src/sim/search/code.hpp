@@ -1,6 +1,7 @@
 #pragma once
 
-// Canonical bytes of what a state of the exhaustive search consists of: equal bytes mean equal behaviour from here on.
+// A canonical encoding for the states of the exhaustive search. States with equal bytes behave identically from then
+// on.
 
 #include <concepts>
 #include <cstdint>
@@ -40,7 +41,11 @@ class Code {
   }
   template <class Value>
   void put_one(const std::optional<Value>& value) {
-    value ? put(true, *value) : put(false);
+    if (value) {
+      put(true, *value);
+    } else {
+      put(false);
+    }
   }
   template <class First, class Second>
   void put_one(const std::pair<First, Second>& pair) {

@@ -18,7 +18,7 @@ class Search {
   Search(const Scope& scope, const SearchBounds& bounds) : bounds_(bounds), world_(scope) {}
 
   SearchReport run();
-  // The steps to the state that is being left, and the step that is being tried.
+  // Describes the steps to the state that is being expanded, and the step that is being tried.
   [[nodiscard]] std::string current_path();
 
  private:
@@ -41,7 +41,7 @@ class Search {
   search::World world_;
   search::KeyIndex seen_;
   std::vector<Origin> origins_;
-  std::vector<std::uint32_t> frontier_;  // States one after the other, as push() writes them.
+  std::vector<std::uint32_t> frontier_;  // The states of the current depth, as push() serializes them.
   std::vector<std::uint32_t> next_;
   std::vector<Action> actions_;
   State successor_;
@@ -141,7 +141,7 @@ void Search::arrive(std::uint32_t parent, const Action& action, const State& sta
   if (bounds_.replay_every != 0 && number % bounds_.replay_every == 0) {
     ++report_.replayed;
     if (!world_.replays_to(actions_to(number), state)) {
-      accuse(parent, action, "the search's own: with real cores all the way, this path ends elsewhere");
+      accuse(parent, action, "a bug in the search: replaying this path with real cores gives another state");
     }
   }
 }

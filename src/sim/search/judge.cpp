@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::uint32_t servers_max = 5;
 
-// What damage has taken was acknowledged all the same.
+// An entry that was lost to damage still counts, because the server had acknowledged it.
 bool has_held(const View& view, std::size_t place, std::uint64_t chain) {
   const auto holds = [place, chain](const std::vector<Mark>& log) {
     return place < log.size() && log[place].chain == chain;
@@ -36,7 +36,7 @@ std::uint32_t forgetful(std::span<const View* const> views, std::size_t place, s
   return servers;
 }
 
-// Who decides about the entry at `index` of this log, which is not committed yet.
+// Returns the voters whose quorum can commit the uncommitted entry at `index` of this server's log.
 const Voters& voters_at(const Memory& memory, const View& view, Index index) {
   const Voters* voters = &memory.configuration;
   for (const auto& [from, configuration] : view.configurations) {
@@ -45,7 +45,7 @@ const Voters& voters_at(const Memory& memory, const View& view, Index index) {
   return *voters;
 }
 
-// By brute force: whether a quorum of the one can decide behind the back of a quorum of the other (I-108).
+// Checks by brute force that every quorum of `a` intersects every quorum of `b` (I-108).
 bool quorums_meet(const Voters& a, const Voters& b) {
   constexpr std::uint32_t all = (std::uint32_t{1} << (servers_max + 1)) - 1;
   for (std::uint32_t servers = 0; servers <= all; ++servers) {
@@ -90,7 +90,7 @@ std::optional<std::string> judge_commit(Memory& memory, const View& before, cons
     if (after.log[raw(after.commit) - 1].term != before.term) {
       return "I-104: an entry of an older term is committed by counting (R-310)";
     }
-    // A turn that appends a configuration may count by it at once.
+    // A step that appends a configuration may already commit with that configuration's quorum.
     const std::uint32_t holders = disks_with(views, place, mark.chain);
     const Voters& voters = is_early                            ? voters_at(memory, after, after.commit)
                            : before.voters.has_quorum(holders) ? before.voters
@@ -115,7 +115,7 @@ std::optional<std::string> judge_commit(Memory& memory, const View& before, cons
   return std::nullopt;
 }
 
-// Same position and term: same entry, same prefix.
+// Checks Log Matching: entries with the same index and term are equal, and so are all entries before them.
 bool logs_match(const std::vector<Mark>& a, const std::vector<Mark>& b) {
   const std::size_t common = std::min(a.size(), b.size());
   for (std::size_t i = 0; i < common; ++i) {
@@ -131,7 +131,7 @@ bool has_prefix(const Memory& memory, const std::vector<Mark>& log, Index up_to)
   if (count == 0) {
     return true;
   }
-  // A chain covers everything before it.
+  // The chained hash of the last entry covers all earlier entries.
   return count <= log.size() && count <= memory.committed.size() &&
          log[count - 1].chain == memory.committed[count - 1].mark.chain;
 }

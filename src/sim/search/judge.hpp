@@ -1,7 +1,7 @@
 #pragma once
 
-// The invariants between servers (docs/internals/spec/raft-and-faults.md, I-1xx), checked from outside in every state.
-// What has to be remembered along a path is small, and a part of the state.
+// Checks the invariants between servers in every state (docs/internals/spec/raft-and-faults.md, I-1xx). The little
+// history that the checks need is kept in Memory, which is part of the search state.
 
 #include <optional>
 #include <span>
@@ -25,29 +25,29 @@ struct Vote {
 struct Committed {
   Mark mark;
   Term in{};      // The term of the leader that committed it.
-  Voters voters;  // Who decided.
+  Voters voters;  // The voters whose quorum committed it.
 };
 
 struct Memory {
-  std::vector<std::pair<Term, NodeId>> leaders;  // Ascending, as are the votes.
-  std::vector<Vote> votes;                       // That left their servers, a candidate's own too.
-  std::vector<Committed> committed;              // Entry by entry, from the first on.
-  Voters configuration;                          // The newest committed one.
+  std::vector<std::pair<Term, NodeId>> leaders;  // Sorted, as is `votes`.
+  std::vector<Vote> votes;                       // All votes that were sent, including a candidate's vote for itself.
+  std::vector<Committed> committed;              // All committed entries, in log order.
+  Voters configuration;                          // The newest committed configuration.
 
   [[nodiscard]] std::string code() const;
 };
 
-// The vote that a message shows, if it shows one.
+// Returns the vote that a message reveals, if any.
 [[nodiscard]] std::optional<Vote> shown_vote(const Packet& packet);
 
-// One step of one server, `before` to `after`, in the world `views`, which has `after` in it already. Remembers what it
-// shows. Returns the invariant that it breaks.
+// Checks one server's step from `before` to `after`, and records new votes, leaders and commits in `memory`. `views`
+// holds all servers after the step. Returns the violated invariant, if any.
 [[nodiscard]] std::optional<std::string> judge_step(Memory& memory, const View& before, const View& after,
                                                     std::span<const View* const> views, std::span<const Vote> votes);
-// Whether judge_step() would remember anything or object, apart from `votes`; cheap.
+// A cheap test of whether judge_step() could record or report anything, ignoring its `votes`.
 [[nodiscard]] bool is_noteworthy(const Memory& memory, const View& after);
 
-// What holds in every state.
+// Checks the invariants that must hold in every state. Returns the violated one, if any.
 [[nodiscard]] std::optional<std::string> judge_state(const Memory& memory, std::span<const View* const> views);
 
 }  // namespace quorate::sim::search

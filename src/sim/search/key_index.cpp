@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t smallest_table = 1024;
 
-// Keys need not be hashes: a pair of small numbers is one too.
+// The bits need mixing, because a key may be a pair of small numbers instead of a hash.
 std::uint64_t mixed(const Key& key) {
   std::uint64_t value = key[0] * 0x9e37'79b9'7f4a'7c15U + key[1];
   value = (value ^ (value >> 32U)) * 0xd6e8'feb8'6659'fd93U;
@@ -31,7 +31,7 @@ std::pair<std::uint32_t, bool> KeyIndex::insert(const Key& key) {
   if (slots_[slot] != 0) {
     return {slots_[slot] - 1, false};
   }
-  ensure(keys_.size() < std::numeric_limits<std::uint32_t>::max() - 1, "a search has fewer states than a number has");
+  ensure(keys_.size() < std::numeric_limits<std::uint32_t>::max() - 1, "the number of keys fits in 32 bits");
   keys_.push_back(key);
   slots_[slot] = static_cast<std::uint32_t>(keys_.size());
   return {slots_[slot] - 1, true};

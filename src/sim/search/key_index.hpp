@@ -1,6 +1,6 @@
 #pragma once
 
-// Numbers for keys of 128 bits, in order of arrival: the search's table of what it has seen.
+// Numbers 128-bit keys in the order of their insertion. The search uses it as its table of visited states.
 
 #include <array>
 #include <cstddef>
@@ -14,7 +14,7 @@ namespace quorate::sim::search {
 
 using Key = std::array<std::uint64_t, 2>;
 
-// Two of 2^50 different states share a key with a chance below 2^-28.
+// Hashes the bytes. Among 2^50 different states, the probability of any collision is below 2^-28.
 [[nodiscard]] Key key_of(ByteView bytes);
 
 class KeyIndex {
@@ -29,7 +29,8 @@ class KeyIndex {
   void grow();
 
   std::vector<Key> keys_;
-  std::vector<std::uint32_t> slots_;  // Number + 1; 0: free. A power of two, half full at most.
+  // Each slot is a key's number plus one, or 0 if free. The size is a power of two, and at most half is used.
+  std::vector<std::uint32_t> slots_;
 };
 
 }  // namespace quorate::sim::search

@@ -115,7 +115,7 @@ std::vector<Scope> damage() {
   Scope timeout = lost_end;
   timeout.name = "doubt-timeout";
   timeout.words = "lost-end, with a timeout that ends the doubt: has to be found";
-  timeout.term_max = Term{2000};  // Such a server leaves a thousand terms behind.
+  timeout.term_max = Term{2000};  // A server that trusts the timeout skips a thousand terms.
   timeout.time_outs = 3;
   timeout.trusts_timeout = true;
   Scope elections = lost_end;

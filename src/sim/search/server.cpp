@@ -16,7 +16,8 @@
 namespace quorate::sim::search {
 namespace {
 
-// Heartbeats of any path never add up to a time-out, and time-outs never to what a stalled disk or a learner takes.
+// These are so far apart that the heartbeats of a path never add up to an election timeout, and its timeouts never add
+// up to the limit for a stalled disk or a learner's catch-up.
 constexpr std::int64_t beat_us = 1;
 constexpr std::int64_t time_out_us = 1'000'000'000'000;
 constexpr std::int64_t never_us = std::numeric_limits<std::int64_t>::max() / 4;
@@ -70,8 +71,8 @@ std::vector<Mark> marks_of(std::span<const raft::Entry> entries) {
   return marks;
 }
 
-// What can be asked of a Progress only by trying it: the number of the newest append, and the first one whose refusal
-// counts.
+// These return the sequence of the newest append, and of the first append whose refusal still counts. Progress exposes
+// neither, so they probe a copy.
 std::uint64_t newest_sequence(raft::Progress peer) {
   return peer.sent(previous(peer.next_index()), 0) - 1;
 }
@@ -121,7 +122,7 @@ void Server::pass(std::int64_t microseconds) {
   collect();
 }
 
-// By halves: a leap would count as a pause of this server.
+// Advances the clock by half a timeout at a time, because a larger jump would count as a pause of this server.
 void Server::time_out() {
   time_outs_in_doubt_ += disk_.may_lack_last ? 1U : 0U;
   const std::optional<std::uint64_t> before = view().campaign;
@@ -149,8 +150,8 @@ bool Server::propose(char command) {
 }
 
 bool Server::change(const std::vector<NodeId>& voters) {
-  const bool is_taken =
-      core_.change_members(members_of(voters), true).has_value();  // Silence is no part of a state here.
+  // The change is forced, because the health check depends on time, which is not part of the state.
+  const bool is_taken = core_.change_members(members_of(voters), true).has_value();
   collect();
   return is_taken;
 }
@@ -209,7 +210,7 @@ std::vector<Packet> Server::take_sent() {
   return std::exchange(sent_, {});
 }
 
-// The number that the core has to see for the one that the canonical form carries.
+// Converts a message from canonical form, by restoring the sequence number that the core expects.
 raft::Message Server::concrete(const Packet& packet) const {
   raft::Message message = packet.message;
   auto* reply = std::get_if<raft::AppendReply>(&message);
@@ -226,7 +227,8 @@ raft::Message Server::concrete(const Packet& packet) const {
 // ---- Output.
 
 void Server::collect() {
-  core_.set_leases(settings_.has_leases && core_.role() == raft::Role::leader);  // Nobody is patient here.
+  // Only a leader has leases on, so that followers never delay their votes.
+  core_.set_leases(settings_.has_leases && core_.role() == raft::Role::leader);
   for (const raft::Progress& peer : settings_.has_early_commit ? core_.peers() : std::span<const raft::Progress>()) {
     core_.await_commit(peer.id());
   }
@@ -280,8 +282,8 @@ void Server::obey(raft::Output& output) {
   }
 }
 
-// What persists nothing only waits, and is done with the write before it: otherwise each repeated vote request would
-// make a write of its own.
+// A write without data is merged into the previous write. Otherwise each repeated vote request would add another
+// pending write.
 void Server::queue(Write&& write) {
   if (!write.hard_state && write.append.empty() && !writes_.empty()) {
     Write& newest = writes_.back();
@@ -291,7 +293,8 @@ void Server::queue(Write&& write) {
   }
   if (!write.append.empty()) {
     for (Write& earlier : writes_) {
-      earlier.last = std::min(earlier.last, previous(write.append.front().index));  // As R-106 has it.
+      // Overwritten entries no longer count as durable.
+      earlier.last = std::min(earlier.last, previous(write.append.front().index));
     }
   }
   writes_.push_back(std::move(write));
@@ -349,7 +352,7 @@ const Server::Course* Server::find_course(NodeId peer) const {
   return course == courses_.end() ? nullptr : &*course;
 }
 
-// Into canonical form.
+// Converts an outgoing message to canonical form, and appends it to `into`.
 void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
   if (std::holds_alternative<raft::ReadRequest>(envelope.message) || raw(envelope.to) > servers_count) {
     return;
@@ -359,7 +362,7 @@ void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
   if (append != nullptr && append->sequence != 0) {
     const Course* course = find_course(packet.to);
     if (course == nullptr) {
-      append->sequence = 1;  // It stepped down in this very turn: an answer finds no leader.
+      append->sequence = 1;  // The leader has just stepped down, so it will ignore the reply.
     } else {
       ensure(append->sequence >= course->first_valid || course->changes > 0, "an append belongs to some course");
       append->sequence = course->changes + (append->sequence >= course->first_valid ? 1 : 0);
@@ -377,7 +380,7 @@ void Server::release(std::vector<Packet>& packets) {
   }
 }
 
-// ---- What a server's own judge sees.
+// ---- Invariant checks within one server.
 
 void Server::find(bool holds, const char* invariant) {
   if (!holds && !broken_) {
@@ -385,7 +388,7 @@ void Server::find(bool holds, const char* invariant) {
   }
 }
 
-// I-106: at the network's entrance, against the disk.
+// Checks that an outgoing message claims nothing that is not on disk yet (I-106).
 void Server::judge_message(const Packet& packet) {
   const raft::Message& message = packet.message;
   const Term newest = disk_.entries.empty() ? Term{} : disk_.entries.back().term;
@@ -427,7 +430,7 @@ void Server::take_judged_step(Input input) {
     return after.size() >= count &&
            std::equal(log.begin(), log.begin() + static_cast<std::ptrdiff_t>(count), after.begin());
   };
-  find(begins_with(committed), "I-105: what is committed is cut");
+  find(begins_with(committed), "I-105: committed entries are truncated");
   if (role == raft::Role::leader && core_.role() == raft::Role::leader && term == core_.term()) {
     find(begins_with(log.size()), "I-103: a leader changes its own log");
   }

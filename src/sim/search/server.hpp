@@ -1,18 +1,20 @@
 #pragma once
 
-// One server of the exhaustive search: the real core, a make-believe disk, and writes that are under way. A value: to
-// try an input is to copy the server.
+// One server of the exhaustive search: the real core, a simulated disk, and the pending writes. It is a value type, so
+// the search tries an input on a copy.
 //
-// Time is not part of its state. A time-out is an input that moves this server's own clock until its core acts, and no
-// other input moves a clock far: heartbeats are a microsecond apart, time-outs days. What the core decides by time:
-//   - stickiness: a vote request that reaches a follower finds it impatient; to refuse it in silence, as a
-//     patient one does, is to lose the message, which the network does anyway;
-//   - a repair: a time-out lets all reports and the fetch grow old. A server in doubt does not ask its leader
-//     what it needs, so only its log or the survey end the doubt;
-//   - CheckQuorum: a leader that lost its quorum steps down, an input of its own.
-// Numbers that only have to differ, or to be newer, are replaced in messages by small ones that say as much (canonical
-// form): the round of a heartbeat by 0 (no scope reads), an append's sequence by how often its course had changed, and
-// one more; 0 stays 0, for it asks for no answer.
+// Time is not part of its state. A timeout is an input that advances this server's clock until its core acts. No other
+// input moves the clock far, because heartbeats are a microsecond apart and timeouts take days. The core's time-based
+// decisions are modelled as follows:
+//   - Leader stickiness has always expired when a vote request reaches a follower. Ignoring the request would
+//     be the same as losing the message, which the search covers anyway.
+//   - In a repair, a timeout expires all reports and the fetch. A server that may have lost entries does not
+//     ask its leader which ones it needs, so only its log or the survey of its peers can end that doubt.
+//   - CheckQuorum is a separate input, which makes a leader step down.
+//
+// Messages are stored in a canonical form, which replaces counters by small equivalent numbers. A heartbeat's round
+// becomes 0, because no scope has reads. An append's sequence becomes Course::changes plus one, except that 0, which
+// asks for no reply, stays 0.
 
 #include <cstdint>
 #include <deque>
@@ -33,13 +35,13 @@ struct ServerSettings {
   std::vector<NodeId> observers = {};
   bool has_pre_vote = true;
   bool disk_is_instant = false;  // Every write is durable before anything else happens.
-  bool disk_lies = false;        // A crash loses term and vote, durable or not.
-  bool trusts_timeout = false;   // Damage is taken for a torn write.
+  bool disk_lies = false;        // A crash loses even the durable term and vote.
+  bool trusts_timeout = false;   // Damage is treated as a torn write.
   bool has_early_commit = false;
   bool has_leases = false;
 };
 
-// Position by position: the term, and a hash over everything up to there.
+// Summarizes one log entry by its term and a hash of all entries up to and including it.
 struct Mark {
   Term term{};
   std::uint64_t chain = 0;
@@ -52,15 +54,15 @@ struct Mark {
 }
 
 struct Voters {
-  std::uint32_t incoming = 0;  // Bit n: server n votes.
-  std::uint32_t outgoing = 0;  // While joint.
+  std::uint32_t incoming = 0;  // Bit n is set if server n is a voter.
+  std::uint32_t outgoing = 0;  // The old voters of a joint configuration, otherwise 0.
 
   // Whether `servers` holds a majority of each set.
   [[nodiscard]] bool has_quorum(std::uint32_t servers) const;
   friend bool operator==(const Voters&, const Voters&) = default;
 };
 
-// What judges look at.
+// The part of a server's state that the invariant checkers read.
 struct View {
   NodeId id{};
   raft::Role role = raft::Role::follower;
@@ -69,33 +71,34 @@ struct View {
   Index commit{};
   Index applied{};
   Index durable{};
-  Index term_start{};                    // Of a leader.
-  std::optional<Index> read_point = {};  // Of a leader: the lowest index that a read would get now.
-  Index leader_flushed{};                // Of a follower.
+  Index term_start{};                    // On a leader, the first index of its term.
+  std::optional<Index> read_point = {};  // On a leader, the lowest index that a read would get now.
+  Index leader_flushed{};                // On a follower, the index that the leader has announced as flushed.
   bool is_in_doubt = false;
-  std::vector<Mark> log = {};                                 // As the core has it.
-  std::vector<Mark> disk = {};                                // What survives.
+  std::vector<Mark> log = {};                                 // The log in the core's memory.
+  std::vector<Mark> disk = {};                                // The log that would survive a crash.
   std::vector<std::vector<Mark>> former = {};                 // What the disk held before each damage.
-  std::vector<std::pair<Index, Voters>> configurations = {};  // In the log, in order.
+  std::vector<std::pair<Index, Voters>> configurations = {};  // The configurations in the log, in order.
   Voters voters;                                              // In force at this server.
-  std::uint64_t refusals = 0;                                 // Of a leader: the most that one follower's appends had.
-  std::vector<std::pair<NodeId, Index>> matches = {};         // Of a leader.
-  std::optional<std::uint64_t> campaign = {};                 // Of a candidate.
+  std::uint64_t refusals = 0;                          // On a leader, the highest Course::changes of any follower.
+  std::vector<std::pair<NodeId, Index>> matches = {};  // On a leader, each follower's match index.
+  std::optional<std::uint64_t> campaign = {};          // On a candidate, the id of its campaign.
 };
 
 class Server {
  public:
   Server(NodeId self, const ServerSettings& settings);
 
-  // ---- Inputs. What they make the server say comes in take_sent().
+  // ---- Inputs. take_sent() returns the messages that they produce.
   void time_out();             // The election timer runs out.
-  void lose_quorum();          // A leader hears nobody for an election time-out.
+  void lose_quorum();          // A leader hears from no peer for an election timeout.
   void beat();                 // A leader's heartbeat is due, or the next step of a repair.
-  bool propose(char command);  // False: refused.
+  bool propose(char command);  // Returns false if the core refuses it.
   bool change(const std::vector<NodeId>& voters);
-  void finish_write();  // The oldest one is durable.
-  void crash();         // What is not durable is lost; it starts again at once.
-  // The same, and the log loses so many durable entries. `knows_end`: the mark is that of a clean stop.
+  void finish_write();  // The oldest pending write becomes durable.
+  void crash();         // The server loses all that is not durable, and restarts at once.
+  // Like crash(), but the log also loses its last `entries` durable entries. With `knows_end`, the server knows where
+  // its log had ended, as after a clean stop.
   void damage(std::size_t entries, bool knows_end);
   void deliver(const Packet& packet);
 
@@ -115,17 +118,18 @@ class Server {
     std::vector<raft::Entry> entries;
     std::optional<raft::Loss> loss;
     bool may_lack_last = false;
-    std::vector<std::vector<raft::Entry>> former;  // For the judges.
+    std::vector<std::vector<raft::Entry>> former;  // The log before each damage, for the invariant checkers.
   };
   struct Write {
     raft::PersistToken token{};
     Term term{};
-    Index last{};  // Of the entries that it makes durable, as the core counts them.
+    Index last{};  // The last index that the core regards as durable after this write.
     std::optional<raft::HardState> hard_state;
     raft::Entries append;
     std::vector<Packet> then_send;
   };
-  // How often a leader changed its course towards a peer; refusals of earlier appends count no more.
+  // Counts how often a leader has restarted replication to a peer, which is called a change of course. After each
+  // change, refusals of earlier appends are ignored.
   struct Course {
     NodeId peer{};
     Term term{};
@@ -161,7 +165,7 @@ class Server {
   std::deque<Write> writes_;
   std::vector<Course> courses_;
   unsigned time_outs_in_doubt_ = 0;
-  std::uint64_t last_campaign_ = 0;  // In this life.
+  std::uint64_t last_campaign_ = 0;  // The latest campaign since the last restart.
   std::vector<Packet> sent_;
   std::optional<std::string> broken_;
 };

@@ -1,6 +1,6 @@
-// The canonical bytes of one server. Left out: clocks and deadlines, the random source, numbers of tokens, heartbeat
-// rounds and appends (server.hpp says what stands for them), windows of what is in flight (they never fill here), and
-// what follows from the log and the commit index: quota, electorate, configurations.
+// The canonical encoding of one server. It omits clocks, deadlines and the random source, and the numbers of tokens,
+// heartbeat rounds and appends (see server.hpp for their replacements). It also omits the in-flight windows, which
+// never fill here, and the quota, electorate and configurations, which follow from the log and the commit index.
 
 #include <algorithm>
 #include <set>
@@ -42,7 +42,8 @@ bool is_quiet(raft::Progress peer) {
   return peer.state() == raft::ProgressState::replicate && peer.nudge(Index{~std::uint64_t{0}});
 }
 
-// After a change of course, only one append is in flight until the peer acknowledges something new.
+// Returns whether appends to the peer are pipelined. After replication restarts, only one append is in flight until the
+// peer acknowledges something new.
 bool takes_pipeline(raft::Progress peer, const raft::Limits& limits) {
   peer.accepted(Index{});
   peer.sent(peer.next_index(), 1);

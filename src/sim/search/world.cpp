@@ -206,7 +206,7 @@ bool World::step(const State& state, const Action& action, State& into) {
   return broken_ || into.servers != state.servers || into.messages != state.messages;
 }
 
-// The judges' memory of a step; a copy only if it has something to remember.
+// Checks a step and records it in the checkers' Memory, which is copied only if there is something new to record.
 void World::note(const State& before, const Action& action, State& after, std::span<const Vote> votes) {
   const Memory& memory = memories_[before.memory];
   const View& view = views_[after.servers[action.server]];
@@ -219,8 +219,9 @@ void World::note(const State& before, const Action& action, State& after, std::s
   after.memory = number_memory(richer);
 }
 
-// A message that can never have an effect again, whatever happens. A term that is on disk is never left downwards, a
-// campaign or a term's leadership that is over does not come back, and whoever has the last term learns of none.
+// Returns true if the message can never have an effect again. This relies on three facts. A durable term never
+// decreases, a finished campaign or leadership never resumes, and a server in the scope's last term cannot learn of a
+// later one.
 bool World::is_dead(const Facts& message, const State& state) const {
   const View& to = views_[state.servers[message.to]];
   const View& from = views_[state.servers[message.from]];
@@ -258,7 +259,8 @@ std::optional<std::string> World::judge(const State& state) const {
   return judge_state(memories_[state.memory], views_of(state));
 }
 
-// Server 1 times out, everything is delivered once, in order, and written at once; then nothing is under way.
+// Makes server 1 the leader of the start state. It times out, all messages are delivered once and in order, and all
+// writes complete at once, until nothing is in flight.
 void World::settle_first_leader() {
   const auto apply = [this](const Action& action) {
     State after;
@@ -313,7 +315,6 @@ bool World::replays_to(std::span<const Action> actions, const State& state) cons
   return true;
 }
 
-// What is about to happen.
 std::string World::announce(const Action& action) const {
   const std::string name = "server " + std::to_string(action.server + 1);
   switch (action.act) {

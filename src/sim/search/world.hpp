@@ -1,7 +1,7 @@
 #pragma once
 
-// The states of a scope and the steps between them. A server's states and the messages are numbered once each, and what
-// an input does to a server's state is tried once and remembered; so a state of the whole world is a few numbers.
+// The states of a scope and the steps between them. Each distinct server state and message gets a number, so a state of
+// the whole cluster is just a few numbers. The effect of an input on a server state is computed once and cached.
 
 #include <array>
 #include <cstddef>
@@ -23,19 +23,20 @@ enum class Act : std::uint8_t { time_out, lose_quorum, beat, propose, change, fi
 
 struct Action {
   Act act = Act::beat;
-  std::uint32_t server = 0;  // From 0; a message's receiver.
-  std::uint32_t detail = 0;  // deliver: the message; propose: which one; change: the target.
-  // damage: twice the number of lost entries, and one more if the server knows where its log ended.
+  std::uint32_t server = 0;  // The index of the acting server, from 0. For `deliver`, it is the receiver.
+  // For `deliver`, `propose` and `change`, the number of the message, proposal or target. For `damage`, twice the
+  // number of lost entries, plus one if the server knows where its log ended.
+  std::uint32_t detail = 0;
 
   [[nodiscard]] std::uint32_t packed() const;
   [[nodiscard]] static Action unpacked(std::uint32_t word);
 };
 
 struct Budget {
-  std::uint32_t time_outs = 0;  // What was used; below 256, each.
+  std::uint32_t time_outs = 0;  // Each field counts the events so far. The first three must be below 256.
   std::uint32_t proposals = 0;
   std::uint32_t crashes = 0;
-  std::uint32_t changes = 0;  // These two below 16.
+  std::uint32_t changes = 0;  // This field and the next must be below 16.
   std::uint32_t damages = 0;
 
   [[nodiscard]] std::uint32_t packed() const {
@@ -51,10 +52,10 @@ struct Budget {
 };
 
 struct State {
-  std::array<std::uint32_t, servers_count> servers{};  // Numbers of their states.
-  std::uint32_t memory = 0;                            // The judges'.
+  std::array<std::uint32_t, servers_count> servers{};  // The number of each server's state.
+  std::uint32_t memory = 0;                            // The number of the invariant checkers' Memory.
   Budget budget;
-  std::vector<std::uint32_t> messages;  // That may still have an effect, ascending.
+  std::vector<std::uint32_t> messages;  // The messages that may still have an effect, sorted by number.
 };
 
 class World {
@@ -63,16 +64,16 @@ class World {
 
   [[nodiscard]] const State& start() const { return start_; }
   void list_actions(const State& state, std::vector<Action>& into) const;
-  // Does `action` in `state`. False: it changes nothing. Sets broken() if it breaks an invariant.
+  // Performs `action` in `state`. Returns false if that changes nothing. Sets broken() if it violates an invariant.
   bool step(const State& state, const Action& action, State& into);
-  // What holds in every state.
+  // Checks the invariants that must hold in every state. Returns the violated one, if any.
   [[nodiscard]] std::optional<std::string> judge(const State& state) const;
   [[nodiscard]] const std::optional<std::string>& broken() const { return broken_; }
 
-  // In words: what is about to happen; what happened.
+  // announce() describes an action before it runs, and describe() adds its outcome.
   [[nodiscard]] std::string announce(const Action& action) const;
   [[nodiscard]] std::string describe(const State& before, const Action& action, const State& after) const;
-  // Does `actions` with real cores from the start, without anything that was remembered; whether they end in `state`.
+  // Replays `actions` from the start with real cores and no caches. Returns whether they lead to `state`.
   [[nodiscard]] bool replays_to(std::span<const Action> actions, const State& state) const;
 
   [[nodiscard]] const View& view(std::uint32_t number) const { return views_[number]; }
@@ -81,13 +82,13 @@ class World {
   [[nodiscard]] std::size_t messages() const { return packets_.size(); }
 
  private:
-  // What the rules for dead messages ask.
+  // The properties of a message that is_dead() needs.
   struct Facts {
     std::uint32_t from = 0;
     std::uint32_t to = 0;
     Term term{};
     std::uint64_t campaign = 0;
-    std::size_t kind = 0;  // Of the variant.
+    std::size_t kind = 0;  // The message's index in the raft::Message variant.
     bool is_pre = false;
     bool is_granted = false;
   };
