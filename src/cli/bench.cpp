@@ -67,7 +67,7 @@ struct BenchOptions {
   std::string samples_file;
 };
 
-// One line on a terminal that is written over and over; nothing anywhere else.
+// A progress line on stderr that each update overwrites. Prints nothing unless stderr is a terminal.
 class Progress {
  public:
   void show(const std::string& text) {
@@ -130,7 +130,7 @@ class Bench {
   client::Settings settings_;
   load::Mix mix_;
   Progress progress_;
-  std::map<std::string, JsonWriter> sections_;  // Of the JSON output.
+  std::map<std::string, JsonWriter> sections_;  // The sections of the JSON output, by name.
 };
 
 Result<void> Bench::connect(load::Fleet& fleet, std::size_t count) {
@@ -145,7 +145,7 @@ Result<void> Bench::connect(load::Fleet& fleet, std::size_t count) {
 
 Result<void> Bench::prepare() {
   load::Fleet fleet = make_fleet();
-  // More connections than a few add nothing: each takes hundreds of requests at a time.
+  // A few connections are enough, because each pipelines hundreds of requests.
   constexpr std::size_t connections = 4;
   constexpr std::size_t depth = 500;
   if (Result<void> connected = connect(fleet, connections); !connected) {
@@ -235,7 +235,8 @@ Measured Bench::measure(load::Fleet& fleet, load::MixLoad& mix_load, bool is_fir
   measured.load = mix_load.result();
   mix_load.finish(in_ms(drain_ms_max));
   if (options_.rate > 0.0) {
-    // What was due within the window counts, however late it came: those are the slow ones.
+    // Also count the operations that were due within the window but completed after it. Dropping them would hide the
+    // slowest ones.
     measured.load = mix_load.result();
   }
   measured.load.lost = mix_load.result().lost;
@@ -246,7 +247,7 @@ Measured Bench::measure(load::Fleet& fleet, load::MixLoad& mix_load, bool is_fir
   return measured;
 }
 
-// What does not divide evenly goes to the first threads.
+// Returns this thread's share of `all`. The remainder goes to the first threads.
 std::size_t Bench::share_of(std::size_t all, std::size_t thread) const {
   return all / options_.threads + (thread < all % options_.threads ? 1 : 0);
 }
@@ -307,7 +308,8 @@ Result<void> Bench::run_load() {
 
 Result<void> Bench::run_watches() {
   const std::string path = options_.layout.root + "/watched";
-  // Another server may not have the znode yet. It has once it answers for a session that was opened afterwards.
+  // Create the znode before the watchers' sessions open. A server that has applied a later session has also applied the
+  // create.
   load::Fleet creator = make_fleet();
   if (Result<void> connected = connect(creator, 1); !connected) {
     return connected;
@@ -387,7 +389,7 @@ Result<void> Bench::run_idle() {
 
 Result<void> Bench::write_samples(const load::LoadResult& result) const {
   std::ofstream file(options_.samples_file);
-  // Wall time, so that it can be laid beside what else was seen meanwhile.
+  // Convert to wall-clock time, so that the samples can be correlated with logs and metrics.
   const std::int64_t offset_us = raw(net::wall_now()) * 1000 - raw(net::monotonic_now());
   file << "started_us,latency_us,operation\n";
   for (const load::Sample& sample : result.samples) {
@@ -432,7 +434,7 @@ Result<void> Bench::find_cluster() {
   }
   settings_.timeout_ms = options_.connection.session_timeout_ms;
   settings_.auth_bodies = client::Operations::auth_bodies(session);
-  if (options_.layout.root.starts_with('/')) {  // Any other root is invalid, and must not become a path here.
+  if (options_.layout.root.starts_with('/')) {  // Prefixing the chroot would make an invalid root look valid.
     options_.layout.root.insert(0, target->chroot());
   }
   return {};
@@ -556,7 +558,7 @@ void add_bench(CLI::App& app, int& exit_code) {
     options->threads = std::min(options->threads, options->connections);
     if (options->operations > 0) {
       options->threads =
-          std::min<std::size_t>(options->threads, options->operations);  // A thread without any never ends.
+          std::min<std::size_t>(options->threads, options->operations);  // A thread with a share of 0 would never stop.
     }
     const Result<void> outcome = Bench(*options).run();
     if (!outcome) {

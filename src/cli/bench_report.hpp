@@ -1,6 +1,6 @@
 #pragma once
 
-// What `quorate bench` found out, as a table for people and as JSON, with sorted keys, for programs.
+// Formats the results of `quorate bench` as a table, or as JSON with sorted keys.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,20 +15,20 @@
 
 namespace quorate::cli {
 
-// One measured window.
+// The results of one measurement window.
 struct Measured {
   client::load::LoadResult load;
   double seconds = 0.0;
-  std::int64_t client_cpu_us = 0;  // Of all threads.
-  double client_busy = 0.0;        // The busiest thread's share of the time.
+  std::int64_t client_cpu_us = 0;  // Summed over all threads.
+  double client_busy = 0.0;        // The CPU utilization of the busiest thread, from 0 to 1.
   std::optional<client::load::ProcessUsage> server_before;
   std::optional<client::load::ProcessUsage> server_after;
-  std::uint64_t behind = 0;  // Open loop: due, but never started.
+  std::uint64_t behind = 0;  // With --rate: operations that were due but never started.
   client::load::Losses losses;
 
   void merge(const Measured& other);
   [[nodiscard]] std::optional<double> server_busy() const;  // In cores.
-  // The generator's thread had hardly any time left while the servers had: the figure says more about it than them.
+  // Whether the load generator was the bottleneck: one of its threads was saturated and the servers were not.
   [[nodiscard]] bool is_bounded_by_client() const;
 };
 
@@ -38,7 +38,7 @@ struct Measured {
 [[nodiscard]] std::string describe(const client::load::WatchResult& result, std::size_t watchers);
 [[nodiscard]] JsonWriter to_json(const client::load::WatchResult& result);
 
-// "1.23 ms", "45 us": three digits are what a measurement is worth.
+// Formats a duration with three significant digits, such as "1.23 ms" or "45 us".
 [[nodiscard]] std::string describe_us(std::uint64_t microseconds);
 
 }  // namespace quorate::cli

@@ -1,4 +1,4 @@
-// quorate check-config: what a configuration amounts to, and where each value comes from.
+// quorate check-config: prints the effective settings and where each value comes from.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -19,7 +19,7 @@ namespace quorate::cli {
 
 namespace {
 
-// A file may hold any bytes: they are shown as the log shows them.
+// Escapes the line as the server's log does, because a configuration file may contain arbitrary bytes.
 void write_line(const std::string& line, std::FILE* to) {
   std::fputs((server::escape_line(line, server::LogFormat::text) + "\n").c_str(), to);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-// quorate sim --check-history: what clients of a real cluster saw, judged by the simulator's checker.
+// quorate sim --check-history: runs the simulator's linearizability checker on a history from a real cluster.
 
 #include <string>
 
@@ -8,9 +8,11 @@
 
 namespace quorate::cli {
 
-// Says whether the history in this file is linearizable (its form: sim/history/history.hpp). `stopped`: it is;
-// `unexpected`: it is not, and the operations that contradict each other are printed; `not_shown`: too hard to judge;
-// `invalid_config`: there is no history in the file.
+// Checks the history in this file, whose format is described in sim/history/history.hpp. Returns:
+// - `stopped` if the history is linearizable;
+// - `unexpected` if it is not, after printing the operations that contradict each other;
+// - `not_shown` if the checker gave up;
+// - `invalid_config` if the file contains no history.
 server::ExitCode check_history(const std::string& path);
 
 }  // namespace quorate::cli

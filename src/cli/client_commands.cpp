@@ -1,4 +1,4 @@
-// The command lines of the commands that read and write znodes, and of status and shell.
+// Declares the arguments of the commands that read and write znodes, and of `status` and `shell`.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -42,7 +42,7 @@ class ZnodeCommand {
   CLI::Option* option(const char* names, Value znodes::Arguments::* field, const char* type, const char* description) {
     return command_->add_option(names, (*arguments_).*field, description)->type_name(type);
   }
-  // CLI11 would take an empty value for none.
+  // Adds an optional string. It is stored by a callback, because CLI11 would treat an empty value as absent.
   CLI::Option* text(const char* names, std::optional<std::string> znodes::Arguments::* field, const char* type,
                     const char* description) {
     const auto store = [field, arguments = arguments_](const std::string& value) { (*arguments).*field = value; };
@@ -69,7 +69,8 @@ class ZnodeCommand {
     return text("--backup", &znodes::Arguments::backup, "FILE", description);
   }
   void allow_large_requests() { arguments_->has_large_requests = true; }
-  // A printed command names its cluster, and a script that runs it may name the same one again.
+  // The commands that quorate prints for copying already name the cluster. A script that runs one may add the same flag
+  // again, so accept a repeated flag with an equal value.
   void allow_naming_the_cluster_twice() {
     for (const char* name : {"--server", "--data-dir"}) {
       CLI::Option* option = command_->get_option(name);
@@ -296,7 +297,7 @@ void add_shell(CLI::App& app, int& exit_code) {
   const CLI::Option* const waits =
       reading->add_flag("--wait-for-connection")
           ->description("Wait 30 s for a session, or the session timeout if that is longer");
-  // As in zkCli, so that a script can override what its wrapper passes.
+  // The last occurrence of a flag wins, as in zkCli, so that a script can override what its wrapper passes.
   for (const char* name : {"--server", "--session-timeout", "--client-configuration", "--wait-for-connection"}) {
     reading->get_option(name)->take_last();
   }

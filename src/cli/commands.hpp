@@ -1,7 +1,7 @@
 #pragma once
 
-// The commands of the one binary. Each function adds its subcommand; when the command was chosen, parsing runs it and
-// it sets the exit code.
+// The commands of the quorate binary. Each function adds subcommands to `app`. Parsing the command line runs the chosen
+// subcommand, which sets `exit_code`.
 
 #include <string>
 #include <vector>
@@ -26,8 +26,8 @@ void add_report_commands(CLI::App& app, int& exit_code);  // sessions, locks, wh
 void add_generate(CLI::App& app, int& exit_code);
 void add_client_commands(CLI::App& app, int& exit_code);  // get, set, ls and the like, status and shell.
 
-// If `words`, the arguments of the program, call the shell, replaces zkCli's flags before its command with ours. CLI11
-// cannot declare a long flag with a single dash.
+// If the program's arguments, `words`, run `quorate shell`, replaces the leading zkCli flags with ours, such as -server
+// with --server. CLI11 cannot declare a long flag with a single dash.
 void translate_zkcli_flags(const CLI::App& app, std::vector<std::string>& words);
 
 }  // namespace quorate::cli

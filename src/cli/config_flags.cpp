@@ -61,7 +61,8 @@ void take_listen(const std::string& listen, std::vector<server::FlagValue>& flag
   flags.push_back({"clientPort", std::to_string(address->port), "--listen"});
 }
 
-// The stock server's command line (operations 1.1): a file, or clientPort dataDir [tickTime [maxClientCnxns]].
+// Reads ZooKeeper's positional arguments (operations 1.1). A single one is the configuration file, which is returned.
+// Otherwise they are clientPort dataDir [tickTime [maxClientCnxns]], and are added to `flags`.
 std::string take_positional(const std::vector<std::string>& positional, std::vector<server::FlagValue>& flags) {
   if (positional.size() == 1) {
     return positional.front();
@@ -111,7 +112,8 @@ server::ConfigReading read_configuration(const ConfigArguments& arguments) {
   const std::vector<const server::Setting*> settings = settings_with_flags();
   for (std::size_t at = 0; at < settings.size(); ++at) {
     const server::Setting& setting = *settings[at];
-    // An empty value, as from an unset shell variable, counts as no flag, unless that would drop a protection silently.
+    // An empty value, such as an unset shell variable, is ignored, unless that would silently turn off a security
+    // setting.
     const bool needs_value = setting.protection == server::Protection::when_true || setting.name == "clusterSecretFile";
     if (const std::optional<std::string>& value = arguments.flag_values[at];
         value && (needs_value || !value->empty())) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// The settings as flags: the same table that zoo.cfg is read by.
+// Command-line flags for the server's settings, generated from the table that is also used to read zoo.cfg.
 
 #include <memory>
 #include <optional>
@@ -15,11 +15,11 @@ class App;
 
 namespace quorate::cli {
 
-// What the command line said about the configuration; filled when it is parsed.
+// The command-line arguments that concern the configuration. The parser fills them in.
 struct ConfigArguments {
-  std::string config_path;              // --config, or the one positional argument.
-  std::vector<std::string> positional;  // As the stock server: FILE, or clientPort dataDir [tickTime [maxClientCnxns]].
-  std::vector<std::string> assignments;                 // --set NAME=VALUE
+  std::string config_path;               // --config, or the one positional argument.
+  std::vector<std::string> positional;   // ZooKeeper's form: FILE, or clientPort dataDir [tickTime [maxClientCnxns]].
+  std::vector<std::string> assignments;  // --set NAME=VALUE
   std::vector<std::optional<std::string>> flag_values;  // One for each active setting, in the table's order.
   std::string listen;                                   // --listen [HOST:]PORT
 };

@@ -16,7 +16,7 @@ std::optional<std::int64_t> newest_common(const Digests& a, const Digests& b) {
   return found == a.rend() ? std::nullopt : std::optional(found->first);
 }
 
-// The oldest one at which they differ.
+// The oldest zxid at which the digests differ.
 std::optional<std::int64_t> first_difference(const Digests& a, const Digests& b) {
   const auto found = std::ranges::find_if(a, [&b](const auto& each) {
     const auto other = b.find(each.first);
@@ -30,7 +30,7 @@ std::optional<std::int64_t> first_difference(const Digests& a, const Digests& b)
 Digests parse_digests(const std::string& answer) {
   Digests digests;
   std::istringstream lines(answer);
-  for (std::string line; std::getline(lines, line) && !lines.eof();) {  // What was cut short tells nothing.
+  for (std::string line; std::getline(lines, line) && !lines.eof();) {  // Ignore a truncated last line.
     const std::size_t colon = line.find(": ");
     std::uint64_t zxid = 0;
     std::int64_t digest = 0;

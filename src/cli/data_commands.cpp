@@ -56,7 +56,7 @@ int fail_command(const char* name, const Error& error) {
   return exit_code_of(error);
 }
 
-// One directory that is spelled in two ways would be locked twice.
+// Clears the log path if it is another name for the data directory, which would otherwise be locked twice.
 storage::Paths locked_once(storage::Paths paths) {
   if (storage::is_same_directory(paths.data, paths.log)) {
     paths.log.clear();
@@ -64,7 +64,7 @@ storage::Paths locked_once(storage::Paths paths) {
   return paths;
 }
 
-// The line is gone before the command prints its result.
+// Runs `work` with a progress line, which is erased before the command prints its result.
 template <class Work>
 auto with_progress(std::string_view command, const Work& work) {
   const ProgressLine progress(command);
@@ -72,7 +72,7 @@ auto with_progress(std::string_view command, const Work& work) {
   return work();
 }
 
-// Checks a snapshot as a start does, without the memory for its tree.
+// Returns a sink that validates a snapshot as a starting server does, but without building the tree in memory.
 formats::SnapshotSink checking_sink(tree::SnapshotChecker& checker) {
   return formats::observed(wire::sink_of(checker), progress_add);
 }
@@ -152,7 +152,7 @@ struct RescueOptions {
 
 constexpr std::size_t myid_bytes_max = 4096;
 
-// A file that is missing or damaged must not stop a rescue. The data then tells the id.
+// Returns nothing if the myid file is missing or damaged. A rescue then takes the server id from the data.
 std::optional<NodeId> id_in_myid(const std::string& directory) {
   const Result<std::string> text = read_text_file(directory + "/myid", myid_bytes_max);
   const auto id = text ? parse_number<std::int64_t>(trimmed(text->substr(0, text->find('\n')), " \t\r")) : std::nullopt;
@@ -238,7 +238,7 @@ int run_restore(const RestoreOptions& options) {
 int run_import(const ConfigArguments& arguments, server::ImportOptions options) {
   const server::ConfigReading reading = read_configuration(arguments);
   for (const server::Finding& finding : reading.findings) {
-    // A dry run is where an operator learns what will differ from ZooKeeper.
+    // A dry run also prints warnings, which tell the operator what will differ from ZooKeeper.
     if (finding.severity >=
         (options.is_dry_run ? server::Finding::Severity::warning : server::Finding::Severity::error)) {
       std::fprintf(stderr, "quorate import: %s\n",

@@ -12,7 +12,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr std::size_t line_columns = 80;
-constexpr std::size_t description_column = 30;  // The library's own.
+constexpr std::size_t description_column = 30;  // CLI11's default.
 
 void append_wrapped(std::string& out, std::string_view line) {
   const std::size_t indent = line.starts_with("  ") ? description_column : 0;
@@ -20,7 +20,7 @@ void append_wrapped(std::string& out, std::string_view line) {
   while (margin + line.size() > line_columns) {
     const std::size_t space = line.rfind(' ', line_columns - margin);
     if (space == std::string_view::npos || margin + space <= indent) {
-      break;  // One long word, or only the name of an option before it.
+      break;  // There is no space to break at after the description begins.
     }
     out.append(line.substr(0, space)).append("\n").append(indent, ' ');
     line.remove_prefix(space + 1);
@@ -41,7 +41,7 @@ std::vector<std::string> command_path(const CLI::App* app) {
   return path;
 }
 
-// The library leaves an empty line for each group that is not shown.
+// Collapses repeated blank lines. CLI11 leaves one for each group that is not shown.
 std::string without_double_gaps(std::string text) {
   for (std::size_t gap = text.find("\n\n\n"); gap != std::string::npos; gap = text.find("\n\n\n", gap)) {
     text.erase(gap, 1);

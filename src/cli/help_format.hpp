@@ -1,6 +1,6 @@
 #pragma once
 
-// The library's help, in lines that a terminal of 80 columns shows whole.
+// Formats CLI11's help to fit a terminal of 80 columns.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -16,21 +16,21 @@ class HelpFormat final : public CLI::Formatter {
  public:
   std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override;
   std::string make_group(std::string group, bool is_positional, std::vector<const CLI::Option*> options) const override;
-  // The program's own commands are listed as the catalog has them.
+  // Lists the top-level commands in the groups and order of manual::command_catalog().
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override;
-  // The examples follow it.
+  // Appends the command's examples to the usage line.
   std::string make_usage(const CLI::App* app, std::string name) const override;
-  // It begins with a pointer to the connection options, which make_group() leaves out.
+  // Starts the footer with a reference to the connection options, which make_group() leaves out.
   std::string make_footer(const CLI::App* app) const override;
 };
 
 // The text of `quorate help connection`.
 [[nodiscard]] std::string connection_help();
 
-// Adds its exit codes to the footer of `app` and of each command below it, unless that names them already.
+// Adds the exit codes to the help footer of `app` and of all its subcommands, unless a footer already lists them.
 void add_exit_codes(CLI::App& app);
 
-// Breaks long lines between words. What belongs to an option or a command goes on below its description.
+// Breaks long lines between words. The description of an option or command continues in the description column.
 [[nodiscard]] std::string wrap_help(std::string_view text);
 
 }  // namespace quorate::cli

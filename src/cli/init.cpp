@@ -40,7 +40,7 @@ Result<void> checked(const fs::path& path, const std::error_code& error) {
   return error ? failure(ErrorCode::io, fmt::format("{}: {}", path.string(), error.message())) : Result<void>();
 }
 
-// It fails if the file exists, and leaves no partial file.
+// Fails if the file exists. A failed write leaves no partial file.
 Result<void> create_file(const fs::path& folder, const PlannedFile& file) {
   const fs::path path = folder / file.name;
   std::error_code error;
@@ -50,7 +50,7 @@ Result<void> create_file(const fs::path& folder, const PlannedFile& file) {
   if (!opened.is_open()) {
     return checked(path, {errno, std::generic_category()});
   }
-  errno = ENOSPC;  // A short write sets none.
+  errno = ENOSPC;  // A short write does not set errno.
   if (!std::cmp_equal(::write(opened.number(), file.text.data(), file.text.size()), file.text.size()) ||
       ::fsync(opened.number()) != 0) {
     const std::error_code cause(errno, std::generic_category());
@@ -60,7 +60,7 @@ Result<void> create_file(const fs::path& folder, const PlannedFile& file) {
   return {};
 }
 
-// The names are relative to `directory`, which is absolute.
+// Returns the cluster's files, named relative to `directory`, which must be an absolute path.
 Result<std::vector<PlannedFile>> plan_cluster(const std::vector<std::string>& hosts, const fs::path& directory) {
   const ClusterPlan plan{.hosts = hosts, .secret = random_secret(), .password = random_secret()};
   const Result<Authority> authority = Authority::create();

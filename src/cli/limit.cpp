@@ -49,7 +49,7 @@ void add_limit(CLI::App& app, int& exit_code) {
   const auto targets = std::make_shared<int>(0);
   add_connection_flags(*command, options->connection);
   command->require_subcommand(1);
-  command->fallthrough();  // The options may stand behind the subcommand as well.
+  command->fallthrough();  // Accept these options after the subcommand too.
   CLI::App* set = command->add_subcommand("set", "Set a cap, or replace all of its rates. It needs the super user");
   CLI::App* list = command->add_subcommand("list", "List the caps, and the clients that they are holding");
   CLI::App* remove = command->add_subcommand("remove", "Remove a cap. It needs the super user");

@@ -1,4 +1,4 @@
-// quorate: one binary, a file for each command or group of commands.
+// The entry point of the quorate binary. Each command or group of commands has its own source file.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -27,7 +27,8 @@
 
 namespace {
 
-// Whether the first argument should name a command and names none: the library would only say that one is required.
+// Whether `word`, the first argument, is neither a flag nor a known command. CLI11 would only report that a command is
+// required.
 bool is_unknown_command(const CLI::App& app, const std::string& word) {
   return !word.empty() && !word.starts_with('-') &&
          app.get_subcommands([&word](const CLI::App* command) { return command->check_name(word); }).empty();
@@ -78,7 +79,7 @@ void add_help(CLI::App& app, int& exit_code) {
 
 int run(int count, char** arguments) {
   CLI::App app{"Quorate: a coordination service compatible with ZooKeeper clients", "quorate"};
-  app.formatter(std::make_shared<quorate::cli::HelpFormat>());  // The commands inherit it.
+  app.formatter(std::make_shared<quorate::cli::HelpFormat>());  // Subcommands inherit the formatter.
   app.set_version_flag("--version", fmt::format("quorate {} ({}, {})", quorate::server::version(),
                                                 quorate::server::commit(), quorate::server::commit_date()));
   app.require_subcommand(1);
@@ -108,7 +109,7 @@ int run(int count, char** arguments) {
   constexpr int invalid = static_cast<int>(quorate::server::ExitCode::invalid_config);
   if (count < 2) {
     std::fputs(app.help().c_str(), stdout);
-    return invalid;  // Nothing was done: a service file that forgot its command should not seem to work.
+    return invalid;  // Fail, so that a service file that omits the command does not seem to work.
   }
   const std::vector<std::string> given(arguments + 1, arguments + count);
   if (is_unknown_command(app, given.front())) {
@@ -117,12 +118,12 @@ int run(int count, char** arguments) {
   }
   std::vector<std::string> words = given;
   quorate::cli::translate_zkcli_flags(app, words);
-  std::ranges::reverse(words);  // CLI11 takes them from the back.
+  std::ranges::reverse(words);  // CLI11 expects the arguments in reverse order.
   try {
     app.parse(words);
   } catch (const CLI::ParseError& error) {
     report_parse_error(app, error, given);
-    // A wrapper passes on the exit code of its command, and 2 would look like one of those.
+    // Commands such as `quorate lock` pass on their child's exit code, so 2 could be mistaken for the child's.
     return error.get_exit_code() == 0 ? 0 : wrapped ? quorate::cli::guard::exit_failed : invalid;
   }
   return exit_code;
@@ -132,7 +133,7 @@ int run(int count, char** arguments) {
 
 int main(int count, char** arguments) {
   quorate::server::fit_allocator_to_address_space();
-  // The edge: libraries may throw, our code does not.
+  // Our code reports errors without exceptions, but libraries may throw.
   try {
     const int exit_code = run(count, arguments);
     if (quorate::client::is_login_running()) {

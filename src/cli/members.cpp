@@ -1,4 +1,4 @@
-// quorate members: who belongs to a cluster, and how it changes (protocol 12).
+// quorate members: shows and changes the membership of a cluster (protocol 12).
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -44,7 +44,7 @@ namespace {
 
 constexpr zk::Duration answer_timeout{5000};
 constexpr std::int32_t members_connect_ms = 60'000;
-constexpr zk::Duration long_session{30'000};  // A server answers no ping while it works on a change.
+constexpr zk::Duration long_session{30'000};  // A server does not answer pings during the session's reconfig.
 constexpr std::int64_t transfer_ms = 5000;
 constexpr std::int64_t look_ms = 20;
 constexpr std::int32_t bad_arguments = -8;
@@ -56,7 +56,7 @@ constexpr std::int32_t unimplemented = -6;
 
 struct MembersArguments {
   ConnectionOptions connection{.connect_timeout_ms = members_connect_ms};
-  std::string line;  // Of add.
+  std::string line;  // The server line given to `members add`.
   std::uint64_t id = 0;
   bool json = false;
 };
@@ -180,7 +180,7 @@ std::string explain(const zk::Error& error) {
                        : explain(std::to_underlying(error.code));
 }
 
-// Hands the text of /zookeeper/config to `show`, whose exit code counts.
+// Passes the text of /zookeeper/config to `show`, and returns the exit code of `show`.
 int read_members(const Target& target, const std::function<int(const std::string&)>& show) {
   zk::Options options = target.cluster.client_options();
   if (target.cluster.has_up_login()) {
@@ -207,7 +207,8 @@ int change(const Target& target, const zk::Reconfig& wanted) {
   return members ? show_members(members->bytes) : complain(explain(members.error()));
 }
 
-// Clients that follow /zookeeper/config, as Curator's do, look for those alone whose lines have a port for them.
+// Whether a member other than `joining` has no client port in its server line. Clients that follow /zookeeper/config,
+// such as Curator, cannot find such a member.
 bool leaves_others_unfound(const std::string& members, std::uint64_t joining) {
   return std::ranges::any_of(split(members, '\n'), [joining](std::string_view line) {
     const auto member = formats::parse_server_line(line);
@@ -231,7 +232,7 @@ int add(const Target& target, const std::string& text) {
       return change(target, {.joining = text});
     });
   }
-  // Its servers stand where its command line puts them: another address would be taken back at once.
+  // quorate up assigns the addresses of its servers, so a change of address would be reverted at once.
   return read_members(target, [&](const std::string& members) {
     std::optional<formats::ServerLine> member = find_member(members, line->id);
     if (member) {
@@ -245,7 +246,8 @@ int add(const Target& target, const std::string& text) {
   });
 }
 
-// An observer gets its vote. The whole list is sent, for a line without a port for clients may stay, but not join.
+// Makes an observer a voter. Sends the whole member list, because an incremental reconfig rejects a server line without
+// a client port.
 int promote(const Target& target, std::uint64_t id) {
   return read_members(target, [&](const std::string& members) {
     std::optional<formats::ServerLine> member = find_member(members, id);
@@ -262,8 +264,8 @@ int promote(const Target& target, std::uint64_t id) {
   });
 }
 
-// Clients' addresses of the members; `id`: of that one alone. Some have none in their lines. The lines name plaintext
-// ports, so with TLS only those count that speak both.
+// Returns the client addresses in the server lines of all members, or only of member `id`. Some lines have none. The
+// lines name plaintext ports, so with TLS only the ports that also accept TLS are returned.
 std::vector<client::Destination> addresses_in(const Target& target, const std::string& members,
                                               std::optional<std::uint64_t> id) {
   std::vector<client::Destination> found;
@@ -279,8 +281,8 @@ std::vector<client::Destination> addresses_in(const Target& target, const std::s
   return found;
 }
 
-// None: the server is down, does not serve, or does not allow `hash`. Before its first digest a server answers `hash`
-// with nothing, as one that is down does, so `srvr` tells the two apart.
+// Returns nothing if the server is down, is not serving, or does not allow `hash`. An empty answer to `hash` can mean
+// either "down" or "no digest yet", so `srvr` is asked first.
 std::optional<Digests> ask_digests(const client::Destination& server) {
   if (!ask_word(server, "srvr").contains("Mode: ")) {
     return std::nullopt;
@@ -290,8 +292,8 @@ std::optional<Digests> ask_digests(const client::Destination& server) {
   return answer.empty() || !digests.empty() ? std::optional(std::move(digests)) : std::nullopt;
 }
 
-// Whether they hold the same state. The line of a member may not tell where clients find it, and --servers
-// does.
+// Checks that the members hold the same state. Also asks the addresses in --servers, because a member's server
+// line may lack a client port.
 int check(const Target& target, const std::string& members) {
   std::map<std::uint64_t, std::optional<Digests>> servers;
   for (const std::string_view line : split(members, '\n')) {
@@ -343,7 +345,8 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
   if (!ordered) {
     return complain(explain(ordered.error()));
   }
-  // Who leads may not tell its number, and the line not where clients find it: then a change is all there is to see.
+  // If the wanted server has no known client address and the leader does not report its id, any change of leader counts
+  // as success.
   const auto is_it = [&](const Leader& leader) {
     return !wanted.empty() || (leader.number ? leader.number == id : leader.server.address != place.address);
   };
@@ -375,7 +378,7 @@ void add_members(CLI::App& app, int& exit_code) {
   add_connection_flags(*command, arguments->connection);
   command->get_option("--connect-timeout")->description("How long to wait for a session, in milliseconds");
   command->require_subcommand(1);
-  command->fallthrough();  // The options may stand behind the subcommand as well.
+  command->fallthrough();  // Accept these options after the subcommand too.
   const auto run = [arguments, &exit_code](const std::function<int(const Target&)>& carry_out) {
     return [arguments, &exit_code, carry_out] {
       const Result<Target> target = find_target(arguments->connection);

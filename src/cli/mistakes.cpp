@@ -14,7 +14,7 @@
 namespace quorate::cli {
 namespace {
 
-// The program, and the commands that the parser has reached.
+// Returns `app`, followed by the chain of subcommands that the parser has recognized.
 std::vector<const CLI::App*> parsed_commands(const CLI::App& app) {
   std::vector<const CLI::App*> commands{&app};
   while (!commands.back()->get_subcommands().empty()) {
@@ -56,7 +56,7 @@ std::string describe_unknown_command(const CLI::App& parent, const std::string& 
   const std::string meant = parent.get_parent() == nullptr
                                 ? manual::suggest_command(word, words.size() > 1 ? words[1] : "", names)
                                 : manual::suggest_subcommand(word, names);
-  // A command such as sessions lists by itself.
+  // Some commands, such as `sessions`, print their list when run without a subcommand.
   const bool lists = (word == "list" || word == "ls") && !names.empty() && parent.get_require_subcommand_min() == 0;
   const std::string advice = !meant.empty()  ? fmt::format("Did you mean '{} {}'? See", path, meant)
                              : lists         ? fmt::format("Did you mean '{}'? See", path)

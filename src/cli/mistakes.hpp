@@ -1,6 +1,6 @@
 #pragma once
 
-// What to tell a user whose command line does not parse.
+// Error messages and suggestions for a command line that does not parse.
 
 #include <span>
 #include <string>
@@ -11,13 +11,15 @@ class App;
 
 namespace quorate::cli {
 
-// A line about `words.front()`, which is no subcommand of `parent`. `path` names `parent`, as in "quorate members".
+// Returns the error line for `words.front()`, an unknown subcommand of `parent`. `path` is the full name of `parent`,
+// such as "quorate members".
 [[nodiscard]] std::string describe_unknown_command(const CLI::App& parent, const std::string& path,
                                                    std::span<const std::string> words);
 
-// After `app` has failed to parse `words`: that line if a subcommand is unknown, and otherwise an empty string.
+// Call after `app` has failed to parse. Returns the error line if a subcommand is unknown, or else an empty string.
 [[nodiscard]] std::string describe_unknown_subcommand(const CLI::App& app);
-// The same for options: a line for each unknown one that has a likely meaning.
+// Call after `app` has failed to parse `words`. Returns a "Did you mean" line for each unknown option that resembles a
+// known one.
 [[nodiscard]] std::string suggest_options(const CLI::App& app, std::span<const std::string> words);
 
 }  // namespace quorate::cli

@@ -1,4 +1,4 @@
-// quorate serve: one server, until it is told to stop.
+// quorate serve: runs one server until it is told to stop.
 
 #include <CLI/CLI.hpp>
 #include <array>
@@ -55,7 +55,7 @@ void log_findings(const server::ConfigReading& reading) {
   }
 }
 
-// Where a person looks first: standard output, beside the log on standard error.
+// Prints how to connect and stop. It goes to stdout, so that it is not buried in the log on stderr.
 void say_how_to_use(const server::Config& config, std::uint16_t port) {
   if (config.migration) {
     std::fputs(fmt::format(
@@ -108,7 +108,11 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
     }
     if (!server) {
       const bool is_wanted = server.error().code == server::ExitCode::stopped;
-      is_wanted ? server::log_info(server.error().message) : server::log_error(server.error().message);
+      if (is_wanted) {
+        server::log_info(server.error().message);
+      } else {
+        server::log_error(server.error().message);
+      }
       return server.error().code;
     }
     if (!std::exchange(has_started, true)) {
@@ -121,7 +125,8 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
     const server::ExitCode code = (*server)->run();
     const server::Sequel sequel = (*server)->sequel();
     if (code != server::ExitCode::stopped || sequel == server::Sequel::none) {
-      // The process ends: nothing waits for a snapshot that its disk does not take.
+      // The process is about to exit. Leak the server, because its destructor could wait for a snapshot on a stalled
+      // disk.
       [[maybe_unused]] const server::Server* const left = server->release();
       return code;
     }
@@ -133,7 +138,7 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
   }
 }
 
-// An audit log that cannot be opened is an error of the configuration.
+// A failure to open the audit log is added to `reading` as a configuration error.
 void open_audit_log(server::ConfigReading& reading, server::LogFormat format) {
   if (!reading.is_usable() || !reading.config.audit_file) {
     return;
@@ -147,8 +152,8 @@ void open_audit_log(server::ConfigReading& reading, server::LogFormat format) {
 }
 
 [[noreturn]] void serve(const ServeArguments& arguments) {
-  storage::PosixDisk disk;  // As long as any thread.
-  server::Signals signals;  // Before the log's thread, which must not be the one that a signal finds.
+  storage::PosixDisk disk;  // Must outlive every thread.
+  server::Signals signals;  // Blocks the signals before the logging thread starts, so that it never receives one.
   const auto format = arguments.log_format == "json" ? server::LogFormat::json : server::LogFormat::text;
   server::start_logging(level_named(arguments.log_level), format);
   server::ConfigReading reading = read_configuration(*arguments.config);
@@ -170,7 +175,7 @@ void open_audit_log(server::ConfigReading& reading, server::LogFormat format) {
   }
   server::stop_logging();
   (void)std::fflush(nullptr);
-  ::_exit(static_cast<int>(code));  // Threads that still work are not waited for.
+  ::_exit(static_cast<int>(code));  // Exit without waiting for threads that are still running.
 }
 
 }  // namespace

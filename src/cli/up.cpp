@@ -1,4 +1,4 @@
-// quorate up: a whole cluster on this machine, run by one command and told what to do by others.
+// quorate up: runs a whole cluster on this machine. Its subcommands control that cluster from another terminal.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -39,7 +39,7 @@ struct UpArguments {
   std::optional<std::uint16_t> peer_port;
   std::optional<std::uint16_t> admin_port;
   std::vector<std::string> settings;
-  int server = 0;  // Of a second command.
+  int server = 0;  // The server id given to a subcommand such as `up kill`.
 };
 
 int complain(const Error& error, ExitCode code) {
@@ -47,7 +47,7 @@ int complain(const Error& error, ExitCode code) {
   return static_cast<int>(code);
 }
 
-// Said before anything is started: three servers would say it three times, each in its own log.
+// Checks the ports before any server starts, so that a conflict is reported once and not in each server's log.
 Result<void> find_ports_free(const up::Layout& layout) {
   const auto judge = [](std::uint16_t port, const char* option) -> Result<void> {
     const auto address = net::resolve("127.0.0.1", port);
@@ -70,7 +70,7 @@ Result<void> find_ports_free(const up::Layout& layout) {
   return {};
 }
 
-// As it can be typed here.
+// The path of this binary, relative to the working directory if it is below it.
 std::string own_path() {
   std::error_code failed;
   const std::filesystem::path path = std::filesystem::read_symlink("/proc/self/exe", failed);
@@ -79,7 +79,7 @@ std::string own_path() {
   return failed ? "quorate" : relative.empty() || relative.starts_with("..") ? path.string() : relative;
 }
 
-// What the server will make of its file, --set included.
+// The configuration that this server will read from its generated zoo.cfg, including the --set values.
 server::Config config_of(const up::Layout& layout, const up::Place& place) {
   return server::read_config(
              {.file_name = "zoo.cfg", .file_text = up::config_text(layout, place), .flags = {}, .read_file = {}})
@@ -112,7 +112,7 @@ std::string describe_admin_ports(const up::Layout& layout) {
   return fmt::format("  admin:   {}   (/metrics, /readyz, /commands)\n", urls);
 }
 
-// Empty if there is no console.
+// Returns the line with the console's URL, or an empty string if there is no console.
 std::string describe_console(const up::Layout& layout, const std::string& directory) {
   const server::AdminConfig admin = config_of(layout, layout.servers.front()).admin;
   if (admin.ports.empty() || !admin.ports.front().has_commands || !admin.has_console || web::assets().empty()) {
@@ -146,13 +146,14 @@ void say_how_to_use(const up::Layout& layout, const std::string& directory) {
   std::fflush(stdout);
 }
 
-// One of --set may have chosen it; that there is none of this name is for the servers to say.
+// Returns the digest algorithm, which --set may have changed. An unknown name yields SHA1 here, and the servers report
+// it.
 std::string digest_algorithm_of(const up::Layout& layout) {
   const std::string chosen = config_of(layout, layout.servers.front()).digest_algorithm;
   return replica::is_digest_algorithm(chosen) ? chosen : "SHA1";
 }
 
-// The password of who may change members is drawn once for a data directory.
+// The super user's password is generated on the first run in a data directory, and reused afterwards.
 Result<void> write_files(up::Layout& layout, const std::string& directory) {
   const std::optional<up::Access> former = up::read_access(directory);
   up::Access access{.servers = up::connection_string(layout), .auth = former ? former->auth : up::new_auth()};

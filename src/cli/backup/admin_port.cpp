@@ -24,7 +24,7 @@ bool names_admin_ports(const ClusterTarget& target) {
   return !target.admin_ports().empty() || target.source() == ClusterTarget::Source::standard_port;
 }
 
-// The admin port of the server at a client port, in the form of --admin.
+// Asks the server at this client port for its admin port, and returns that in the syntax of --admin.
 Result<std::string> ask_for_admin_port(const zk::TlsOptions& options, std::string_view server) {
   const auto tls = client::TlsConnector::open(options);
   const auto destinations = tls ? client::resolve_servers(server, *tls) : std::unexpected(tls.error());
@@ -179,7 +179,7 @@ Result<void> AdminPort::with_each_login(const Attempt& attempt, bool may_be_anon
   refusals_.clear();
   Result<void> outcome = failure(ErrorCode::refused, "no login was accepted");
   unsigned status = 0;
-  std::optional<std::string> accepted;  // A login that is right but not enough explains more than one that is wrong.
+  std::optional<std::string> accepted;  // A digest login that got 403. It is reported in preference to a later 401.
   const auto is_settled_by = [&](const std::string& authorization) {
     outcome = attempt(authorization, status);
     accepted = status == 403 && authorization.starts_with("digest ") ? authorization : accepted;

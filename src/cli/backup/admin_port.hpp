@@ -25,25 +25,26 @@ Result<ClusterTarget> find_admin_target(const ConnectionOptions& connection);
 // so they are tried in turn until one is accepted: digest, SASL, and the certificate.
 class AdminPort {
  public:
-  // `server` is one of named_servers(). A client port is asked for its admin port. Errors: invalid, refused, not_found
-  // (the server runs, but is not serving and so does not tell), and those of name resolution and TLS.
+  // `server` is one of named_servers(). If that is a client port, the server is asked for its admin port. Errors:
+  // invalid; refused; not_found if the server is running but not serving; and those of name resolution and TLS.
   static Result<AdminPort> find(const ClusterTarget& target, std::string_view server);
   // `url` is in the form of --admin. Errors: invalid, and those of TLS.
   static Result<AdminPort> without_login(const ClusterTarget& target, std::string_view url);
 
-  // In the form of --admin.
+  // The port's address, in the syntax of --admin.
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::string& host() const { return port_.server.host; }
 
-  // Runs an admin command that needs a login. Errors: those of download(), with the refusal of each login.
+  // Runs an admin command that needs a login. Errors: those of download(), plus why each login was refused.
   Result<void> run_command(std::string_view command, const BodyReceiver& take,
                            const std::optional<std::string>& post = std::nullopt);
-  // Posts to such a command and returns its whole answer. No step may take longer than `wait_ms`.
+  // Like run_command(), but posts `body` and returns the whole answer. `wait_ms` limits the connect and each read.
   Result<std::string> post_command(std::string_view command, const std::string& body, std::int64_t wait_ms);
-  // The answer of a route under /api/v1/, whatever its status; with a `body`, of a POST. If no SASL login or
-  // certificate is accepted, it asks without one, because most servers need none. Errors: those of download().
+  // Calls a route under /api/v1/, with POST if there is a `body`, and returns the answer whatever its status. If no
+  // login is accepted and none is a digest login, it tries anonymously, because most servers need none. Errors: those
+  // of download().
   Result<std::string> call_api(std::string_view route, const std::optional<std::string>& body, std::size_t bytes_max);
-  // Why logins were not used by the last call; empty if there is nothing to tell.
+  // Why the last call's SASL login or certificate was refused. Empty if neither was.
   [[nodiscard]] const std::string& refusals() const { return refusals_; }
 
  private:
@@ -57,8 +58,8 @@ class AdminPort {
   void note_refusal(std::string_view login, std::string_view why);
 
   std::string name_;
-  Download port_;  // Its target is the path in name().
-  // The server has said that it does not insist on HTTPS, so it may not speak it.
+  Download port_;  // The template for requests. Its `target` is the path part of name().
+  // The server does not report admin.forceHttps, so its admin port may speak only plain HTTP.
   bool may_lack_https_ = false;
   std::vector<zk::Credential> digests_;
   zk::SaslOptions sasl_;

@@ -17,7 +17,7 @@ namespace quorate::cli::backup {
 
 namespace {
 
-// Reads the file back, and makes the checks of a restore.
+// Reads the file back, and runs the same checks as a restore.
 Result<std::string> verify_backup(const std::string& path) {
   progress_step("verifying", "bytes");
   const Result<server::BackupFacts> backup = server::check_backup(path, progress_add);
@@ -39,7 +39,7 @@ Result<std::string> fetch_backup(AdminPort& port, storage::File& file, const std
   if (step = step ? file.sync() : step; !step) {
     return std::unexpected(std::move(step.error()));
   }
-  file.forget_contents();  // So that the disk is read, and not the cache.
+  file.forget_contents();  // Drop the page cache, so that verification reads from the disk.
   const Result<std::string> contents = verify_backup(path);
   return contents ? fmt::format("{}, {} bytes", *contents, bytes) : contents;
 }

@@ -22,7 +22,7 @@ constexpr std::int64_t download_send_ms = 10'000;
 constexpr std::size_t download_piece_bytes = 256U << 10;
 constexpr std::size_t refusal_bytes_max = 300;
 
-// Appends at least one byte, by way of `buffer`.
+// Appends at least one byte from `stream` to `into`. `buffer` is scratch space.
 Result<void> receive_more(net::BlockingStream& stream, std::int64_t silence_ms, std::span<char> buffer,
                           std::string& into) {
   const Result<std::size_t> got = stream.read(buffer, {.idle_ms = silence_ms});
@@ -37,7 +37,8 @@ Result<void> receive_more(net::BlockingStream& stream, std::int64_t silence_ms, 
   return {};
 }
 
-// The server sends these while it writes a large snapshot. Returns whether something else has begun to arrive.
+// Removes the 102 responses that the server sends while it writes a large snapshot. Returns whether the final response
+// has begun to arrive.
 bool skip_interim_answers(std::string& input) {
   constexpr std::string_view interim = "HTTP/1.1 102 Processing\r\n\r\n";
   while (input.starts_with(interim)) {
@@ -46,7 +47,7 @@ bool skip_interim_answers(std::string& input) {
   return !interim.starts_with(input);
 }
 
-// The body comes from whatever listens there, and goes to a terminal.
+// Builds the error for an HTTP status. The body is untrusted and will be printed, so it is truncated and sanitized.
 std::unexpected<Error> refusal(unsigned status, std::string body) {
   body.resize(std::min(body.size(), refusal_bytes_max));
   std::ranges::replace_if(body, [](char c) { return c < ' ' || c > '~'; }, ' ');

@@ -1,6 +1,6 @@
 #pragma once
 
-// One blocking HTTP request whose answer is passed on in pieces, so that its size does not matter.
+// A blocking HTTP request that streams the response body to a callback, so that the body can have any size.
 
 #include <cstdint>
 #include <functional>
@@ -17,14 +17,14 @@ namespace quorate::cli::backup {
 
 struct Download {
   net::HostPort server;
-  std::shared_ptr<const client::TlsConnector> tls;  // Null: plain HTTP.
+  std::shared_ptr<const client::TlsConnector> tls;  // Null for plain HTTP.
   std::int64_t connect_ms = 10'000;
-  std::int64_t silence_ms = 90'000;  // Longer than the server's pauses between signs of progress.
+  std::int64_t silence_ms = 90'000;  // The read timeout. It exceeds the interval of the server's 102 responses.
   std::string target{};
   std::optional<std::string> post{};  // The body of a POST. Without one, the request is a GET.
-  bool is_json = false;               // That body is.
-  std::string authorization{};        // The value of that header; it must contain no control characters.
-  bool takes_any_status = false;      // The body of a refusal goes to `take` as well, and is no error.
+  bool is_json = false;               // Whether `post` is JSON.
+  std::string authorization{};        // The value of the Authorization header, without control characters.
+  bool takes_any_status = false;      // Treat every status like 200, and pass its body to `take`.
 };
 
 // Gives the body of a 200 response to `take`, whose errors end the download and are returned. Any other status is an

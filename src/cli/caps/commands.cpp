@@ -32,7 +32,8 @@ std::string_view scope_name(const Cap& cap) {
   return replica::cap_scope_names.at(std::to_underlying(cap.scope));
 }
 
-// The paths of caps are those of the servers, so the session has no chroot, and a subtree gets it in front.
+// Caps are stored under the real root, so this session has no chroot. run_on_caps() prefixes the chroot to a subtree
+// target instead.
 zk::Result<zk::Client> connect_without_chroot(const ClusterTarget& cluster) {
   zk::Options options = cluster.client_options();
   options.servers = cluster.hosts();
@@ -61,7 +62,8 @@ zk::Result<std::vector<StoredCap>> fetch_caps(zk::Client& client) {
   return replica::read_caps(std::move(znodes));
 }
 
-// Deletes the cap for that target however it is spelled, and a malformed znode that has its name.
+// Returns the operations that delete every stored cap with the same target as `cap`, however it is spelled. They also
+// delete a malformed znode with the name that `cap` would get.
 std::vector<zk::Op> removals_of(const Cap& cap, const std::vector<StoredCap>& stored) {
   std::vector<zk::Op> removals;
   for (const StoredCap& each : stored) {
@@ -89,7 +91,8 @@ zk::Result<void> change_caps(zk::Client& client, const std::vector<zk::Op>& oper
   return std::unexpected(done.error());
 }
 
-// Why the cap probably matches nothing, or empty. A znode may well have a star in its name.
+// Returns why the cap probably matches nothing, or an empty string. A subtree that looks like a pattern is accepted if
+// a znode of that exact name exists.
 std::string doubt_about(zk::Client& client, const Cap& cap) {
   std::string doubt = doubt_about_target(cap);
   if (doubt.empty() || cap.scope != replica::CapScope::subtree) {
@@ -121,10 +124,15 @@ void print_cap_table(const std::vector<StoredCap>& stored) {
       report("limit", fmt::format("the servers ignore {}: {}", cap_path(name), cap.error().message));
     }
   }
-  rows.size() > 1 ? reports::print_table(std::move(rows)) : print_line("There are no caps.");
+  if (rows.size() > 1) {
+    reports::print_table(std::move(rows));
+  } else {
+    print_line("There are no caps.");
+  }
 }
 
-// Whom the caps are holding. Only an admin port knows, and the list of caps must not fail or wait long without one.
+// Asks an admin port which clients the caps are delaying. Listing the caps must also work without an admin port, so the
+// timeout is short and a failure is only a warning.
 reports::Json fetch_holds(ConnectionOptions connection) {
   constexpr std::int32_t wait_ms_max = 3000;
   connection.connect_timeout_ms = std::min(connection.connect_timeout_ms, wait_ms_max);
@@ -213,13 +221,17 @@ int run_set(const LimitOptions& options) {
       return zk::error(zk::Code::system_error,
                        fmt::format("a cluster has at most {} caps; remove one first", replica::caps_max));
     }
-    // The znode is replaced and never written, so the ACL of /zookeeper/config alone says who may change a cap.
+    // Delete and recreate the znode instead of setting it, so that only the ACL of /zookeeper/config controls access.
     std::vector<zk::Op> operations = removals_of(cap, stored);
     operations.push_back(zk::Op::create(cap_path(replica::cap_znode_name(cap)), replica::cap_znode_data(cap),
                                         {.acl = {{.permissions = zk::permission::read}}}));
     zk::Result<void> changed = change_caps(client, operations);
     if (changed) {
-      options.as_json ? print_line(cap_json(cap).finish()) : print_cap_table({{.name = "", .cap = cap}});
+      if (options.as_json) {
+        print_line(cap_json(cap).finish());
+      } else {
+        print_cap_table({{.name = "", .cap = cap}});
+      }
     }
     return changed;
   };
@@ -235,7 +247,7 @@ int run_list(const LimitOptions& options) {
       print_cap_table(stored);
       reports::print_holds(reports::Screen(reports::Screen::Overflow::wrapped), held);
     }
-    // It does not ask whether such a subtree exists, because a cap could hold that request.
+    // Unlike `limit set`, do not check whether a pattern-like path exists, because its cap could delay that request.
     for (const StoredCap& each : stored) {
       if (const std::string doubt = each.cap ? doubt_about_target(*each.cap) : ""; !doubt.empty()) {
         report("limit",

@@ -13,11 +13,12 @@ namespace quorate::cli::caps {
 
 struct LimitOptions {
   ConnectionOptions connection;
-  replica::Cap cap;  // Of set; remove uses only its scope and target.
+  replica::Cap cap;  // The cap to set. `limit remove` uses only its scope and target.
   bool as_json = false;
 };
 
-// A positive number of bytes, optionally followed by K, M or G for a power of 1024. nullopt if it exceeds cap_rate_max.
+// Parses a positive number of bytes with an optional suffix K, M or G (powers of 1024). Returns nothing if the text is
+// malformed or the value exceeds cap_rate_max.
 [[nodiscard]] std::optional<std::uint64_t> parse_byte_rate(std::string_view text);
 
 // Each returns the exit code.

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::string_view pattern_characters = "*?[{|^";
 
-// RFC 2253 as Java writes it: keys in capitals or as numbers, and no blanks around the separators. A subject may have
-// a literal star as the first label of a host name.
+// Whether `subject` follows RFC 2253 as Java formats it: keys are uppercase or numeric, and there are no blanks around
+// the separators. A literal `*` is allowed only as the first label of a host name.
 bool is_written_like_a_subject(std::string_view subject) {
   bool is_in_key = true;
   char previous = ',';

@@ -1,7 +1,7 @@
 #pragma once
 
-// Finds targets of caps that are well formed, but almost certainly match nobody: patterns, lists, and other spellings
-// than the servers use. The servers take such a target literally, so only the command can refuse it (S-215).
+// Detects cap targets that are well formed but almost certainly match nothing: patterns, lists, and spellings that the
+// servers do not use. The servers take a target literally, so only this command can reject such a mistake (S-215).
 
 #include <string>
 
@@ -9,8 +9,8 @@
 
 namespace quorate::cli::caps {
 
-// What is wrong with the target, and its correct form. Empty if nothing is. It must have passed check_cap_target().
-// A subtree of that very name may exist, which the caller has to find out.
+// Returns what is wrong with the target and how to write it, or an empty string. `cap` must have passed
+// check_cap_target(). The caller must check whether a path that looks like a pattern really exists.
 [[nodiscard]] std::string doubt_about_target(const replica::Cap& cap);
 
 }  // namespace quorate::cli::caps

@@ -16,8 +16,8 @@ namespace quorate::cli {
 
 namespace {
 
-// The most that the protocol allows. ZooKeeper sends a znode's children in one reply, and whoever has too many must
-// still be able to list and delete them.
+// The protocol's maximum. All children of a znode come in one reply, and the commands must be able to list and delete
+// them however many there are.
 constexpr std::size_t command_reply_bytes_max = INT32_MAX;
 
 zk::Result<zk::ReadLevel> read_level_named(std::string_view name) {
@@ -77,7 +77,7 @@ zk::Result<std::string> ClusterTarget::choose_servers(const ConnectionOptions& g
     up_admin_ports_ = access->admin_ports;
     return access->auth;
   }
-  // A command that is meant for the cluster in that directory must not change another one.
+  // If the command may be meant for a cluster in `directory`, fail rather than fall back to another cluster.
   const auto is_in_use = [&directory] {
     const Result<std::string> answer = up::ask(directory, up::Order{});
     return up::has_access(directory) || answer || answer.error().code != ErrorCode::not_found;
@@ -100,7 +100,7 @@ zk::Result<void> ClusterTarget::choose_logins(const ConnectionOptions& given, co
   }
   options_.sasl = *sasl;
   std::vector<std::string> secrets = given.auth;
-  std::erase(secrets, "");  // As from --auth "$UNSET".
+  std::erase(secrets, "");  // Ignore empty values, such as --auth "$UNSET".
   has_up_login_ = secrets.empty() && !up_login.empty();
   if (std::string fallback = up_login.empty() ? environment_value("QUORATE_AUTH") : up_login;
       secrets.empty() && !fallback.empty()) {

@@ -23,15 +23,15 @@ struct ConnectionOptions {
   SaslArguments sasl{};
 };
 
-// Which cluster a command talks to, and as whom. All commands ask this class, so that the same flags, environment and
-// working directory always mean the same cluster. The first of these names it: --admin or --server, --data-dir,
-// QUORATE_SERVER, the `quorate up` of ./data, and the standard port of this machine.
+// The cluster that a command talks to, and its logins. All commands use this class, so that the same flags, environment
+// and working directory always select the same cluster. In order of precedence: --admin or --server, --data-dir,
+// QUORATE_SERVER, the `quorate up` cluster in ./data, and the standard port of this machine.
 class ClusterTarget {
  public:
   enum class Role : std::uint8_t {
     client,
-    // On a cluster of `quorate up`, the command logs in as its super user, and ignores the logins in the environment,
-    // which are for other clusters. That password is sent to no other server.
+    // On a `quorate up` cluster, the command logs in as the super user, whose password is sent to no other cluster.
+    // Logins from the environment are then ignored, because they are meant for other clusters.
     administrator,
   };
   enum class Source : std::uint8_t { named, up, standard_port };
@@ -43,25 +43,25 @@ class ClusterTarget {
   [[nodiscard]] const zk::Options& client_options() const { return options_; }
   // "host:port,host:port", without the chroot.
   [[nodiscard]] std::string hosts() const;
-  // Empty if there is none.
+  // Returns an empty string if there is no chroot.
   [[nodiscard]] std::string chroot() const;
   [[nodiscard]] Source source() const { return source_; }
   // The value of --admin. If it is not empty, hosts() has no meaning.
   [[nodiscard]] const std::string& admin_ports() const { return admin_ports_; }
 
-  // Of Source::up: its directory, and the admin ports that it gave its servers, in the order of hosts().
+  // Set only for Source::up: the cluster's data directory, and its servers' admin ports in the order of hosts().
   [[nodiscard]] const std::string& up_directory() const { return up_directory_; }
   [[nodiscard]] const std::string& up_admin_ports() const { return up_admin_ports_; }
-  // The digest login is the super user of `quorate up`, and none that the user gave.
+  // Whether the digest login is the stored super user of `quorate up`, rather than one that the user gave.
   [[nodiscard]] bool has_up_login() const { return has_up_login_; }
 
-  // Lets the client send the largest request that any server can be set to take.
+  // Raises the client's request size limit to the highest that a server can be configured to accept.
   void lift_request_limit();
   // Errors: those of zk::Client::connect().
   [[nodiscard]] zk::Result<zk::Client> connect(bool renew_session = false) const;
 
  private:
-  // Returns the login of `quorate up`, if that is the cluster.
+  // Returns the super user's login if the chosen cluster is run by `quorate up`, or else an empty string.
   zk::Result<std::string> choose_servers(const ConnectionOptions& given, Role role);
   zk::Result<void> choose_logins(const ConnectionOptions& given, const std::string& up_login);
 

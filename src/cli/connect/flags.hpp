@@ -46,7 +46,7 @@ inline void add_cluster_flags(CLI::App& command, ConnectionOptions& options) {
   add_sasl_flags(command, options.sasl);
 }
 
-// For a command that opens a session.
+// Adds the flags of a command that opens a session.
 inline void add_connection_flags(CLI::App& command, ConnectionOptions& options) {
   add_cluster_flags(command, options);
   add_milliseconds_flag(command, "--session-timeout", options.session_timeout_ms,
@@ -68,7 +68,7 @@ inline void add_admin_option(CLI::App& command, ConnectionOptions& options) {
       ->group(connection_flag_group);
 }
 
-// For a command that talks to an admin port.
+// Adds the flags of a command that talks to an admin port.
 inline void add_admin_flags(CLI::App& command, ConnectionOptions& options) {
   add_cluster_flags(command, options);
   command.get_option("--connect-timeout")->description("How long to wait for an admin port, in milliseconds");

@@ -6,8 +6,8 @@
 
 namespace quorate::cli {
 
-// The answer to a four-letter word; empty: none within a second, or three with TLS. If TLS is why, `tls_failure` gets
-// the reason.
+// Sends a four-letter word and returns the answer. Returns an empty string if none arrives within one second, or three
+// with TLS. If TLS failed, the reason is stored in `tls_failure`.
 [[nodiscard]] std::string ask_word(const client::Destination& server, const std::string& word,
                                    std::string* tls_failure = nullptr);
 

@@ -17,7 +17,7 @@
 namespace quorate::cli {
 namespace {
 
-// From the worst to the best.
+// Ordered from worst to best.
 enum class ServerState : std::uint8_t { silent, leaderless, serving };
 
 ServerState state_of_server(std::string_view name, const std::shared_ptr<const client::TlsConnector>& tls) {
@@ -34,7 +34,7 @@ ServerState state_of_server(std::string_view name, const std::shared_ptr<const c
   return best;
 }
 
-// A certificate proves it, whether or not this machine trusts it.
+// A certificate error also proves that the server speaks TLS.
 bool accepts_only_tls(const client::Destination& server) {
   std::string tls_failure;
   client::Destination plain = server;

@@ -1,24 +1,25 @@
 #pragma once
 
-// Why a command got no answer. The library knows only how its last attempt failed, which is often "Connection refused"
-// from a server that is down, although the cause is that the others have no quorum.
+// Diagnoses why a command got no answer. The client library reports only its last failed attempt. That is often
+// "Connection refused" from one dead server, while the real cause is that the others have no quorum.
 
 #include <quorate/client.hpp>
 #include <string>
 
 namespace quorate::cli {
 
-// Asks each of `options.servers` about itself, for about a second. If some run and none has a leader, it returns a
-// message that begins with "no quorum". Otherwise it is empty.
+// Sends `srvr` to each of `options.servers`, which takes up to about a second. If some are running and none has a
+// leader, returns a message that begins with "no quorum". Otherwise returns an empty string.
 [[nodiscard]] std::string describe_lost_quorum(const zk::Options& options);
-// The same, or that the servers accept only TLS. `failure` says how the last attempt to connect has ended.
+// Like describe_lost_quorum(), but also detects servers that accept only TLS. `failure` is the error message of the
+// last connection attempt.
 [[nodiscard]] std::string describe_outage(const zk::Options& options, const std::string& failure);
 
-// Puts that message before the one of a timeout or a lost connection, which may say what a command has left behind.
-// Other errors stay as they are.
+// Prefixes the text of describe_outage() to a timeout or connection error. The original message is kept, because it may
+// describe partial changes. Other errors are returned unchanged.
 [[nodiscard]] zk::Error with_outage(zk::Error error, const zk::Options& options);
 
-// zk::Client::connect(), whose error has that message if it applies.
+// Like zk::Client::connect(), but on failure the message is that of describe_outage(), if it finds a cause.
 [[nodiscard]] zk::Result<zk::Client> connect_client(const zk::Options& options);
 
 }  // namespace quorate::cli

@@ -25,7 +25,7 @@ struct ProgressState {
   ProgressClock::time_point last_output;
   std::size_t shown_bytes = 0;
 
-  // Blanks instead of an escape sequence work on every terminal.
+  // Erases the previous line with blanks, because not every terminal understands escape sequences.
   void show(const std::string& line) {
     if (!line.empty() || shown_bytes > 0) {
       (void)std::fputs(fmt::format("\r{:{}}\r{}", "", shown_bytes, line).c_str(), stderr);
@@ -39,7 +39,7 @@ ProgressState& progress_state() {
   return state;
 }
 
-// A line that wraps could not be erased.
+// Truncates the line to the terminal's width, because a wrapped line could not be erased.
 std::string fitted_to_terminal(std::string line) {
   winsize size{};
   const std::size_t columns = ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;

@@ -21,7 +21,7 @@ class ProgressLine {
 
 // Any thread may call these, whether or not there is a ProgressLine.
 
-// Begins a step such as "deleting", whose count of `unit` starts at 0. A `total` of 0 is unknown.
+// Begins a step such as "deleting", and resets its count of `unit` to 0. A `total` of 0 means unknown.
 void progress_step(std::string_view step, std::string_view unit = {}, std::uint64_t total = 0);
 void progress_add(std::uint64_t count = 1);
 // Erases the line for a second. Call it before writing to the terminal.

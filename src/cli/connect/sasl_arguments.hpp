@@ -9,15 +9,15 @@ namespace quorate::cli {
 // because other users can see command lines.
 struct SaslArguments {
   std::string user{};
-  std::string password_file{};  // Empty: QUORATE_SASL_PASSWORD.
+  std::string password_file{};  // If empty, the password comes from QUORATE_SASL_PASSWORD.
   std::string jaas{};
   bool kerberos = false;
   std::string keytab{};
   std::string principal{};
   std::string service = "zookeeper";
 
-  // Reads the files. If no flag chooses a login and `reads_environment` is set, QUORATE_SASL_USER, QUORATE_JAAS,
-  // QUORATE_KERBEROS and QUORATE_KEYTAB do. Errors: bad_arguments.
+  // Reads the password or JAAS file and returns the login. If no flag selects a login and `reads_environment` is set,
+  // it uses QUORATE_SASL_USER, QUORATE_JAAS, QUORATE_KERBEROS and QUORATE_KEYTAB. Errors: bad_arguments.
   [[nodiscard]] zk::Result<zk::SaslOptions> options(bool reads_environment) const;
 };
 

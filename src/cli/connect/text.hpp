@@ -1,6 +1,6 @@
 #pragma once
 
-// Reading what users and servers hand to the client commands.
+// Helpers that read the input of client commands from arguments, standard input and the environment.
 
 #include <quorate/error.hpp>
 #include <string>
@@ -13,7 +13,7 @@ namespace quorate::cli {
 // Empty if the variable is not set.
 [[nodiscard]] std::string environment_value(const char* name);
 
-// An error of InputFile as that of a client command: bad_arguments for the content, and otherwise system_error.
+// Converts an InputFile error to a client error: bad_arguments for invalid content, and otherwise system_error.
 [[nodiscard]] std::unexpected<zk::Error> input_error(const Error& error);
 
 // The data for a znode: `argument`, or for "-" the bytes of standard input. Errors: those of input_error().

@@ -39,7 +39,7 @@ std::string remove_command(const std::string& path) {
   return fmt::format("`quorate rm -r {}`", shell_word(path));
 }
 
-// The copy carries over what has changed in the rest of the source.
+// Tells the user how to finish an interrupted move. Copying again picks up changes to the remaining source znodes.
 std::string how_to_finish(const Arguments& arguments) {
   return fmt::format("stop the clients that write to either, and run {} and then {}, with the same connection flags",
                      copy_command(arguments, arguments.path, arguments.destination), remove_command(arguments.path));
@@ -54,7 +54,7 @@ std::string incomplete_copy(const Arguments& arguments, const subtree::MoveState
           : fmt::format(". The parents that -p creates, from {} down, may exist too", state.first_parent));
 }
 
-// `deleted` says how much of the source is gone; empty: nothing.
+// `deleted` describes how much of the source was deleted. It is empty if nothing was.
 std::string complete_copy(const Arguments& arguments, std::string_view deleted) {
   const std::string& from = arguments.path;
   const std::string& to = arguments.destination;
@@ -66,7 +66,7 @@ std::string complete_copy(const Arguments& arguments, std::string_view deleted) 
       arguments.no_acl && !deleted.empty() ? "; the deleted znodes do not get their ACLs back" : "");
 }
 
-// Only a move that has ended knows how much it has deleted.
+// Describes what an unfinished move leaves behind. The number of deleted znodes is known only if `has_ended`.
 std::string state_text(const Arguments& arguments, const subtree::MoveState& state, bool has_ended) {
   using enum subtree::MoveState::Stage;
   switch (state.stage) {

@@ -32,7 +32,7 @@ bool is_json_document(std::string_view data) {
   return (text.starts_with('{') || text.starts_with('[')) && nlohmann::json::accept(text);
 }
 
-// In a directory that only the user can read. The name tells the editor the syntax.
+// Writes `data` to a temporary file in a private directory. The file's extension lets the editor choose the syntax.
 zk::Result<std::filesystem::path> write_draft(const std::string& path, const std::string& data) {
   const std::string temporary = environment_value("TMPDIR");
   std::string directory = (temporary.empty() ? "/tmp" : temporary) + "/quorate-edit-XXXXXX";
@@ -59,7 +59,8 @@ zk::Result<void> run_editor(const std::filesystem::path& draft) {
   std::string editor = environment_value("VISUAL");
   editor = editor.empty() ? environment_value("EDITOR") : editor;
   editor = editor.empty() ? "vi" : editor;
-  // The variable may hold arguments, so a shell reads it, as with git. Meanwhile Ctrl-C is the editor's alone.
+  // Run the editor through a shell, as git does, because the variable may contain arguments. system() ignores SIGINT
+  // meanwhile, so Ctrl-C affects only the editor.
   // NOLINTNEXTLINE(bugprone-command-processor,cert-env33-c)
   if (std::system(fmt::format("{} {}", editor, shell_word(draft.string())).c_str()) != 0) {
     return zk::error(zk::Code::cancelled, fmt::format("the editor '{}' failed; set EDITOR to choose another", editor));
@@ -76,7 +77,8 @@ zk::Result<std::string> read_draft(const std::filesystem::path& draft, std::size
   return edited ? zk::Result<std::string>(std::move(*edited)) : input_error(edited.error());
 }
 
-// A znode that was created again starts at version 0, so its czxid is compared too.
+// Saves the edit unless the znode has changed. The czxid is compared too, because a recreated znode restarts at version
+// 0.
 zk::Result<zk::Stat> save_edit(zk::Client& client, const znodes::Arguments& arguments, const zk::Data& before,
                                const std::string& after) {
   if (!arguments.force && is_json_document(before.bytes) && !is_json_document(after)) {
@@ -132,7 +134,7 @@ zk::Result<void> run_edit(zk::Client& client, const znodes::Arguments& arguments
   if (!edited) {
     return std::unexpected(with_kept_draft(edited.error(), *draft, after && *after == before->bytes));
   }
-  // Editors end the last line. To a program that reads a host name or a number, that is another value.
+  // Remove the final newline that editors add. It would change a value such as a host name or a number.
   if (after && after->ends_with('\n') && !before->bytes.ends_with('\n')) {
     after->resize(after->size() - (after->ends_with("\r\n") ? 2 : 1));
   }

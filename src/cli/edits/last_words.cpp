@@ -20,7 +20,7 @@ void say_last_line(int number) {
   (void)std::raise(number);
 }
 
-// If a handler has begun, the command must not go beyond the state that it prints.
+// Blocks forever if a signal handler has started, so that the command cannot move past the state being printed.
 void publish_last_line(const std::string* line) {
   last_line = line;
   while (is_saying_last_line) {

@@ -9,8 +9,8 @@
 
 namespace quorate::cli::edits {
 
-// While it exists, SIGINT, SIGTERM and SIGHUP print what state the command leaves behind, and then end the process as
-// usual. A process has at most one.
+// While this object exists, SIGINT, SIGTERM and SIGHUP print a message about the state that the command leaves behind,
+// and then terminate the process as usual. A process has at most one instance.
 class LastWords {
  public:
   LastWords(std::string_view command, std::string_view state);
@@ -18,12 +18,13 @@ class LastWords {
   LastWords(const LastWords&) = delete;
   LastWords& operator=(const LastWords&) = delete;
 
-  // Call it before the first request that makes the earlier state untrue.
+  // Replaces the message. Call it before sending a request that would make the previous message wrong.
   void set(std::string_view state);
 
  private:
   const std::string command_;
-  std::deque<std::string> lines_;  // A handler on another thread may still read an earlier one.
+  // Old messages are kept, because a signal handler on another thread may still be reading one.
+  std::deque<std::string> lines_;
   std::array<std::pair<int, struct sigaction>, 3> signals_{{{SIGINT, {}}, {SIGTERM, {}}, {SIGHUP, {}}}};
 };
 

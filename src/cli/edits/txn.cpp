@@ -21,8 +21,8 @@ constexpr std::size_t txn_script_bytes_max = 4U << 20;
 
 using TxnResults = std::vector<zk::OpResult>;
 
-// Turns a check of data into a check of the version that has that data. A znode that is created again may get that
-// version too, which the guard tells.
+// Turns a data check into a version check, by reading the znode and comparing its data. A recreated znode could reach
+// the same version, so this also returns a guard on the czxid.
 zk::Result<client::Guard> pin_version(zk::Client& client, TxnLine& line) {
   zk::Op& check = line.operation;
   const zk::Result<zk::Data> found = client.get(check.path);
@@ -36,7 +36,7 @@ zk::Result<client::Guard> pin_version(zk::Client& client, TxnLine& line) {
   return client::Guard{.path = check.path, .czxid = found->stat.czxid};
 }
 
-// `guarded` has the position of each guard's line.
+// `guarded[i]` is the index of the operation that `guards[i]` belongs to.
 zk::Result<TxnResults> commit_guarded(znodes::OperationRunner& runner, const std::vector<client::Guard>& guards,
                                       const std::vector<std::size_t>& guarded, const std::vector<zk::Op>& operations) {
   zk::Result<TxnResults> results = runner.run<TxnResults>(

@@ -18,7 +18,7 @@ namespace {
 struct TxnVerb {
   std::string_view name;
   zk::Op::Kind kind;
-  std::string_view options;  // As shell::parse_call() takes them.
+  std::string_view options;  // In the syntax of shell::parse_call().
   std::size_t operands_min;
   std::size_t operands_max;
   std::string_view usage;
@@ -98,7 +98,8 @@ zk::Result<TxnLine> parse_txn_line(std::span<const shell::Word> words) {
                  .expected_data = is_check && call->operands.size() > 1 ? data : std::nullopt};
 }
 
-// The protocol compares only versions, so data is read before the transaction, when no line of it has had an effect.
+// A data check cannot see the writes of earlier lines. A multi can check only versions, so the data is read before the
+// transaction runs.
 bool checks_data_after_a_write(const std::vector<TxnLine>& earlier, const TxnLine& line) {
   return line.expected_data && std::ranges::any_of(earlier, [&line](const TxnLine& each) {
            return each.operation.kind != zk::Op::Kind::check && each.operation.path == line.operation.path;

@@ -13,13 +13,13 @@
 namespace quorate::cli::edits {
 
 struct TxnLine {
-  std::size_t number = 0;  // From 1.
+  std::size_t number = 0;  // The line number, starting at 1.
   std::string verb{};
   zk::Op operation{};
-  std::optional<std::string> expected_data{};  // Of a check.
+  std::optional<std::string> expected_data{};  // The data that a `check` line expects.
 };
 
-// Errors: bad_arguments, with the line. A script without an operation is one.
+// Fails with bad_arguments if a line is invalid, naming that line, or if the script has no operation.
 [[nodiscard]] zk::Result<std::vector<TxnLine>> parse_txn(std::string_view script);
 
 }  // namespace quorate::cli::edits

@@ -55,7 +55,7 @@ void add_holding_flags(CLI::App& command, WrapperLine& line) {
   command.footer(guarantee_footer);
 }
 
-// Reports a COMMAND that is missing, or present although none is run.
+// Reports an error and returns false if COMMAND is missing, or is given with --status or --watch.
 bool has_fitting_command(const std::string& name, const WrapperLine& line) {
   const bool needs_command = !line.shows_status && !line.watches;
   if (line.stray.empty() && line.options.command.empty() != needs_command && !(needs_command && line.as_json)) {

@@ -19,7 +19,7 @@ namespace {
 
 constexpr zk::BootClock::time_point no_limit = zk::BootClock::time_point::max();
 
-// Reaps adopted orphans, and says whether `leader` or `watchdog` has ended. Those two are left for their owners.
+// Reaps adopted orphans, and returns whether `leader` or `watchdog` has exited. Those two are not reaped here.
 bool has_either_ended(pid_t leader, pid_t watchdog) {
   while (true) {
     siginfo_t ended{};
@@ -40,14 +40,15 @@ Guard::Guard(std::string name) : name_(std::move(name)) {
   ::sigemptyset(&taken);
   for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) {
     struct sigaction inherited{};
-    if (::sigaction(number, nullptr, &inherited) == 0 && inherited.sa_handler != SIG_IGN) {  // As under nohup.
+    // An ignored signal stays ignored, as nohup expects.
+    if (::sigaction(number, nullptr, &inherited) == 0 && inherited.sa_handler != SIG_IGN) {
       ::sigaddset(&taken, number);
     }
   }
   (void)::signal(SIGCHLD, SIG_DFL);
   ::sigaddset(&taken, SIGCHLD);
   signals_ = net::Descriptor(::signalfd(-1, &taken, SFD_NONBLOCK | SFD_CLOEXEC));
-  ensure(signals_.is_open(), "a new process has a descriptor to spare");
+  ensure(signals_.is_open(), "a new process can open a signalfd");
   ::sigaddset(&taken, SIGTTOU);
   ::sigaddset(&taken, SIGPIPE);
   (void)::pthread_sigmask(SIG_BLOCK, &taken, &original_mask_);
@@ -93,7 +94,7 @@ std::optional<int> Guard::await(const std::function<bool()>& is_done, zk::Durati
 
 void Guard::enforce(const zk::Deadline& first) {
   is_enforcing_ = true;
-  deadline_ = deadline_.value_or(first);  // A later one may have been taken together with the grant.
+  deadline_ = deadline_.value_or(first);  // Keep a newer deadline that has arrived together with the grant.
 }
 
 int Guard::run(const Command& command) {
@@ -112,7 +113,7 @@ int Guard::run(const Command& command) {
     }
     watchdog = std::move(*started);
   } else if (const net::Descriptor gate = group->take_gate(); !is_enforcing_) {
-    ensure(::write(gate.number(), "g", 1) == 1 || errno == EPIPE, "an empty pipe takes a byte");
+    ensure(::write(gate.number(), "g", 1) == 1 || errno == EPIPE, "writing one byte to an empty pipe succeeds");
   }
   const int exec_error = group->await_exec();
   supervise(*group, watchdog);
@@ -160,7 +161,7 @@ void Guard::supervise(const ProcessGroup& group, const std::optional<Watchdog>& 
     if (deadline_ != known) {
       watchdog->set_deadline(*deadline_);
     }
-    // Somebody else may hold already (G-8), or the watchdog is not doing its work.
+    // Kill the command now if another client may already hold the grant (G-8), or if the watchdog missed the deadline.
     if ((loss_ && loss_->reason != zk::Loss::Reason::deadline) || zk::BootClock::now() >= deadline_->end_at) {
       loss_ = loss_.value_or(zk::Loss{.message = "the cluster did not confirm the session in time"});
       return;

@@ -14,19 +14,19 @@
 
 namespace quorate::cli::guard {
 
-// Exit codes of the wrappers (G-9). All others are the command's.
+// The wrappers' own exit codes (G-9). Any other exit code comes from the wrapped command.
 inline constexpr int exit_lost = 123;
 inline constexpr int exit_not_acquired = 124;
 inline constexpr int exit_failed = 125;
 inline constexpr int exit_cannot_run = 126;
 inline constexpr int exit_not_found = 127;
 
-// The main thread of a wrapper such as `quorate lock`: it waits for a grant, runs commands under it, forwards signals
-// and deadlines, and ends a command when the grant is lost. It takes over the signals of the whole process, and must
-// outlive the recipe that has its callbacks().
+// The main loop of a wrapper such as `quorate lock`. It waits for a grant (a lock or a queue item), runs commands while
+// that is held, and kills them if it is lost. It forwards signals to the command, and deadlines to the watchdog.
+// A Guard takes over the signals of the whole process, and must outlive the recipe that uses its callbacks().
 class Guard {
  public:
-  // `name` begins each message.
+  // `name` is the command name that prefixes each message.
   explicit Guard(std::string name);
 
   [[nodiscard]] zk::HolderCallbacks callbacks();
@@ -37,18 +37,19 @@ class Guard {
   // returns the exit code.
   [[nodiscard]] std::optional<int> await(const std::function<bool()>& is_done, zk::Duration timeout = zk::forever);
 
-  // From now on commands are ended by this deadline and its successors, and at a loss.
+  // From now on, a command is killed when the grant is lost or its deadline passes. `first` is the initial deadline,
+  // which callbacks() updates.
   void enforce(const zk::Deadline& first);
-  // From now on commands run whatever becomes of the grant.
+  // From now on, commands keep running even if the grant is lost.
   void forget_grant() { is_enforcing_ = is_reporting_loss_ = false; }
   // Runs the command until it ends and its whole group is dead. Returns the wrapper's exit code.
   [[nodiscard]] int run(const Command& command);
   [[nodiscard]] bool is_lost() const { return loss_.has_value(); }
-  // The last signal that asked this process to end and was passed on to a command, or 0.
+  // The last termination signal that was forwarded to a command, or 0.
   [[nodiscard]] int forwarded_signal() const { return forwarded_signal_; }
 
  private:
-  // Runs posted tasks and returns a signal that has come, or 0. Waits until `limit` at most.
+  // Waits for an event until `limit`, and runs the posted tasks. Returns the number of a received signal, or 0.
   int take_events(zk::BootClock::time_point limit);
   // Returns when the command has ended or has to be killed.
   void supervise(const ProcessGroup& group, const std::optional<Watchdog>& watchdog);
@@ -56,7 +57,8 @@ class Guard {
   std::string name_;
   sigset_t original_mask_{};
   net::Descriptor signals_;
-  net::Mailbox<std::function<void()>> posted_;  // A few for each session timeout, taken whenever this process runs.
+  // Stays small, because only a few tasks are posted per session timeout, and they are taken promptly.
+  net::Mailbox<std::function<void()>> posted_;
 
   int forwarded_signal_ = 0;
   bool is_enforcing_ = false;

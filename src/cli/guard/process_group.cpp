@@ -50,7 +50,7 @@ std::vector<std::string> environment_with(const std::vector<std::string>& added)
   return all;
 }
 
-// A file rather than a pipe, so that nothing depends on whether the command reads it.
+// Uses a memory file, because writing to a pipe could block if the command does not read it.
 net::Descriptor file_holding(std::string_view bytes) {
   net::Descriptor file(::memfd_create("input", MFD_CLOEXEC));
   const bool is_written = ::pwrite(file.number(), bytes.data(), bytes.size(), 0) == static_cast<ssize_t>(bytes.size());
@@ -73,7 +73,7 @@ Result<ProcessGroup> ProcessGroup::prepare(const Command& command, const sigset_
   (void)::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ProcessGroup group;
   group.id_ = ::fork();
-  if (group.id_ == 0) {  // System calls only.
+  if (group.id_ == 0) {  // The forked child of a multithreaded process may only make system calls.
     gate.writing.reset();
     char byte = 0;
     if (::read(gate.reading.number(), &byte, 1) != 1 || (input.is_open() && ::dup2(input.number(), 0) < 0)) {
@@ -111,7 +111,8 @@ void ProcessGroup::follow_stop() const {
       stop.si_status == SIGSTOP || !terminal_.is_open()) {
     return;
   }
-  // In the foreground, this process was brought there after the command started: it only has to pass the terminal on.
+  // Stop this process too, unless it was moved to the foreground after the command started. In that case the command
+  // stopped only because it lacks the terminal.
   if (stop.si_status == SIGTSTP || ::tcgetpgrp(terminal_.number()) != ::getpgrp()) {
     pass_terminal(id_, ::getpgrp());
     (void)::kill(0, SIGTSTP);
@@ -122,7 +123,7 @@ void ProcessGroup::follow_stop() const {
 
 int ProcessGroup::finish() const {
   signal(SIGKILL);
-  (void)::kill(id_, SIGKILL);  // It may have left its own group.
+  (void)::kill(id_, SIGKILL);  // The leader may have left its process group.
   pass_terminal(id_, ::getpgrp());
   int status = 0;
   while (::waitpid(id_, &status, 0) < 0 && errno == EINTR) {

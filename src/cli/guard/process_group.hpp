@@ -14,19 +14,19 @@ namespace quorate::cli::guard {
 struct Command {
   std::vector<std::string> words{};
   std::vector<std::string> variables{};  // "NAME=value", added to the environment.
-  std::optional<std::string> input{};    // Its standard input, in place of this process's.
+  std::optional<std::string> input{};    // The command's standard input. If unset, it is inherited.
 };
 
-// A command in a process group of its own, which gets the terminal if this process has it (G-1, G-7). The group's
-// leader is not reaped before finish(), so the group's id cannot pass to a stranger while signals are sent to it.
+// A command in its own process group, which gets the terminal if this process has it (G-1, G-7). The group's leader is
+// not reaped before finish(), so the group id cannot be reused while signals are still sent to it.
 class ProcessGroup {
  public:
-  // The command does not run until a byte is written to take_gate(); if that is closed first, it never does. `mask` is
-  // its signal mask.
+  // Forks the command, which waits until a byte is written to the pipe from take_gate(). If the pipe is closed first,
+  // the command never runs. `mask` is the command's signal mask.
   [[nodiscard]] static Result<ProcessGroup> prepare(const Command& command, const sigset_t& mask);
 
   [[nodiscard]] net::Descriptor take_gate() { return std::move(gate_); }
-  // Waits until the command runs or cannot. Returns the errno of exec, or 0.
+  // Waits until exec has succeeded or failed. Returns its errno, or 0.
   [[nodiscard]] int await_exec() const;
 
   [[nodiscard]] pid_t id() const { return id_; }

@@ -20,8 +20,9 @@ constexpr zk::Deadline dismissal{};
 constexpr int deadline_passed_status = 1;
 constexpr int cannot_watch_status = 2;
 
-// `kill -9 $(pidof quorate)` takes the wrapper and the watchdog together. So the kernel is asked to kill the group when
-// either end of a pipe is closed. Only the watchdog has this pipe, and it stays open until the watchdog ends.
+// Makes the kernel kill the group when the watchdog dies, because `kill -9 $(pidof quorate)` kills both the wrapper and
+// the watchdog. It opens a pipe that only the watchdog holds, and that sends SIGKILL to the group when an end is
+// closed.
 bool open_kill_switch(pid_t group) {
   std::array<int, 2> ends{};
   return ::pipe2(ends.data(), O_CLOEXEC) == 0 && std::ranges::all_of(ends, [group](int end) {
@@ -30,7 +31,7 @@ bool open_kill_switch(pid_t group) {
          });
 }
 
-// A timer that sends SIGCONT, so that a watchdog that was stopped together with the wrapper goes on in time.
+// Creates a timer that sends SIGCONT, so that a watchdog that was stopped with the wrapper resumes at the deadline.
 bool create_continuer(timer_t& continuer) {
   sigevent event{};
   event.sigev_notify = SIGEV_SIGNAL;
@@ -51,10 +52,10 @@ void wait_for_order(int orders, int timer) {
   (void)::poll(sources.data(), sources.size(), -1);
 }
 
-// The child of a process with threads, without exec: system calls only.
+// The watchdog's main loop. It runs in the forked child of a multithreaded process, so it may only make system calls.
 [[noreturn]] void keep_watch(pid_t group, zk::Deadline deadline, int orders, int timer, int gate) {
   (void)::setsid();
-  (void)::prctl(PR_SET_NAME, "lock-watchdog");  // So that `killall quorate` does not take it too.
+  (void)::prctl(PR_SET_NAME, "lock-watchdog");  // Another name keeps `killall quorate` from killing the watchdog.
   sigset_t all;
   ::sigfillset(&all);
   (void)::pthread_sigmask(SIG_SETMASK, &all, nullptr);
@@ -112,7 +113,8 @@ Result<Watchdog> Watchdog::start(pid_t group, const zk::Deadline& deadline, net:
 }
 
 void Watchdog::set_deadline(const zk::Deadline& deadline) const {
-  // If it cannot be delivered, the watchdog has ended or is stopped, and the caller enforces the deadline too.
+  // The send fails only if the watchdog has exited or is stopped. That is safe, since the caller also enforces the
+  // deadline.
   (void)::send(orders_.number(), &deadline, sizeof(deadline), MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 

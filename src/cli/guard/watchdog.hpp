@@ -8,14 +8,15 @@
 
 namespace quorate::cli::guard {
 
-// A process in a session of its own that ends a process group at its deadline, or at once when this process is gone. It
-// needs nothing from this process or from a server, so it also works while this one is stopped (G-2, G-3).
+// A separate process that kills a process group at a deadline, or at once if the wrapper process dies. It runs in its
+// own Unix session and needs neither the wrapper nor a server, so it also works while the wrapper is stopped (G-2,
+// G-3).
 class Watchdog {
  public:
   // Once the watchdog is in place and has seen that `deadline` lies ahead, it writes one byte to `gate`.
   [[nodiscard]] static Result<Watchdog> start(pid_t group, const zk::Deadline& deadline, net::Descriptor gate);
 
-  // Replaces the deadline. After SIGTERM was sent, only an earlier one counts.
+  // Replaces the deadline. Once SIGTERM has been sent, the deadline can only move earlier.
   void set_deadline(const zk::Deadline& deadline) const;
   [[nodiscard]] pid_t pid() const { return pid_; }
 

@@ -16,7 +16,8 @@
 namespace quorate::cli::guard {
 namespace {
 
-// After a loss the servers are probably out of reach, and the session's end removes the znodes anyway.
+// The timeout for releasing a lost grant. It is short because the servers are probably unreachable, and the end of the
+// session removes the znodes anyway.
 constexpr zk::Duration release_after_loss{1000};
 
 int wrapper_failure(const std::string& name, const zk::Error& error) {
@@ -42,7 +43,7 @@ std::unique_ptr<zk::Lock> make_lock(zk::Client& client, const WrapperOptions& op
   return std::make_unique<zk::Mutex>(client, options.path, std::move(how));
 }
 
-// Gets a grant or an item as the options say, or yields the exit code.
+// Acquires a lock or a queue item, honoring --try and --timeout. On failure, returns the exit code.
 template <class T, class Try, class Start>
 std::expected<T, int> obtain(Guard& guard, const std::string& name, const WrapperOptions& options, Try try_once,
                              Start start) {
@@ -72,7 +73,8 @@ std::expected<T, int> obtain(Guard& guard, const std::string& name, const Wrappe
   return std::move(***result);
 }
 
-// A failure does not change the exit code: the command's work is done, and the session's end releases too.
+// Releases the lock or item. A failure is only a warning, because the command has run and the end of the session also
+// releases it.
 template <class Recipe>
 void give_back(Recipe& recipe, const std::string& name, const Guard& guard) {
   const zk::Result<void> released = recipe.release(guard.is_lost() ? release_after_loss : zk::Duration(0));
@@ -103,7 +105,7 @@ int run_locked(const std::string& name, const WrapperOptions& options) {
   const std::vector<std::string> variables{"QUORATE_FENCE=" + std::to_string(grant->fence),
                                            "QUORATE_LOCK=" + grant->path};
   int status = options.on_gain.empty() ? 0 : guard.run({{"/bin/sh", "-c", options.on_gain}, variables});
-  if (status == 0 && guard.forwarded_signal() != 0) {  // The hook caught it, but it was meant for the whole run.
+  if (status == 0 && guard.forwarded_signal() != 0) {  // The hook caught a signal that was meant to stop the whole run.
     status = 128 + guard.forwarded_signal();
   } else if (status == 0) {
     status = guard.run({options.command, variables});

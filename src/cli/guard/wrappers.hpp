@@ -15,17 +15,17 @@ struct WrapperOptions {
   ConnectionOptions connection{};
   std::string path{};
   std::vector<std::string> command{};
-  std::string id{};  // Empty: the host's name and the process id; for register, a random one.
+  std::string id{};  // Defaults to host:pid, or to a random id for `register`.
   bool is_try = false;
-  std::int64_t timeout_ms = 0;  // 0: wait for ever.
+  std::int64_t timeout_ms = 0;  // 0 means no timeout.
   bool no_kill = false;
 
-  bool is_shared = false;   // lock
-  std::uint32_t slots = 0;  // lock; 0: not a semaphore.
-  std::string on_gain{};    // elect
+  bool is_shared = false;   // Only for `lock`.
+  std::uint32_t slots = 0;  // Only for `lock`: the semaphore's size, or 0 for a plain lock.
+  std::string on_gain{};    // The hooks of `elect`.
   std::string on_loss{};
-  std::uint32_t max_attempts = 0;  // queue take
-  std::string address{};           // register
+  std::uint32_t max_attempts = 0;  // Only for `queue take`.
+  std::string address{};           // Only for `register`.
   std::string payload{};
 };
 

@@ -55,7 +55,7 @@ std::string acl_change_text(const zk::Acl& before, const zk::Acl& after) {
                      added.empty() ? "" : "gains " + whole_acl_text(added, entries_max), before.size(), after.size());
 }
 
-// Escapes the characters that look like a blank, like nothing, or like a part of their neighbor. `text` is UTF-8.
+// Escapes unusual spaces, zero-width characters and combining marks as \uXXXX. `text` must be UTF-8.
 std::string with_invisibles_escaped(std::string_view text) {
   constexpr auto ranges = std::to_array<std::pair<std::uint32_t, std::uint32_t>>({{0xA0, 0xA0},
                                                                                   {0xAD, 0xAD},
@@ -85,7 +85,7 @@ bool is_utf8_value(std::string_view value) {
   return as_utf8(value, storage) == value;
 }
 
-// Binary pieces are in hex, because base64 would not keep equal bytes equal.
+// Shows binary data in hex. In base64, equal bytes would look different at different offsets.
 std::string piece_text(const history::ValuePiece& piece, std::size_t value_bytes, bool is_text) {
   return fmt::format("{}{}{}", piece.offset > 0 ? "..." : "",
                      is_text ? JsonWriter::format(piece.bytes) : "hex:" + bytes_to_hex(piece.bytes),

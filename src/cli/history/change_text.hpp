@@ -16,14 +16,14 @@ namespace quorate::cli {
 [[nodiscard]] std::string counted_znodes(std::size_t count);
 // The data on one line, cut off if it is long.
 [[nodiscard]] std::string short_value(const zk::ZnodeImage& image);
-// Both values if they are short, and otherwise the places where they differ (H-520).
+// Shows both values if they are short, and otherwise only the places where they differ (H-520).
 [[nodiscard]] std::string value_change_text(const zk::ZnodeImage& before, const zk::ZnodeImage& after);
-// What differs between two images of an existing znode, such as `"a" -> "b"` or `ACL world:anyone:r -> ...`.
+// Describes how two images of a znode differ, such as `"a" -> "b"` or `ACL world:anyone:r -> ...`.
 [[nodiscard]] std::string difference_text(const zk::ZnodeImage& before, const zk::ZnodeImage& after);
-// `word` as a POSIX shell reads it back.
+// Quotes `word` for a POSIX shell, if necessary.
 [[nodiscard]] std::string shell_word(std::string_view word);
 
-// Null for no znode.
+// Returns nothing if `image` is null.
 [[nodiscard]] std::optional<JsonWriter> image_json(std::string_view path, const zk::ZnodeImage* image);
 [[nodiscard]] JsonWriter change_json(const zk::Change& change);
 

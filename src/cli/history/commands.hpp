@@ -1,6 +1,6 @@
 #pragma once
 
-// The commands about a cluster's history, without their command lines. docs/history.md describes their output.
+// Implements the commands that use a cluster's history. docs/history.md describes their output.
 
 #include "cli/znodes/commands.hpp"
 

@@ -34,7 +34,8 @@ void print_difference(const znodes::Arguments& arguments, const std::string& pat
   }
 }
 
-// It needs no history unless a point is given, so it also compares a backup with ZooKeeper or with another cluster.
+// Compares a backup with the cluster. Without a point in time this needs no history, so it also works against ZooKeeper
+// or another cluster.
 zk::Result<void> diff_with_backup(zk::Client& client, const znodes::Arguments& arguments) {
   if (arguments.to) {
     return zk::error(zk::Code::bad_arguments, "with --backup, give at most one point to compare the backup with");
@@ -60,7 +61,7 @@ zk::Result<void> diff_with_backup(zk::Client& client, const znodes::Arguments& a
       image.kind = pair.before->kind;  // A read does not show containers and TTLs.
       image.ttl_ms = pair.before->ttl_ms;
     }
-    // Nor does it show password hashes without the admin permission.
+    // Without the admin permission, a read shows password hashes as "x". Do not report that as a difference.
     for (std::size_t at = 0; pair.before && at < std::min(image.acl.size(), pair.before->acl.size()); ++at) {
       std::string& id = image.acl[at].id;
       const std::string& former = pair.before->acl[at].id;
@@ -98,8 +99,11 @@ zk::Result<void> run_diff(zk::Client& client, const znodes::Arguments& arguments
     return read;
   }
   for (const auto& [path, net] : changes.paths()) {
-    *from <= *to ? print_difference(arguments, path, net.before, net.after)
-                 : print_difference(arguments, path, net.after, net.before);
+    if (*from <= *to) {
+      print_difference(arguments, path, net.before, net.after);
+    } else {
+      print_difference(arguments, path, net.after, net.before);
+    }
   }
   return {};
 }

@@ -14,7 +14,7 @@
 namespace quorate::cli {
 namespace {
 
-// The line with which a plain watch says that events may be missing.
+// Prints the "resync" line, which says that events may be missing, in the same form as a plain watch.
 zk::Result<void> print_resync(const znodes::Arguments& arguments) {
   print_line(arguments.json ? json_line().field("type", "resync").field("path", arguments.path).finish()
                             : "resync " + arguments.path);
@@ -30,7 +30,7 @@ void print_followed(const znodes::Arguments& arguments, const zk::Change& change
                                has_value ? " " + znodes::value_text(change.after->data, change.after->is_null) : ""));
 }
 
-// Prints until `left` is 0 or the feed fails. `options` then says where the feed was.
+// Prints changes until `left` is 0 or the feed fails. After a failure, `options.from` is the position to resume from.
 zk::Result<void> print_feed(zk::Client& client, const znodes::Arguments& arguments, zk::FeedOptions& options,
                             std::int64_t& left) {
   zk::ChangeFeed feed(client, arguments.path, options);
@@ -81,7 +81,8 @@ zk::Result<void> run_follow(zk::Client& client, const znodes::Arguments& argumen
     if (!gap) {
       return std::unexpected(gap.error());
     }
-    const bool is_gap = gap->state == zk::ChangePage::State::not_kept;  // Its server may have come back meanwhile.
+    // The gap may be gone, if a server that has those changes is back.
+    const bool is_gap = gap->state == zk::ChangePage::State::not_kept;
     options.from = is_gap ? gap->next : gap->start;
     result = is_gap ? print_resync(arguments) : zk::Result<void>();
     if (result) {

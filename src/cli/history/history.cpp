@@ -50,7 +50,7 @@ void print_run(const history::Run& run) {
                          run_text(run)));
 }
 
-// Prints the command that undoes a row (H-510).
+// Prints the command that undoes a line of the listing (H-510).
 class AdvicePrinter {
  public:
   AdvicePrinter(past::HistoryReader& reader, const ConnectionOptions& connection)
@@ -86,7 +86,7 @@ class AdvicePrinter {
   bool has_advised_ = false;
 };
 
-// Prints the changes that it is given, newest first, as far as the flags select them.
+// Prints the changes that match --since, --session and --count. They must be added newest first.
 class HistoryPrinter {
  public:
   HistoryPrinter(const znodes::Arguments& arguments, AdvicePrinter& advisor, const past::Point& since,
@@ -142,7 +142,7 @@ class HistoryPrinter {
   bool lacks_authors_ = false;
 };
 
-// Says what is missing between the page's start and `end`, which is where the listing would stop.
+// Reports the changes that are missing between the page's start and `end`, the oldest position to list.
 void report_gap(const zk::ChangePage& page, const zk::Position& end, bool is_wanted) {
   (void)flush_stdout();
   if (page.next.zxid > 0) {
@@ -167,7 +167,8 @@ zk::Result<void> run_history(zk::Client& client, const znodes::Arguments& argume
   if (!now) {
     return std::unexpected(now.error());
   }
-  // A quiet znode has no change at which to notice the time, so the search ends at its zxid, if that can be found.
+  // Convert a --since time to a zxid if possible. Otherwise, for a znode that rarely changes, the search would run far
+  // past that time before it finds an older change.
   const zk::Position end{.zxid = (since->zxid ? *since->zxid : reader.zxid_of(*since).value_or(0)) + 1};
   AdvicePrinter advisor(reader, arguments.connection);
   HistoryPrinter printer(arguments, advisor, *since, arguments.session ? std::optional(*session) : std::nullopt);

@@ -29,7 +29,7 @@ using history::UndoPlan;
 using history::UndoScope;
 using history::UndoSearch;
 
-constexpr std::size_t plan_lines_max = 50;  // Of each list. The JSON is complete.
+constexpr std::size_t plan_lines_max = 50;  // Per list in the text output. The JSON output is not truncated.
 
 std::string action_text(const UndoAction& action) {
   if (action.target == nullptr) {
@@ -72,7 +72,8 @@ std::string plan_id(const UndoPlan& plan) {
   return hex_id(static_cast<std::int64_t>(plan.fingerprint()));
 }
 
-// It has the point as a zxid, because the same age would be another point by the time that it is run.
+// Returns the command that applies this plan. It gives --to as a zxid, because an age such as 10m would mean another
+// point when the command is run.
 std::string apply_command(const UndoScope& scope, const UndoPlan& plan, const znodes::Arguments& arguments) {
   return fmt::format("{}{} --plan {} --yes", undo_command(scope, arguments.connection),
                      arguments.force            ? " --force"
@@ -92,7 +93,7 @@ void print_left_out(const UndoSearch& search, const znodes::Arguments& arguments
   });
 }
 
-// `lead` says whether it is expected or was found.
+// Prints the znodes that still differ from the target point. `lead` is the label: "after this plan" or "checked".
 void print_remainder(std::string_view lead, const history::Remainder& remainder, const UndoScope& scope) {
   print_line(fmt::format("{}: {}{} within {}{} {} from {}", lead, counted_znodes(remainder.total),
                          remainder.is_exact ? "" : " or more", scope.path,

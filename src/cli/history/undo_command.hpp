@@ -9,10 +9,10 @@
 
 namespace quorate::cli {
 
-// A command that a shell can run as it is. It names the cluster as `connection` does, but has no login.
+// Returns a ready-to-run shell command. It names the same cluster as `connection`, but has no login flags.
 [[nodiscard]] std::string undo_command(const history::UndoScope& scope, const ConnectionOptions& connection);
 
-// If the user has given flags that a printed command lacks, it says so on standard error.
+// If the user gave login or TLS flags, prints a reminder on stderr to add them to the printed command.
 void remind_of_login(std::string_view command, const ConnectionOptions& connection);
 
 }  // namespace quorate::cli

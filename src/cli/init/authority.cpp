@@ -35,7 +35,7 @@ OwnedBuffer buffer_with(const std::string& text) {
   return {::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), ::BIO_free};
 }
 
-// Empty if `write` fails.
+// Returns the text that `write` puts into a memory BIO, or an empty string on failure.
 template <class Write>
 std::string pem_from(Write write) {
   const OwnedBuffer buffer(::BIO_new(::BIO_s_mem()), ::BIO_free);

@@ -21,8 +21,9 @@ class Authority {
   [[nodiscard]] const std::string& key() const { return key_; }
   [[nodiscard]] const std::string& certificate() const { return certificate_; }
 
-  // A new key, followed by its certificate, which does not outlast the authority. `name` is a client's name, a host
-  // name or an IP address. Errors: invalid if the authority cannot be used or has expired, and io if OpenSSL fails.
+  // Returns a new key followed by its certificate, which expires no later than the authority. `name` is a client's
+  // name, a host name or an IP address. Errors: invalid if the authority is unusable or has expired, and io if OpenSSL
+  // fails.
   [[nodiscard]] Result<std::string> issue(Holder holder, const std::string& name) const;
 
  private:

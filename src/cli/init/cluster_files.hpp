@@ -14,9 +14,9 @@ namespace quorate::cli::init {
 inline constexpr std::string_view operator_folder = "operator";
 
 struct ClusterPlan {
-  std::vector<std::string> hosts;  // They have passed check_hosts(). The first is server 1.
+  std::vector<std::string> hosts;  // Must have passed check_hosts(). The first is server 1.
   std::string secret;
-  std::string password;  // Of the user super.
+  std::string password;  // The password of the user "super".
 };
 
 struct PlannedFile {
@@ -26,7 +26,7 @@ struct PlannedFile {
 };
 
 [[nodiscard]] bool is_ip_address(const std::string& host);
-// What passes is safe as a file name, in a script, in zoo.cfg and in a certificate. Errors: invalid.
+// A name that passes these checks is safe in a file name, a script, zoo.cfg and a certificate. Errors: invalid.
 [[nodiscard]] Result<void> check_hosts(const std::vector<std::string>& hosts);
 [[nodiscard]] Result<void> check_client_name(const std::string& name);
 

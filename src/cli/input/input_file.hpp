@@ -18,11 +18,11 @@ namespace quorate::cli {
 class InputFile {
  public:
   enum class Content : std::uint8_t {
-    bytes,  // Passed on as they are, as for the data of a znode.
+    bytes,  // Not decoded. Used for the data of a znode.
     text,   // Decoded by TextDecoder. A NUL is refused.
   };
 
-  // A regular file of more than `bytes_max` is refused at once, and a pipe when it gets there.
+  // A regular file larger than `bytes_max` is rejected at once. A pipe fails when reading exceeds the limit.
   static Result<InputFile> open(const std::string& file, Content content, std::size_t bytes_max);
 
   // The next piece, which is empty only at the end.
@@ -44,7 +44,7 @@ class InputFile {
   TextDecoder decoder_;
 };
 
-// All of a text file. Errors: those of InputFile.
+// Reads a whole text file. Errors: those of InputFile.
 Result<std::string> read_text_file(const std::string& file, std::size_t bytes_max);
 
 // The first line of a text file without its line ending, such as a password. Errors: those of InputFile.

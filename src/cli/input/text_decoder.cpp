@@ -32,7 +32,7 @@ Result<std::string> TextDecoder::decode(std::string_view bytes, bool is_last) {
 }
 
 Result<void> TextDecoder::detect(bool is_last) {
-  // Two ASCII characters settle it, so that a short line on a pipe is not kept waiting for the next one.
+  // Two ASCII bytes are enough to choose UTF-8, so that a short line on a pipe does not wait for more input.
   constexpr std::size_t mark_bytes_max = 4;
   const auto is_ascii = [](unsigned char byte) { return byte > 0 && byte < 0x80; };
   if (!is_last && held_.size() < mark_bytes_max && (held_.size() < 2 || !std::ranges::all_of(held_, is_ascii))) {
@@ -61,11 +61,12 @@ Result<std::string> TextDecoder::take_utf16(bool is_last) {
   };
   std::size_t end = is_last ? held_.size() : held_.size() - (held_.size() % 2);
   if (!is_last) {
-    // At the end of a file, such a unit is a line that was appended in another encoding.
+    // Hold back a final unit that looks like a single-byte character and a line feed. If the file ends there, a line
+    // was appended in another encoding, which decode_text() must see.
     end -= end >= 2 && held_[end - 2] != '\0' && held_[end - 1] == '\n' ? 2U : 0U;
     end -= ends_in_high_surrogate(end) ? 2U : 0U;
   }
-  // The mark and the spaces keep decode_text() from treating the ends of a piece as those of a file.
+  // Add a byte order mark and padding spaces, so that decode_text() does not treat the piece's ends as the file's ends.
   const std::string space(is_little ? " \0" : "\0 ", 2);
   Result<std::string> text =
       decode_text((is_little ? "\xFF\xFE" : "\xFE\xFF") + space + held_.substr(0, end) + (is_last ? "" : space));

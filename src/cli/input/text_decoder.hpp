@@ -13,7 +13,7 @@ namespace quorate::cli {
 // decode_text() does, and replaces CRLF. The result does not depend on where the pieces end.
 class TextDecoder {
  public:
-  // The text that `bytes` completes, which may be none. Errors: invalid, naming the encoding.
+  // Adds `bytes` and returns the newly decoded text, which may be empty. Errors: invalid, naming the encoding.
   Result<std::string> decode(std::string_view bytes, bool is_last);
 
  private:
@@ -24,7 +24,7 @@ class TextDecoder {
 
   Encoding encoding_ = Encoding::unknown;
   std::string held_;                  // Bytes that are not decoded yet.
-  bool has_carriage_return_ = false;  // The text so far ends in one, which was held back.
+  bool has_carriage_return_ = false;  // The last character was a CR, which is held back in case an LF follows.
 };
 
 }  // namespace quorate::cli

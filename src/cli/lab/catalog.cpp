@@ -30,7 +30,7 @@ lab::Words catalog_scripts(const lab::Protocol& protocol) {
   return names;
 }
 
-// Rows without a name are list items.
+// Formats a titled list. A row without a name is shown as a bullet point.
 std::string catalog_section(std::string_view title, const std::vector<lab::Named>& rows) {
   std::size_t width = 0;
   for (const lab::Named& row : rows) {

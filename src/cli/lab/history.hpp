@@ -10,7 +10,8 @@ namespace quorate::cli {
 
 // A table of the built-in histories and the models that allow them.
 [[nodiscard]] std::string list_lab_histories();
-// The verdicts on a built-in history or a file, with their reasons. Fails if there is neither, or on a syntax error.
+// Checks a built-in history or a history file against each model, and returns the verdicts with their reasons. Fails if
+// no such history or file exists, or on a syntax error.
 [[nodiscard]] Result<std::string> explain_lab_history(const std::string& name_or_file);
 
 }  // namespace quorate::cli

@@ -24,13 +24,13 @@ namespace quorate::cli {
 namespace {
 
 int report_lab_error(const Error& error) {
-  constexpr std::size_t message_bytes_max = 1500;  // It may quote a word of any length.
+  constexpr std::size_t message_bytes_max = 1500;  // The message may quote input of any length.
   const std::string message = excerpt(error.message, message_bytes_max);
   std::fprintf(stderr, "quorate lab: %s\n", escape_controls(message, Lines::keep).c_str());
   return static_cast<int>(server::ExitCode::invalid_config);
 }
 
-// 0: the invariants held; 1: they did not.
+// Returns 0 if the invariants held, and 1 if they did not. An error is reported and yields 2.
 int lab_exit_code(const Result<bool>& has_held) {
   return !has_held ? report_lab_error(has_held.error()) : *has_held ? 0 : 1;
 }

@@ -10,7 +10,7 @@
 
 namespace quorate::cli {
 
-// A file that is created with its first line, so that a run which cannot start overwrites nothing.
+// A file that is not created until the first write, so that a run that fails to start overwrites nothing.
 class LabOutputFile {
  public:
   explicit LabOutputFile(std::string path) : path_(std::move(path)) {}

@@ -21,7 +21,7 @@ constexpr std::uint64_t lab_seeds_max = 10'000'000;
 constexpr std::size_t random_story_lines = 24;
 constexpr std::size_t scenario_story_lines = 60;
 
-std::string lab_running;  // The command that repeats the present run, for a failed assertion.
+std::string lab_running;  // The command that replays the current run. It is printed if an assertion fails.
 
 Result<std::unique_ptr<lab::Session>> play_lab_run(const lab::Protocol& protocol, const lab::Scenario& scenario,
                                                    const LabRunOptions& options, lab::Listeners listeners) {
@@ -36,7 +36,7 @@ Result<std::unique_ptr<lab::Session>> play_lab_run(const lab::Protocol& protocol
   return session;
 }
 
-// For runs without a violation.
+// Returns the verdict for a run without violations, which lists the invariants that were not checked.
 std::string what_held(const std::vector<lab::Named>& unchecked) {
   std::string text;
   for (const lab::Named& one : unchecked) {
@@ -71,7 +71,8 @@ lab::Fields lab_result_fields(const lab::Session& session) {
   return fields.add("expectations_failed", session.failures()).append(session.snapshot());
 }
 
-// It quotes the scenario. JSON in a pipe must stay JSON.
+// Escapes control characters, because the text quotes the scenario file. Piped JSON is left alone, so that it stays
+// valid.
 void print_lab_result(const std::string& text, const LabRunOptions& options) {
   (void)write_stdout(options.is_json ? for_stdout(text, Lines::keep) : escape_controls(text, Lines::keep));
 }
@@ -121,7 +122,7 @@ Result<bool> run_lab_seeds(const lab::Protocol& protocol, lab::Scenario scenario
   const std::uint64_t count = *last - *first + 1;
   std::uint64_t messages = 0;
   std::uint64_t commits = 0;
-  std::vector<lab::Named> unchecked;  // Of the seed that checked the least.
+  std::vector<lab::Named> unchecked;  // Taken from the seed that left the most invariants unchecked.
   for (std::uint64_t done = 0; done < count; ++done) {
     scenario.setup.seed = *first + done;
     const auto played = play_lab_run(protocol, scenario, options, {});

@@ -16,8 +16,8 @@ using lab::Words;
 // The faults that flags ask for, as scenario commands.
 struct AskedFaults {
   Words commands;
-  Time last = 0;            // When the last one begins or ends.
-  bool is_lasting = false;  // One of them never ends.
+  Time last = 0;            // The latest time at which a fault begins or ends.
+  bool is_lasting = false;  // At least one fault may never end.
 };
 
 struct TimedFlag {
@@ -39,7 +39,8 @@ std::vector<std::pair<std::string_view, std::optional<std::string>>> network_fla
       {"loss", options.loss}, {"duplicate", options.duplicate}, {"delay", options.delay}, {"latency", options.latency}};
 }
 
-// The commands that begin and end a fault; none if `what` does not fit the flag.
+// Returns the scenario command that begins a fault, and those that end it. Both are empty if `what` is invalid for the
+// flag.
 std::pair<std::string, Words> fault_commands(std::string_view flag, const std::string& what) {
   const Words parts = lab::split_at(what, flag == "clock" ? ':' : '/');
   if (flag == "crash" || flag == "pause") {
@@ -73,7 +74,7 @@ Result<void> add_timed_fault(const TimedFlag& flag, const std::string& value, As
   if (has_end && *end <= *begin) {
     return invalid(fmt::format("--{} {}: the end is not after the beginning", flag.name, value));
   }
-  // By the end, "leader" may mean another node, so the repair cannot name it.
+  // When the fault ends, "leader" may mean another node, so the command that ends it cannot use that word.
   const bool names_leader = value.contains("leader");
   const bool is_link = flag.name == "partition" || flag.name == "cut";
   const bool ends_by_itself = has_end && names_leader && !is_link;
@@ -151,7 +152,7 @@ Result<lab::Scenario> make_lab_scenario(const lab::Protocol& protocol, const Lab
   const bool is_random = options.faults ? options.faults == "random" : faults.commands.empty();
   lab::Scenario scenario = lab::random_scenario(run);
   if (!is_random) {
-    // Only the faults that were asked for, which last as long as was asked.
+    // Drop the random faults and the final recovery, so that only the requested faults occur, for the requested time.
     std::erase_if(scenario.lines, [&faults](const lab::Scenario::Line& line) {
       const std::string& name = line.words[0];
       return name == "faults" || name == "recover" || (name == "check-liveness" && faults.is_lasting);
@@ -216,7 +217,7 @@ Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions&
   const bool is_unchanged = faults->commands.empty() && !options.seeds && setup.seed == written.seed &&
                             setup.servers == written.servers && setup.variant == written.variant &&
                             setup.parameters == written.parameters;
-  // `faults random` draws rates of its own, so the rates that were asked for come after it.
+  // `faults random` sets random rates, so the requested faults must follow it to override them.
   const bool begins_random = scenario->lines.front().words == Words{"faults", "random"};
   const std::vector<lab::Scenario::Line> lines(scenario->lines.begin() + (begins_random ? 1 : 0),
                                                scenario->lines.end());

@@ -12,7 +12,7 @@
 
 namespace quorate::cli {
 
-// As typed.
+// The flag values as the user typed them, not yet parsed.
 struct LabRunOptions {
   std::string protocol;
   std::optional<std::string> scenario, seed, seeds, servers, variant, faults, duration;
@@ -25,7 +25,7 @@ struct LabRunOptions {
 
 struct LabPlan {
   lab::Scenario scenario;
-  // The scenario runs as it was written. Otherwise its expectations need not hold.
+  // Whether no flag has changed the scenario. If one has, the scenario's expectations need not hold.
   bool is_unchanged = true;
 };
 

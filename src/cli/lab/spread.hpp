@@ -8,14 +8,14 @@
 
 namespace quorate::cli {
 
-// As they were typed.
+// The flag values as the user typed them, not yet parsed.
 struct LabSpreadOptions {
   std::string servers = "64";
   std::string seeds = "1..100";
   std::string loss = "0";
 };
 
-// Prints the histogram. False if the 99th percentile is above its bound.
+// Prints the histogram. Returns false if the 99th percentile exceeds its bound.
 [[nodiscard]] Result<bool> show_lab_spread(const LabSpreadOptions& options);
 
 }  // namespace quorate::cli

@@ -7,8 +7,8 @@
 
 namespace quorate::cli {
 
-// The run in words, then the nodes' final states and the counters. A story of more than `lines_max` lines loses its
-// routine events first, and then its middle.
+// Formats the events of the run, the nodes' final states and the counters. If there are more than `lines_max` events,
+// the routine ones are omitted first, and then those in the middle.
 [[nodiscard]] std::string format_lab_story(const lab::Session& session, std::size_t lines_max);
 
 }  // namespace quorate::cli

@@ -7,7 +7,7 @@
 namespace quorate::cli::manual {
 namespace {
 
-// For subcommands, and for uses that the catalog's example does not show.
+// Examples of subcommands, and of uses that a command's catalog entry does not show.
 constexpr auto further_examples = std::to_array<std::string_view>({
     "create -s /queue/item- job",
     "repair /var/lib/quorate --accept-loss",
@@ -55,11 +55,11 @@ constexpr auto further_examples = std::to_array<std::string_view>({
 });
 
 struct ExitCodes {
-  std::string_view command;  // Also for its subcommands, unless an earlier row names one.
+  std::string_view command;  // Also matches its subcommands. The first matching row wins.
   std::string_view codes;
 };
 
-// Of the commands whose own footer names none.
+// The exit codes of the commands whose help footer does not already list them.
 constexpr auto exit_codes = std::to_array<ExitCodes>({
     {"serve",
      "0 success; 1 failure; 2 invalid configuration or arguments; 3 unusable data directory; 20 cannot listen; 21 "

@@ -24,10 +24,10 @@ struct CatalogGroup {
 // The commands directly below `quorate`.
 [[nodiscard]] const std::vector<CatalogGroup>& command_catalog();
 
-// Whole command lines for a command such as {"quorate", "members", "add"}, with those of its subcommands.
+// Returns example command lines for a command such as {"quorate", "members", "add"} and its subcommands.
 [[nodiscard]] std::vector<std::string> examples_of(std::span<const std::string> path);
 
-// For such a command: "0 success; 1 failure; 2 invalid arguments". docs/exit-codes.md has the details.
+// Returns a command's exit codes, such as "0 success; 1 failure; 2 invalid arguments". See docs/exit-codes.md.
 [[nodiscard]] std::string_view exit_codes_of(std::span<const std::string> path);
 
 }  // namespace quorate::cli::manual

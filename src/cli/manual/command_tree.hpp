@@ -34,10 +34,10 @@ struct Command {
   bool needs_subcommand = false;
 };
 
-// Leaves out what --help hides.
+// Converts the CLI11 definitions, leaving out hidden commands and options.
 [[nodiscard]] Command describe_commands(const CLI::App& app);
 
-// `root` and every command below it, each parent before its subcommands. The pointers lead into `root`.
+// Returns pointers to `root` and every command below it, each parent before its subcommands.
 [[nodiscard]] std::vector<const Command*> all_commands(const Command& root);
 
 }  // namespace quorate::cli::manual

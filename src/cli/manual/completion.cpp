@@ -18,7 +18,7 @@ std::ptrdiff_t position_in(const CommandList& commands, const Command& command) 
   return std::ranges::find(commands, &command) - commands.begin();
 }
 
-// One word that the shell does not expand.
+// Quotes `text` as one word that the shell does not expand.
 std::string shell_word(std::string_view text) {
   std::string out = "'";
   for (const char c : text) {

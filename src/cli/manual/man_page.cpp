@@ -25,7 +25,7 @@ std::string roff_italic(std::string_view text) {
   return "\\fI" + escape_roff(text) + "\\fR";
 }
 
-// Help texts have no final full stop; in a man page more sentences may follow them.
+// Adds the full stop that help texts lack, because in a man page more sentences may follow.
 std::string roff_sentence(const std::string& text) {
   return text.empty() ? "" : escape_roff(text) + (text.ends_with('.') ? "\n" : ".\n");
 }
@@ -107,7 +107,7 @@ std::string see_also_section(const Command& command) {
 }  // namespace
 
 std::string escape_roff(std::string_view text) {
-  // A line that begins with a full stop is a request, and one that begins with a space breaks the paragraph.
+  // In roff, a leading full stop starts a command and a leading space breaks the paragraph. \& prevents both.
   std::string out =
       !text.empty() && (text.front() == '.' || static_cast<unsigned char>(text.front()) <= ' ') ? "\\&" : "";
   static const std::map<char, std::string_view> escapes{{'\\', "\\e"},  {'-', "\\-"},   {'\'', "\\(aq"}, {'"', "\\(dq"},

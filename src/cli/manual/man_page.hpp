@@ -9,7 +9,7 @@
 
 namespace quorate::cli::manual {
 
-// "quorate-members-add.1"
+// Returns a file name such as "quorate-members-add.1".
 [[nodiscard]] std::string man_page_file(const Command& command);
 
 // `source` ("Quorate 1.0.0") and `date` (YYYY-MM-DD, or empty) appear in the page's footer.

@@ -34,7 +34,7 @@ Command sample_commands() {
   return describe_commands(app);
 }
 
-// What bash offers for the last of `words`, which are shell syntax.
+// Returns bash's completions for the last of `words`, which are in shell syntax.
 std::string bash_offers(const std::string& words) {
   const std::string script = bash_completion(sample_commands()) + "COMP_WORDS=(tool " + words +
                              "); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _tool; printf %s \"${COMPREPLY[*]}\"\n";

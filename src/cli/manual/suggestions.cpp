@@ -13,7 +13,7 @@ namespace {
 
 struct Synonyms {
   std::string_view ours;
-  std::string_view theirs;  // In lower case, and separated by commas.
+  std::string_view theirs;  // Other tools' names for it, in lower case and separated by commas.
 };
 
 // clang-format off
@@ -66,7 +66,7 @@ constexpr auto command_synonyms = std::to_array<Synonyms>({
     {"--version", "version"},
 });
 
-// The first one that the command has is suggested.
+// If several rows match, the first whose subcommand exists is suggested.
 constexpr auto subcommand_synonyms = std::to_array<Synonyms>({
     {"list", "ls,get,show,status"},
     {"status", "ls,list"},
@@ -108,7 +108,7 @@ constexpr auto option_synonyms = std::to_array<Synonyms>({
     {"--from", "--rev"},
 });
 
-// Options of a command that are other commands here.
+// Options of other tools that are separate commands in Quorate.
 constexpr auto option_commands = std::to_array<Synonyms>({
     {"quorate stat", "get -s,ls -s,ls -l"},
     {"quorate watch", "get -w,ls -w,stat -w"},
@@ -126,7 +126,7 @@ std::string synonym_in(std::span<const Synonyms> table, std::string_view word) {
   return row == table.end() ? "" : std::string(row->ours);
 }
 
-// A name with one slip, or two in a longer word, or the only one that begins with the word.
+// Returns a name within one edit of `word`, or two if `word` is long, or the only name that begins with `word`.
 std::string closest_name(std::string_view word, std::span<const std::string> names) {
   constexpr std::size_t word_bytes_max = 64;
   const std::size_t letters = word.size() - std::min(word.find_first_not_of('-'), word.size());

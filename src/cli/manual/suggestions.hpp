@@ -1,7 +1,7 @@
 #pragma once
 
-// What the user probably meant by a command or an option that does not exist: the same thing in zkCli, etcdctl or a
-// Unix shell, or else a name that is spelled almost alike. Each function returns an empty string if it has no idea.
+// Suggests what the user meant by an unknown command or option. The suggestion is our equivalent of a zkCli, etcdctl or
+// Unix name, or else a similarly spelled name. Each function returns an empty string if it has no suggestion.
 
 #include <span>
 #include <string>
@@ -9,15 +9,15 @@
 
 namespace quorate::cli::manual {
 
-// The words that should follow "quorate". `next` is the word after the unknown one, if there is one.
+// Returns the words to type after "quorate". `next` is the word that follows the unknown `word`, if any.
 [[nodiscard]] std::string suggest_command(std::string_view word, std::string_view next,
                                           std::span<const std::string> names);
-// One of `names`.
+// Returns one of `names`.
 [[nodiscard]] std::string suggest_subcommand(std::string_view word, std::span<const std::string> names);
-// A command of the shell, which has zkCli's `names`.
+// Suggests a command of `quorate shell`. `names` are that shell's commands.
 [[nodiscard]] std::string suggest_shell_command(std::string_view word, std::span<const std::string> names);
-// One of `names`, which have their dashes, or another whole command line if that does the job of `option` for
-// `command`.
+// Returns one of `names`, which include their dashes. If another command does the option's job, returns that command
+// instead, such as "quorate stat" for "get -s".
 [[nodiscard]] std::string suggest_option(std::string_view command, std::string_view option,
                                          std::span<const std::string> names);
 

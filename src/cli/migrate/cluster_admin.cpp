@@ -96,7 +96,7 @@ Result<ClusterAdmin> ClusterAdmin::open(const ConnectionOptions& connection) {
 
 Result<std::string> ClusterAdmin::post(std::size_t position, const std::string& command, const std::string& body,
                                        std::optional<std::int64_t> wait_ms) {
-  constexpr std::int64_t hold_ms = 1500;  // For which the leader may keep a sealer's request.
+  constexpr std::int64_t hold_ms = 1500;  // How long the leader may delay its answer to a sealer.
   if (!ports_[position]) {
     Result<backup::AdminPort> port = backup::AdminPort::find(target_, names_[position]);
     if (!port) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// ClusterAdmin talks to the admin ports of a cluster that follows ZooKeeper. Only its leader carries out a command, so
-// the ports are tried in turn, starting with the one that led last.
+// ClusterAdmin talks to the admin ports of a Quorate cluster that is migrating from ZooKeeper. Only the leader executes
+// commands, so the ports are tried in turn, starting with the last known leader.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,16 +20,17 @@ struct SourceServer {
   std::string name;  // Its id and host, for messages.
   bool has_sealer = false;
   std::string trouble;
-  std::string aftermath;  // Empty, "seal", "starting" or "down".
+  // Its state after an aborted switch: "seal", "starting", "down", or empty if it is back to normal.
+  std::string aftermath;
   bool is_left_out = false;
   std::optional<migrate::Forwarding> forwarding;
 };
 
-// Where one of Quorate's servers takes forwarded clients. Port 0: it has no such port.
+// The addresses at which a Quorate server accepts forwarded clients. Port 0 means that it has no such port.
 struct ForwardTarget {
   net::HostPort plain;
   net::HostPort secure;
-  bool has_plain_wildcard = false;  // It listens on all addresses, so the host is that of its admin port.
+  bool has_plain_wildcard = false;  // The server listens on all addresses, so `plain` has the host of its admin port.
   bool has_secure_wildcard = false;
   std::string ticket;
 };
@@ -37,12 +38,12 @@ struct ForwardTarget {
 // The answer of the admin command `migration` (docs/http-api.md).
 struct Status {
   std::string json;
-  std::string error;  // Of the command that was asked for.
+  std::string error;  // Why the server refused the command. Empty on success.
   std::string phase;
   std::string zxid;
   std::uint64_t znodes = 0;
   std::uint64_t sessions = 0;
-  std::string leader;  // Its id; empty if there is none.
+  std::string leader;  // The id of Quorate's leader, or empty if there is none.
   std::uint64_t attempt = 0;
   std::string abort_reason;
   std::string compared_zxid;
@@ -50,7 +51,7 @@ struct Status {
   std::string port_trouble;
   std::vector<std::string> differences;
 
-  // The rest is known only to the leader.
+  // The remaining fields are set only in the leader's answer.
   bool is_from_leader = false;
   std::uint64_t term = 0;
   bool is_linked = false;
@@ -58,7 +59,7 @@ struct Status {
   std::string old_leader;
   migrate::Coordinator::Comparisons comparisons;
   std::vector<migrate::Check> checks;
-  std::vector<SourceServer> servers;  // A leader of release 0.2.0 names none.
+  std::vector<SourceServer> servers;  // Empty if the leader runs release 0.2.0.
   std::string client_warning;
 };
 
@@ -69,12 +70,12 @@ class ClusterAdmin {
 
   // The leader's status, or else any other server's. `query` has the options of a switch.
   Result<Status> status(const std::string& query = {});
-  // Sends the command once, to the server that has answered the last status(). The result has the server's refusal.
+  // Sends the command once, to the leader that status() last found. A refusal is returned in Status::error.
   Result<Status> run(const std::string& command);
-  // Errors: no named server leads.
+  // Sends a sealer's report to the leader, and returns the leader's order. Fails if no named server is the leader.
   Result<migrate::SealerOrder> report(const migrate::SealerReport& report);
-  // Asks the server at `position`, which is below size(). With a `client`, the result has a ticket for that address.
-  // `wait_ms` takes the place of --connect-timeout.
+  // Asks the server at index `position` where it accepts forwarded clients. If `client` is not empty, the result has a
+  // ticket for that client address. `wait_ms` overrides --connect-timeout.
   Result<ForwardTarget> forward_target(std::size_t position, const std::string& client,
                                        std::optional<std::int64_t> wait_ms = std::nullopt);
   [[nodiscard]] std::size_t size() const { return names_.size(); }
@@ -86,7 +87,7 @@ class ClusterAdmin {
 
   ClusterTarget target_;
   std::vector<std::string> names_;
-  std::vector<std::optional<backup::AdminPort>> ports_;  // Of those, once found.
+  std::vector<std::optional<backup::AdminPort>> ports_;  // Parallel to names_. Looked up on first use.
   std::size_t first_ = 0;
 };
 

@@ -22,18 +22,18 @@ struct Options {
   bool seals_now = false;
 };
 
-// steering.cpp: on any machine.
+// These run on any machine, and are defined in steering.cpp.
 int run_status(const Options& options);
 int run_verify(const Options& options);
 int run_resync(const Options& options);
 int run_switch(const Options& options);
 int run_abort(const Options& options);
 
-// sealing.cpp: on a machine of ZooKeeper's.
+// These run on a ZooKeeper server's machine, and are defined in sealing.cpp.
 int run_seal(const Options& options);
 int run_unseal(const Options& options);
 
-// Prints a line at once, so that it also shows in a file or a pipe.
+// Prints a line and flushes it, so that it also appears at once in a file or a pipe.
 void say(const std::string& line);
 // Prints the error and returns its exit code.
 int fail(std::string_view command, const Error& error);

@@ -135,7 +135,7 @@ Forwarder::Forwarder(const std::vector<ForwardedPort>& ports, const ClusterAdmin
   }
 }
 
-// A family that the machine lacks is no error if the other works.
+// Opens the listeners that are not open yet. It is enough if either IPv4 or IPv6 is available.
 void Forwarder::open_doors() {
   constexpr int backlog = 1024;
   std::string trouble;
@@ -236,8 +236,8 @@ std::vector<std::size_t> Forwarder::server_order(std::size_t serial) {
   return order;
 }
 
-// A client has only a third of its session timeout to reconnect, and others wait behind it. So each server first gets a
-// short time to answer, and the full time only if none has.
+// Tries every server with a short timeout first, and only then with the full one. A client has only a third of its
+// session timeout to reconnect, and other clients queue behind it.
 Result<net::Stream> Forwarder::connect_for(const net::Address& client, bool is_secure, std::size_t serial) {
   constexpr std::int64_t avoid_ms = 10'000;
   constexpr std::int64_t short_wait_ms = 500;

@@ -1,8 +1,9 @@
 #pragma once
 
-// Forwarder is `quorate migrate seal --forward` after the take-over (M-405). It listens on ZooKeeper's client ports and
-// carries each connection to one of Quorate's servers, on a thread of its own. It never looks into the bytes, so TLS
-// and SASL pass through. No connection is forwarded without a ticket that gives the server the client's own address.
+// Forwarder implements `quorate migrate seal --forward` after the take-over (M-405). It listens on ZooKeeper's client
+// ports and relays each connection to a Quorate server, with one thread per connection. It does not parse the traffic,
+// so TLS and SASL pass through. Each relayed connection starts with a ticket, which tells the server the client's real
+// address.
 
 #include <array>
 #include <cstddef>
@@ -22,9 +23,10 @@ struct ForwardedPort {
   net::HostPort address;  // An empty host means all addresses.
   bool is_secure = false;
 };
-// The client ports of that server. Errors: invalid if it has none.
+// Returns the client ports of the ZooKeeper server with id `server`. Errors: invalid if it has none.
 Result<std::vector<ForwardedPort>> client_ports_of(const server::ZooKeeperFile& file, std::uint64_t server);
-// Fails for what would keep these ports from being forwarded, as far as that can be known while ZooKeeper has them.
+// Checks in advance that these ports can be forwarded, as far as that is possible while ZooKeeper still listens on
+// them.
 Result<void> check_forwarding(const std::vector<ForwardedPort>& ports, ClusterAdmin& admin);
 
 class Forwarder {
@@ -35,7 +37,7 @@ class Forwarder {
 
   // Accepts clients until the process ends. A port that is still taken is tried again.
   [[noreturn]] void run();
-  // Any thread.
+  // May be called from any thread.
   [[nodiscard]] migrate::Forwarding report();
 
  private:
@@ -43,7 +45,7 @@ class Forwarder {
     ForwardedPort port;
     std::vector<net::Listener> listeners = {};
   };
-  // Each asks for one ticket at a time, so that a wave of clients does not exhaust the admin ports.
+  // An admin client that requests one ticket at a time, so that a burst of clients does not overload the admin ports.
   struct TicketDesk {
     std::mutex mutex;
     std::optional<ClusterAdmin> admin;
@@ -52,7 +54,7 @@ class Forwarder {
   void open_doors();
   void admit(net::Listener::Accepted accepted, bool is_secure);
   void leave(const std::string& host);
-  // The servers to try, in turn. Those that have failed lately come last.
+  // Returns the servers in round-robin order, except that those that failed recently come last.
   [[nodiscard]] std::vector<std::size_t> server_order(std::size_t serial);
   Result<net::Stream> connect_for(const net::Address& client, bool is_secure, std::size_t serial);
 
@@ -60,12 +62,12 @@ class Forwarder {
   std::array<TicketDesk, 4> desks_;
   std::size_t serial_ = 0;
 
-  std::mutex mutex_;                     // For the rest.
-  std::vector<MonoTime> avoided_until_;  // By server.
+  std::mutex mutex_;                     // Protects the members below.
+  std::vector<MonoTime> avoided_until_;  // By server. A server that has failed is tried last until this time.
   std::map<std::string, std::uint64_t> hosts_;
   std::size_t connections_ = 0;
   std::string door_trouble_;
-  std::string client_trouble_;  // Of the last client.
+  std::string client_trouble_;  // Why the latest client could not be forwarded, or empty.
 };
 
 }  // namespace quorate::cli::migration

@@ -1,4 +1,5 @@
-// The commands of `quorate migrate` that run on a machine of ZooKeeper's.
+// The commands of `quorate migrate` that run on a ZooKeeper server's machine. Sealing a server keeps it from starting
+// again.
 
 #include <cerrno>
 #include <chrono>
@@ -31,7 +32,7 @@ constexpr int exit_look_ms = 100;
 
 struct LocalServer {
   migrate::ZooKeeperHost::Options options;
-  net::Descriptor lock;  // Two sealers of one server would undo each other's steps.
+  net::Descriptor lock;  // A file lock, because two sealers of one server would undo each other's steps.
   server::ZooKeeperFile file;
 };
 
@@ -101,8 +102,8 @@ Result<void> stop_and_wait(migrate::ZooKeeperHost& host) {
   return failure(ErrorCode::refused, "ZooKeeper is sealed, but still running after a minute; stop it");
 }
 
-// A process that was starting may have got past the seal, and an election may overwrite it, so both are checked again.
-// True: it has seen the server end.
+// Seals and stops the server, and returns whether its process was seen to exit. It loops until both hold, because a
+// starting process may already be past the seal, and an election may overwrite the seal.
 Result<bool> seal_at_once(migrate::ZooKeeperHost& host, bool has_stop_command) {
   constexpr int rounds_max = 10;
   bool has_seen_end = false;
@@ -114,7 +115,8 @@ Result<bool> seal_at_once(migrate::ZooKeeperHost& host, bool has_stop_command) {
       return std::unexpected(files.error());
     }
     Result<void> step = *is_running ? host.check_stop() : has_seen_end ? Result<void>() : host.check_absence();
-    // A server that has not written since its start may be impossible to find, and the command can still stop it.
+    // The process of a server that has not written since it started may be undetectable. --stop-command can still stop
+    // it.
     const bool stops_unseen = !step && !*is_running && has_stop_command && round == 0;
     if (!step && !stops_unseen) {
       return std::unexpected(step.error());
@@ -189,7 +191,8 @@ int forward_until_stopped(ClusterAdmin& admin, const std::vector<ForwardedPort>&
   }
 }
 
-// It ends only with the take-over. Whatever else happens, somebody has to be there to remove the seal.
+// The sealer's main loop. It keeps running through aborted switches and lost connections, because it must be there to
+// remove the seal.
 int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint64_t server,
                     const std::vector<ForwardedPort>& forwarded) {
   using Next = migrate::Sealer::Next;
@@ -239,7 +242,8 @@ int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint
 int run_seal(const Options& options) {
   (void)std::signal(SIGPIPE, SIG_IGN);  // A lost terminal must not end a sealer in the middle of a switch.
   (void)std::signal(SIGHUP, SIG_IGN);
-  (void)std::signal(SIGCHLD, SIG_DFL);  // If it is ignored, the commands' exit codes are lost.
+  // If SIGCHLD were ignored, the start and stop commands' exit codes would be lost.
+  (void)std::signal(SIGCHLD, SIG_DFL);
   Result<LocalServer> local = find_local_server(options);
   if (!local) {
     return fail("seal", local.error());

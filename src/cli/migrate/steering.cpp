@@ -16,8 +16,8 @@
 namespace quorate::cli::migration {
 namespace {
 
-constexpr std::int64_t outcome_wait_ms = 30'000;  // For a new leader of Quorate.
-constexpr std::int64_t restart_wait_ms = 60'000;  // For ZooKeeper, after an abort.
+constexpr std::int64_t outcome_wait_ms = 30'000;  // How long to wait for Quorate to elect a new leader.
+constexpr std::int64_t restart_wait_ms = 60'000;  // How long to wait for ZooKeeper to restart after an abort.
 
 bool has_passed(const Status& status, std::string_view name) {
   return std::ranges::any_of(status.checks,
@@ -60,7 +60,7 @@ void print_forwarding(const SourceServer& server) {
   }
 }
 
-// Names the servers that an aborted switch has left sealed or down. False: there are none.
+// Warns about each server that an aborted switch has left sealed or down. Returns whether there are any.
 bool print_aftermath(const Status& status) {
   bool has_any = false;
   for (const SourceServer& server : status.servers) {
@@ -142,8 +142,8 @@ void print_status(const Status& status) {
   }
 }
 
-// Asks until the leader's status satisfies `is_reached`. It gives up after `wait_ms` in all, or, if `is_idle_limit`,
-// after that long without the leader's answer.
+// Polls until the status satisfies `is_reached`, for at most `wait_ms`. With `is_idle_limit`, each answer from the
+// leader restarts that timeout.
 Result<Status> await_status(ClusterAdmin& admin, const std::function<bool(const Status&)>& is_reached,
                             std::int64_t wait_ms, bool is_idle_limit = false) {
   MonoTime end = after_ms(net::monotonic_now(), wait_ms);
@@ -177,8 +177,8 @@ Result<Status> run_command(ClusterAdmin& admin, const std::string& command) {
   return status && !status->error.empty() ? failure(ErrorCode::refused, status->error) : status;
 }
 
-// ZooKeeper is known to serve again when a leader of its has synchronized the link. That says nothing about the seals,
-// which a running server does not notice.
+// Waits for ZooKeeper to recover from an abort, and returns whether it is serving. It is serving once Quorate has
+// synced with a ZooKeeper leader. The seals are checked separately, because a server can be running and still sealed.
 bool report_recovery(ClusterAdmin& admin) {
   const auto is_recovering = [](const SourceServer& server) {
     return server.has_sealer && (server.aftermath == "seal" || server.aftermath == "starting");

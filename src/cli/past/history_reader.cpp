@@ -35,7 +35,8 @@ zk::Result<Point> HistoryReader::place(const std::string& text) {
   if (!written || !written->is_time()) {
     return written;
   }
-  // The answer to this query tells the cluster's time. A server before 0.3.0 can only show that it is ahead.
+  // Query a future time, because the answer includes the cluster's current time. Servers before 0.3.0 omit that, but
+  // any change that they return shows that their time is ahead.
   const std::int64_t soon_ms = raw(net::wall_now()) + clock_difference_ms_max;
   const zk::Result<zk::ChangePage> future = page("/", {.recursive = true, .time_ms = soon_ms, .max_bytes = 1});
   if (!future) {

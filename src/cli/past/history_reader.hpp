@@ -12,37 +12,38 @@
 
 namespace quorate::cli::past {
 
-// Reads a cluster's history for a command: it takes points as users write them, shows its progress, and adds advice to
-// errors. The errors of all calls include those of subtree_api::HistoryPages.
+// Reads a cluster's history for a command. It parses the points that users type, shows progress, and adds advice to
+// errors. Every call can also fail with the errors of subtree_api::HistoryPages.
 class HistoryReader {
  public:
   explicit HistoryReader(zk::Client& client);
 
-  // The page is not_kept only if it is so on all servers, and then it names the nearest end of the gap.
+  // Returns a not_kept page only if no server has the changes. The page then names the nearest end of the gap.
   [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query) {
     return pages_.page(path, query);
   }
-  // The zxid of the point. `now` includes all that was acknowledged before the call. Errors: history_gap for a time
-  // that is not kept, bad_arguments for a zxid that the cluster has not reached.
+  // Returns the point's zxid. The point "now" includes every write acknowledged before the call. Errors: history_gap
+  // for a time that the history does not cover, bad_arguments for a zxid that the cluster has not reached.
   [[nodiscard]] zk::Result<std::int64_t> zxid_of(const Point& point);
-  // Reads a point as a user has written it, by the cluster's time; see read_point().
+  // Parses a point that the user typed, relative to the cluster's current time. See read_point().
   [[nodiscard]] zk::Result<Point> place(const std::string& text);
-  // place() and then zxid_of().
+  // Calls place() and then zxid_of().
   [[nodiscard]] zk::Result<std::int64_t> find_point(const std::string& text);
-  // Adds the changes after `from`, up to and including `to`. Of `how`, it uses `recursive` and `with_data`. Errors:
-  // history_gap, no_auth (some are withheld), limit_reached (they take more than 2 GiB of memory).
+  // Adds the changes with zxids in (`from`, `to`] to `into`. Only `recursive` and `with_data` of `how` are used.
+  // Errors: history_gap, no_auth if some changes are withheld, limit_reached if they need more than 2 GiB of memory.
   [[nodiscard]] zk::Result<void> read(const std::string& path, zk::ChangeQuery how, std::int64_t from, std::int64_t to,
                                       history::NetChanges& into);
-  // As subtree_api::rewind(), with the errors of read().
+  // Like subtree_api::rewind(), with the errors of read().
   [[nodiscard]] zk::Result<void> rewind(history::Subtree& live, const std::string& root,
                                         const subtree::WalkOptions& options, std::int64_t then);
-  // page(), for the pure code that reads on by itself. It refers to this object.
+  // Returns page() as a callback for the algorithms in src/history. This object must outlive the callback.
   [[nodiscard]] history::PageSource pages();
-  // Adds what the user can do to an error of that code.
+  // Adds advice for the user to an error from an algorithm that used pages().
   [[nodiscard]] zk::Result<void> explained(zk::Result<void> result) const;
 
   static constexpr std::size_t memory_bytes_max = std::size_t{2} << 30;
-  static constexpr std::size_t examined_changes_max = 2'000'000;  // In search of commands (H-508).
+  // Limits the search for the changes that belong to one user command (H-508).
+  static constexpr std::size_t examined_changes_max = 2'000'000;
 
  private:
   subtree_api::HistoryPages pages_;

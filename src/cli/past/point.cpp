@@ -92,7 +92,8 @@ std::string distance_text(std::int64_t difference_ms) {
   return admin::duration_text(static_cast<std::uint64_t>(std::abs(difference_ms)));
 }
 
-// A jump may be time that has passed or a clock that was repaired, so it is unknown how old the earlier changes are.
+// Rejects an age that reaches back across a large forward jump of the cluster's time. The jump may be elapsed time or a
+// clock correction, so the age of earlier changes is unknown.
 zk::Result<void> check_jumps(std::string_view text, const Point& point, const zk::ClusterTime& cluster) {
   constexpr std::int64_t negligible_share = 20;
   for (const zk::ClusterTime::Jump& jump : cluster.jumps) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Points in a cluster's history, and times, as users write and read them.
+// Parses and formats times and points in a cluster's history.
 
 #include <cstdint>
 #include <optional>
@@ -11,15 +11,16 @@
 
 namespace quorate::cli::past {
 
-// Just after the transaction `zxid`, or else after the last one at or before `time_ms`.
+// The state just after the transaction `zxid`. Without a zxid, the state after the last transaction at or before
+// `time_ms`.
 struct Point {
   std::optional<std::int64_t> zxid{};
   std::int64_t time_ms = zk::end_of_history;  // Since 1970.
   bool is_age = false;
-  bool is_yesterday = false;  // It is a time of day that is still to come today.
+  bool is_yesterday = false;  // The user gave a time of day that is still ahead today, so it means yesterday.
 
   [[nodiscard]] bool is_time() const { return !zxid && time_ms != zk::end_of_history; }
-  // The position of the first change after it; empty for a time.
+  // The position of the first change after this point, or nothing if the point has no zxid.
   [[nodiscard]] std::optional<zk::Position> position() const {
     return zxid ? std::optional(zk::Position{.zxid = *zxid + 1}) : std::nullopt;
   }
@@ -30,24 +31,24 @@ struct Point {
 // Errors: bad_arguments.
 [[nodiscard]] zk::Result<Point> parse_point(std::string_view text, std::int64_t now_ms);
 
-// Reads a point that a cluster's history can have. `own_ms` is the time by this machine's clock. An age is counted
-// back from the cluster's time if that is known (H-409). Errors: bad_arguments, also for a time in the future and for
-// one that would not mean what the user thinks.
+// Parses a point and validates it against the clocks. `own_ms` is this machine's time. An age is counted back from the
+// cluster's time, if that is known (H-409). Errors: bad_arguments, also for a future time, or if the cluster's time is
+// wrong or has jumped so that the point would be misleading.
 [[nodiscard]] zk::Result<Point> place_point(std::string_view text, std::int64_t own_ms,
                                             const std::optional<zk::ClusterTime>& cluster);
-// The same for a command, which tells the user if a time of day means yesterday's.
+// Calls place_point() with the current time, and prints a note if a time of day was taken to mean yesterday.
 [[nodiscard]] zk::Result<Point> read_point(std::string_view command, std::string_view text,
                                            const std::optional<zk::ClusterTime>& cluster);
 
 // Clocks that differ by less than this are taken to agree.
 inline constexpr std::int64_t clock_difference_ms_max = 2000;
-// Why ages and times are refused while a cluster's time is wrong by `error_ms`, which is negative if it is behind.
+// Returns the error that rejects ages and times because the cluster's time is off by `error_ms` (negative if behind).
 [[nodiscard]] std::unexpected<zk::Error> wrong_cluster_time(std::int64_t error_ms);
 
-// A session id in hexadecimal, with or without 0x. Errors: bad_arguments, which names `flag`.
+// Parses a session id in hexadecimal, with or without 0x. Errors: bad_arguments, with `flag` in the message.
 [[nodiscard]] zk::Result<std::int64_t> parse_session(std::string_view flag, std::string_view text);
 
-// Local time that parse_point() reads: "12:04:31" for today, and otherwise "2026-03-01 12:04:31".
+// Formats a local time in a form that parse_point() accepts: "12:04:31" for today, and otherwise "2026-03-01 12:04:31".
 [[nodiscard]] std::string time_text(std::int64_t time_ms);
 
 }  // namespace quorate::cli::past

@@ -14,7 +14,7 @@
 namespace quorate::cli::play {
 namespace {
 
-constexpr int child_refused = 2;  // Its output is an error message.
+constexpr int child_refused = 2;  // The child's exit code if its output is an error message.
 
 // An exception must end the child here, and not unwind into its copy of the server.
 // NOLINTNEXTLINE(bugprone-exception-escape)

@@ -1,7 +1,7 @@
 #pragma once
 
-// Runs a replay in a child process. A scenario may ask for steps of any cost, and a wrong variant may break an
-// assertion. Neither must stall or end the playground.
+// Runs a replay in a child process, so that it cannot stall or crash the playground. A scenario may be arbitrarily
+// expensive, and a deliberately wrong protocol variant may fail an assertion.
 
 #include <functional>
 #include <string>

@@ -22,7 +22,11 @@ constexpr std::uint16_t playground_port = 8100;
 void stop_playground_on_signal(net::http::Service& service, server::Signals& signals) {
   constexpr std::int64_t poll_ms = 100;
   service.after(poll_ms, [&service, &signals] {
-    signals.take_stop() ? service.stop() : stop_playground_on_signal(service, signals);
+    if (signals.take_stop()) {
+      service.stop();
+    } else {
+      stop_playground_on_signal(service, signals);
+    }
   });
 }
 
@@ -44,7 +48,7 @@ server::ExitCode serve_playground(std::uint16_t port) {
     return server::ExitCode::cannot_listen;
   }
   const std::string address = net::describe(listener->address());
-  // A body holds a scenario file, escaped, and the actions.
+  // A request body holds a JSON-escaped scenario file and the user's actions.
   net::http::Service service({.body_bytes_max = 4 * lab::scenario_bytes_max});
   if (const auto served = service.serve(std::move(*listener), {.handler = play::playground_handler()}); !served) {
     std::fprintf(stderr, "quorate play: %s\n", served.error().message.c_str());

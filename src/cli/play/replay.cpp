@@ -83,7 +83,8 @@ class Replay {
     return {};
   }
 
-  // If it is that time already, nothing runs: the user may stand between two steps of the same microsecond.
+  // Does nothing if `time` has been reached, because the user may have paused between two steps of the same
+  // microsecond.
   void advance_to(lab::Time time) {
     if (time > session_->now()) {
       while (step(time)) {
@@ -139,7 +140,7 @@ Result<std::string> trace_run(const RunRequest& request) {
 
 Result<std::string> save_run(const RunRequest& request) {
   Replay replay;
-  // Traced, so that it meets the same limits as the run that the user has seen.
+  // Trace this replay too, so that the trace size limit stops it at the same step as the run that the user saw.
   if (const auto ran = replay.run(request, true); !ran) {
     return std::unexpected(ran.error());
   }

@@ -29,7 +29,7 @@ struct UserAction {
 
 struct RunRequest {
   const lab::Protocol* protocol = nullptr;
-  lab::Scenario scenario;  // Its setup is complete.
+  lab::Scenario scenario;  // Its setup has all defaults filled in.
   std::vector<UserAction> actions;
   lab::Time until = 0;
 };

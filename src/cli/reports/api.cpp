@@ -30,8 +30,8 @@ std::string text_of(const Json& value) {
   return value.is_string() ? value.get<std::string>() : (value.is_number() ? value.dump() : "");
 }
 
-// Without a quorum a server of 0.3.0 does not name its admin port, so those of `quorate up` are taken from its file.
-// They get no password, because nothing confirms who listens there.
+// A 0.3.0 server without a quorum does not report its admin port, so fall back to the ports that `quorate up` recorded.
+// No login is sent to those, because another process might be listening there.
 Result<backup::AdminPort> port_to_ask(const ClusterTarget& target, std::size_t position, std::string_view server) {
   Result<backup::AdminPort> port = backup::AdminPort::find(target, server);
   const std::vector<std::string_view> configured = split_nonempty(target.up_admin_ports(), ',');
@@ -69,7 +69,8 @@ Result<ApiAnswer> ask_admin(std::string_view command, Result<backup::AdminPort> 
 
 }  // namespace
 
-// Any one member answers for all. But one that is cut off may not know a session, so the next is tried then too.
+// Any member can answer for the whole cluster. A partitioned member may not know a session, though, so the next member
+// is also tried after an error answer.
 Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOptions& connection,
                                 const ApiRequest& request) {
   const Result<ClusterTarget> target = backup::find_admin_target(connection);

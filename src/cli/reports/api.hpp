@@ -18,8 +18,8 @@ using Json = nlohmann::json;
 
 struct ApiRequest {
   std::string route{};
-  const char* key = "";               // Every successful answer has it.
-  std::optional<std::string> body{};  // Of a POST.
+  const char* key = "";               // A JSON key that every successful answer contains.
+  std::optional<std::string> body{};  // If set, the request is a POST with this body.
 };
 
 struct ApiAnswer {
@@ -31,14 +31,14 @@ struct ApiAnswer {
 [[nodiscard]] Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOptions& connection,
                                               const ApiRequest& request);
 
-// Returns the exit code. It prints `answer` as it is with --json, and otherwise with `print`.
+// Prints the raw `answer` with --json, and otherwise calls `print`. Returns the exit code.
 int print_answer(std::string_view command, const ReportOptions& options, const Result<ApiAnswer>& answer,
                  const std::function<void(const Json&)>& print);
-// ask_any_admin() and print_answer().
+// Calls ask_any_admin() and then print_answer().
 int show_answer(std::string_view command, const ReportOptions& options, const ApiRequest& request,
                 const std::function<void(const Json&)>& print);
 
-// Missing members and those of another type read as empty, so that no answer can make the library throw.
+// These accessors treat a missing or wrongly typed member as empty, so that no answer can make the JSON library throw.
 [[nodiscard]] const Json& member_of(const Json& object, const char* name);
 // An array becomes a list with commas.
 [[nodiscard]] std::string text_at(const Json& object, const char* name);

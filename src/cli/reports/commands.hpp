@@ -1,6 +1,6 @@
 #pragma once
 
-// The commands that ask a server's /api/v1/, without their command lines. Each returns its exit code.
+// Implements the commands that query a server's /api/v1/. Each returns its exit code.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,23 +12,23 @@
 
 namespace quorate::cli::reports {
 
-// Each command reads the flags that it declares.
+// The flags of all these commands. Each command uses only those that it declares.
 struct ReportOptions {
   ConnectionOptions connection{};
   bool as_json = false;
   std::string session{};
   std::optional<std::size_t> limit{};
-  // sessions
+  // Flags of `quorate sessions`.
   bool is_ended = false;
   bool with_closed = false;
   std::optional<std::int64_t> server{};
-  // locks
+  // Flags of `quorate locks`.
   std::string path = "/";
   bool is_exact = false;
-  // doctor
+  // Flags of `quorate doctor`.
   std::vector<std::string> ignored{};
-  // top
-  std::vector<std::string> groups{};  // Empty: the usual ones.
+  // Flags of `quorate top`.
+  std::vector<std::string> groups{};  // The lists chosen with --by. Empty for the default lists.
   std::string sort = "cost";
   std::size_t depth = 0;
   std::int64_t interval_seconds = 2;
@@ -41,7 +41,7 @@ int run_sessions(const ReportOptions& options);
 int run_show_session(const ReportOptions& options);
 int run_end_session(const ReportOptions& options);
 int run_locks(const ReportOptions& options);
-// In a terminal it returns only after an error.
+// In a terminal, it keeps refreshing until the user types q or an error occurs.
 int run_top(const ReportOptions& options);
 int run_doctor(const ReportOptions& options);
 int run_correct_time(const ReportOptions& options);

@@ -1,4 +1,4 @@
-// quorate doctor: prints the findings of /api/v1/doctor, and sets the exit code by the worst.
+// quorate doctor: prints the findings of /api/v1/doctor. The most severe finding determines the exit code.
 
 #include <algorithm>
 #include <array>
@@ -16,11 +16,11 @@
 namespace quorate::cli::reports {
 namespace {
 
-// docs/exit-codes.md
+// These are documented in docs/exit-codes.md.
 constexpr int exit_warning = 26;
 constexpr int exit_critical = 27;
 
-// docs/doctor.md
+// The finding ids that docs/doctor.md lists.
 constexpr auto finding_ids =
     std::to_array<std::string_view>({"no_quorum",          "member_unhealthy",  "shared_host",
                                      "shared_disk",        "slow_flush",        "clock_difference",
@@ -33,7 +33,7 @@ constexpr auto finding_ids =
                                      "accepted_loss",      "short_history",     "membership_difference",
                                      "two_clusters"});
 
-// A newer server may report an id that is not in the list.
+// Rejects unknown ids in --ignore. An id that occurs in the answer is accepted too, because the server may be newer.
 Result<ApiAnswer> with_known_ids(Result<ApiAnswer> answer, const ReportOptions& options) {
   for (const std::string& id : options.ignored) {
     const auto has_id = [&id](const Json& finding) { return text_at(finding, "id") == id; };

@@ -15,7 +15,7 @@ std::size_t print_holds(const Screen& screen, const Json& held, std::size_t rows
   }
   std::vector<std::vector<std::string>> rows{{"cap", "delayed", "server", "session", "client"}};
   for (const Json& hold : held) {
-    // A target shows its scope: a path, an address range, or a scheme and a name.
+    // Print the scope only if the target is hidden. Otherwise the target's syntax shows the scope.
     const std::string cap =
         member_of(hold, "target").is_null() ? text_at(hold, "scope") + " (hidden)" : text_at(hold, "target");
     const std::string identities = text_at(hold, "identities");

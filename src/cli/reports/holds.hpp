@@ -8,7 +8,8 @@
 
 namespace quorate::cli::reports {
 
-// Prints the array "held" of GET traffic after an empty line, or nothing if it is empty. Returns the number of lines.
+// Prints the clients that caps have delayed, from the array "held" of /api/v1/traffic. Returns the number of lines
+// printed, which is 0 for an empty array.
 std::size_t print_holds(const Screen& screen, const Json& held, std::size_t rows_max = SIZE_MAX);
 
 }  // namespace quorate::cli::reports

@@ -61,7 +61,9 @@ void print_locks(const Json& answer) {
   const Json& locks = member_of(answer, "locks");
   bool is_first = true;
   for (const Json& lock : locks) {
-    std::exchange(is_first, false) ? void() : print_line("");
+    if (!std::exchange(is_first, false)) {
+      print_line("");
+    }
     print_lock(lock);
   }
   if (locks.empty()) {

@@ -15,7 +15,8 @@ namespace {
 constexpr std::string_view left_out_mark = "...";
 constexpr std::size_t cell_columns_min = 8;
 
-// Widths are counted in bytes, which no character has fewer of than columns. This moves back to a character's start.
+// Moves `at` back to the start of a UTF-8 character. Widths in this file are counted in bytes, which never
+// underestimates the columns.
 std::size_t character_start(std::string_view text, std::size_t at) {
   while (at > 0 && at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U) {
     --at;
@@ -23,7 +24,8 @@ std::size_t character_start(std::string_view text, std::size_t at) {
   return at;
 }
 
-// A name is told by both of its ends, and what follows a name matters less than the name.
+// Shortens "name (details)" to `width`. The details are cut first. A name that is still too long loses its middle,
+// because both ends help to identify it.
 std::string shortened_to(std::string_view text, std::size_t width) {
   if (text.size() <= width) {
     return std::string(text);

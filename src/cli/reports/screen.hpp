@@ -11,7 +11,7 @@ namespace quorate::cli::reports {
 // Prints sentences and tables in lines that are no wider than a terminal. Control characters are shown as text.
 class Screen {
  public:
-  // What becomes of text that does not fit.
+  // How to handle text that is too wide.
   enum class Overflow : std::uint8_t { wrapped, shortened };
 
   // It has the size of the terminal on standard output, or else 80 columns and 24 lines.

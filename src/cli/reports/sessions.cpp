@@ -25,7 +25,7 @@ std::string identity_cell(const Json& session) {
   return identities.empty() && !text_at(session, "address").empty() ? "anonymous" : text_at(session, "identities");
 }
 
-// In whole seconds, by the clock of the server that answered.
+// Formats the age of a timestamp in whole seconds, by the clock of the server that answered.
 std::string age_cell(const Json& answer, const Json& session, const char* name) {
   const auto now = parse_number<std::uint64_t>(text_at(answer, "time_ms"));
   const auto then = parse_number<std::uint64_t>(text_at(session, name));

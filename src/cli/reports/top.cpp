@@ -26,7 +26,7 @@ namespace {
 constexpr std::size_t top_rows_default = 10;
 
 struct TopList {
-  const char* name;  // As --by calls it, and the key of a row's name.
+  const char* name;  // The list's name in --by, and also the JSON key of each row's name.
   const char* key;
 };
 constexpr auto top_lists = std::to_array<TopList>({{"address", "addresses"},
@@ -35,7 +35,7 @@ constexpr auto top_lists = std::to_array<TopList>({{"address", "addresses"},
                                                    {"path", "paths"},
                                                    {"session", "clients"}});
 
-// Turns the sums of an answer into rates. A sum that the server's release lacks gives an empty text.
+// Formats an answer's totals as rates per second. A total that an older server does not report yields an empty string.
 class Rates {
  public:
   explicit Rates(const Json& answer) : seconds_(std::max(number_at(answer, "window_ms"), 1.0) / 1000) {}
@@ -126,7 +126,7 @@ void print_top_list(const Screen& screen, const TopList& list, const Json& answe
   if (std::string_view(list.name) == "path" && std::ranges::any_of(hidden, [](const Json& sum) { return sum != 0; })) {
     rows.push_back(rates.cells(hidden, "(paths that this login may not list)"));
   }
-  if (std::string_view(list.name) == "path") {  // No session begins at a path, and its name needs the room.
+  if (std::string_view(list.name) == "path") {  // Drop the two session columns, which do not apply to paths.
     for (std::vector<std::string>& row : rows) {
       row.erase(row.end() - 3, row.end() - 1);
     }
@@ -134,7 +134,8 @@ void print_top_list(const Screen& screen, const TopList& list, const Json& answe
   screen.print_table(std::move(rows));
 }
 
-// A frame has to fit the height of the terminal too, so it has one line for each row.
+// `is_frame` is set for the refreshing display. That must fit the terminal's height, so rows are shortened, not
+// wrapped.
 void print_top(const ReportOptions& options, const Json& answer, bool is_frame) {
   const Screen screen(is_frame ? Screen::Overflow::shortened : Screen::Overflow::wrapped);
   const std::size_t lines = is_frame ? screen.lines() : 0;
@@ -143,7 +144,7 @@ void print_top(const ReportOptions& options, const Json& answer, bool is_frame) 
                            duration_at(answer, "window_ms"), answer.contains("addresses") ? options.sort : "requests"));
   screen.print_table({{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", "sum"},
                       rates.cells(member_of(answer, "total"), "all clients")});
-  std::size_t used = 5;  // With the row of hidden paths, and the line of the cursor.
+  std::size_t used = 5;  // The lines above, plus the row of hidden paths and the cursor's line.
   if (const std::string older = text_at(answer, "requests_only"); !older.empty()) {
     screen.print("These servers run a release that counts only requests: " + older);
     ++used;
@@ -160,7 +161,8 @@ void print_top(const ReportOptions& options, const Json& answer, bool is_frame) 
   }
 }
 
-// Waits for that time, and returns true at once if q is typed. Only a job in the foreground may read the terminal.
+// Sleeps for `interval`, but returns true at once if the user types q. Keys are read only if this is the foreground
+// job.
 bool awaits_quit(std::chrono::seconds interval) {
   using Clock = std::chrono::steady_clock;
   const Clock::time_point end = Clock::now() + interval;
@@ -205,7 +207,7 @@ int run_top(const ReportOptions& options) {
     return print_answer("top", options, answer,
                         [&options](const Json& json) { print_top(options, json, /*is_frame=*/false); });
   }
-  // Between two frames the terminal echoes and wraps as usual, so any signal may end the command.
+  // Line wrapping is restored after each frame and echo stays on, so a signal leaves the terminal usable.
   while (true) {
     (void)write_stdout("\x1b[H\x1b[J\x1b[?7l");  // Home, erase, and do not wrap lines.
     if (answer) {

@@ -1,4 +1,4 @@
-// quorate why, and sessions show: the story of one session, and why the leader changed.
+// quorate why and quorate sessions show: explain what happened to a session, or why the leader changed.
 
 #include <fmt/format.h>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-// Where the shell's lines come from. Both sources print watch events while they wait.
+// The source of the shell's input lines: a script or a terminal. Both print watch events while they wait.
 
 #include <functional>
 #include <memory>
@@ -24,7 +24,7 @@ class Input {
 // Standard input as a pipe or a file: no prompt, and lines of at most 4 MiB.
 [[nodiscard]] std::unique_ptr<Input> script_input(Notices& notices);
 
-// The words that a partial word could become.
+// Returns the possible completions of a partial word.
 using Completer = std::function<std::vector<std::string>(const PartialWord&)>;
 
 // Standard input as a terminal, with libedit's editing keys, completion on Tab, and a history that is kept in the file

@@ -79,7 +79,7 @@ zk::Result<void> remove_quota(zk::Client& client, const std::string& path) {
       return removed;
     }
   }
-  // The ancestors go too, up to the first that other quotas need.
+  // Also remove the ancestors in the quota tree, stopping at the first that still has children.
   for (std::string_view subject = path; subject != "/"; subject = tree::parent_of(subject)) {
     if (zk::Result<void> removed = client.remove(quota_path(subject)); !removed) {
       return removed.error().code == zk::Code::not_empty ? zk::Result<void>() : removed;
@@ -88,7 +88,7 @@ zk::Result<void> remove_quota(zk::Client& client, const std::string& path) {
   return {};
 }
 
-// Replaces no_node, which would name the wrong znode.
+// Reads a quota znode. A no_node error is reworded to name the user's `path` instead of the internal znode.
 zk::Result<zk::Data> read_quota(zk::Client& client, const std::string& znode, const std::string& path) {
   zk::Result<zk::Data> data = client.get(znode);
   if (!data && data.error().code == zk::Code::no_node) {

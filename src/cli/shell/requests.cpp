@@ -31,7 +31,7 @@ zk::Watcher watcher_for(ShellSession& session, const Call& call, WatchKind kind)
   return wants_watch ? session.watcher(call.operands[0], kind) : zk::Watcher();
 }
 
-// zkCli has only -R, but rm and cp teach -r.
+// zkCli has only -R. Accept -r too, which users know from rm and cp.
 bool is_recursive(const Call& call) {
   return call.has("R") || call.has("r");
 }
@@ -57,7 +57,7 @@ zk::Result<void> shell_ls(ShellSession& session, const Call& call) {
       if (!call.has("w")) {
         return {};
       }
-      zk::ChildListing first_child(node.path, 0);  // The request is only for its watch.
+      zk::ChildListing first_child(node.path, 0);  // This request only sets the watch.
       const auto watched = session.client().next_children(first_child, session.watcher(node.path, WatchKind::children));
       return !watched && watched.error().code == zk::Code::no_node ? zk::Result<void>() : outcome_of(watched);
     });
@@ -250,7 +250,7 @@ zk::Result<void> shell_count_descendants(ShellSession& session, const Call& call
   return outcome_of(count);
 }
 
-// "VERSION host:port,host:port"
+// Formats the output of `config -c`: "VERSION host:port,host:port".
 std::string client_config_text(std::string_view config) {
   std::string_view version;
   std::vector<std::string> hosts;

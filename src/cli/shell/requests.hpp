@@ -15,20 +15,20 @@ namespace quorate::cli::shell {
 
 struct RequestCommand {
   std::string_view name;
-  std::string_view usage;    // After the name.
-  std::string_view options;  // As parse_call() takes them.
+  std::string_view usage;    // The usage text that follows the name.
+  std::string_view options;  // In the syntax of parse_call().
   std::size_t operands_min;
   std::size_t operands_max;
-  // Called with an open session. Code::invalid_state with no message asks for the usage line.
+  // Called with an open session. Returning refusal() without a message makes the shell print the usage line.
   zk::Result<void> (*run)(ShellSession&, const Call&);
 };
 
 [[nodiscard]] std::span<const RequestCommand> request_commands();
 
-// zkCli's sentence for an error about `path`, or else the library's.
+// Returns zkCli's message for an error about `path`, or the client library's message if zkCli has none.
 [[nodiscard]] std::string error_sentence(const zk::Error& error, std::string_view path);
 
-// The shell's own refusal, which error_sentence() shows as it is.
+// Makes an error raised by the shell itself, which error_sentence() shows unchanged.
 [[nodiscard]] inline std::unexpected<zk::Error> refusal(std::string sentence = "") {
   return zk::error(zk::Code::invalid_state, std::move(sentence));
 }

@@ -53,7 +53,7 @@ std::string command_not_found(const std::string& word) {
   const auto has_word = [&is_word](const manual::CatalogGroup& group) {
     return std::ranges::any_of(group.entries, is_word);
   };
-  // A command of quorate is no slip of the finger, but it may have a synonym here.
+  // The name of a quorate command is not a typo, so suggest only a synonym for it, and no similar spelling.
   const bool is_outside = std::ranges::any_of(manual::command_catalog(), has_word);
   const std::string meant = manual::suggest_shell_command(word, is_outside ? Words() : names);
   const std::string advice = !meant.empty() ? fmt::format("Did you mean {}? ", meant)
@@ -62,7 +62,7 @@ std::string command_not_found(const std::string& word) {
   return fmt::format("Command not found: {}. {}Type help for the list", excerpt(word), advice);
 }
 
-// Runs lines, and has the commands that concern the shell itself.
+// Executes input lines, and implements the shell's built-in commands, such as history and redo.
 class Interpreter {
  public:
   explicit Interpreter(ShellSession& session) : session_(session) {}
@@ -161,7 +161,7 @@ class Interpreter {
     (void)write_stdout(session_.notices().take());
   }
 
-  // The message of an error is ready to be shown.
+  // Runs one command. An error's message is ready to print.
   zk::Result<void> dispatch(const CommandLine& words) {
     const std::string& name = words[0].text;
     const auto usages = usage_table();
@@ -180,7 +180,8 @@ class Interpreter {
 
   zk::Result<void> run_request(const RequestCommand& command, const CommandLine& words) {
     const bool takes_data = command.name == "create" || command.name == "set" || command.name == "addauth";
-    // zkCli takes a quoted word for an option too. Scripts may rely on that wherever the word cannot be data.
+    // As in zkCli, a quoted word can still be an option, because scripts may rely on that. The exception is where data
+    // is expected.
     const QuotedOperands quoted{.first = 1, .end = takes_data ? command.operands_max : 0};
     const std::optional<Call> call = parse_call(std::span(words).subspan(1), command.options, quoted);
     if (!call || call->operands.size() < command.operands_min || call->operands.size() > command.operands_max) {
@@ -250,7 +251,7 @@ class Interpreter {
       }
     }
     std::ranges::sort(candidates);
-    // A path may not end in a slash, so only a second Tab adds one.
+    // For a znode with children, only a second Tab appends the slash, because a path ending in a slash is invalid.
     if (candidates.size() == 1) {
       const auto stat = session_.client().exists(candidates[0], {}, completion_call);
       if (stat && *stat && (*stat)->num_children > 0) {
@@ -261,9 +262,9 @@ class Interpreter {
   }
 
   ShellSession& session_;
-  std::deque<std::string> lines_;  // For history and redo.
-  std::size_t first_number_ = 0;   // Of lines_.front().
-  std::size_t line_bytes_ = 0;     // Of all of them.
+  std::deque<std::string> lines_;  // Recent lines, for the commands history and redo.
+  std::size_t first_number_ = 0;   // The history number of lines_.front().
+  std::size_t line_bytes_ = 0;     // The total size of lines_.
   bool has_quit_ = false;
   bool has_failed_ = false;
 };

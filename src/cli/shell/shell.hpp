@@ -11,7 +11,7 @@ namespace quorate::cli::shell {
 
 struct ShellOptions {
   ConnectionOptions connection{};
-  std::string client_configuration{};  // A properties file of the Java client. Empty: none.
+  std::string client_configuration{};  // The path of a properties file of the Java client, or empty.
   bool allow_read_only = false;
 };
 

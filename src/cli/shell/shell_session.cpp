@@ -9,7 +9,7 @@ namespace quorate::cli::shell {
 
 namespace {
 
-// Java's names. Empty: zkCli prints nothing for this.
+// Returns the Java client's name for the event, or an empty string if zkCli does not print such events.
 std::string_view java_event_name(zk::EventType type, WatchKind kind) {
   switch (type) {
     case zk::EventType::created:
@@ -74,7 +74,7 @@ zk::Result<void> ShellSession::open(const std::string& servers) {
 }
 
 void ShellSession::close() {
-  const bool printed = prints_events_.exchange(false);  // Closing removes every watch, which is no news.
+  const bool printed = prints_events_.exchange(false);  // Do not print the watch removals that closing causes.
   client_.reset();
   watchers_.clear();
   prints_events_ = printed;
@@ -95,7 +95,8 @@ zk::Watcher ShellSession::watcher(const std::string& path, WatchKind kind) {
   return watchers_.emplace(std::pair(path, kind), on_event)->second;
 }
 
-// The client passes one event to each of its watches in turn.
+// Whether this event was already reported for another watch. The client delivers an event to each matching watch in
+// turn.
 bool ShellSession::is_repetition(const zk::Event& event, std::uint64_t watch) {
   if (event == last_event_ && watch <= watches_before_last_event_ && receivers_.insert(watch).second) {
     return true;

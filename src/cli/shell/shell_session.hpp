@@ -15,7 +15,7 @@ namespace quorate::cli::shell {
 
 enum class WatchKind { children, data, persistent };
 
-// The shell's one session, with its watches. It turns their events and its changes of state into zkCli's text.
+// The shell's session and its watches. It formats watch events and state changes as zkCli does.
 class ShellSession {
  public:
   explicit ShellSession(zk::Options options) : options_(std::move(options)) {}
@@ -26,15 +26,15 @@ class ShellSession {
   [[nodiscard]] bool is_open() const { return client_.has_value(); }
   [[nodiscard]] zk::Client& client() { return *client_; }
   [[nodiscard]] const zk::Options& options() const { return options_; }
-  // Such as "localhost:2181(CONNECTED)".
+  // Returns the server and state for the prompt, such as "localhost:2181(CONNECTED)".
   [[nodiscard]] std::string describe() const;
 
-  // For one watch. An event that triggers several watches is reported once, as in zkCli.
+  // Returns a new watcher for one watch. An event that triggers several watches is reported once, as in zkCli.
   [[nodiscard]] zk::Watcher watcher(const std::string& path, WatchKind kind);
-  // Cancels watches without asking a server. Returns whether the shell ever set one.
+  // Cancels the matching watches locally, without asking a server. Returns whether the shell had set any.
   bool forget_watches(const std::string& path, zk::WatchType type);
 
-  // Whether events are reported: the command printwatches.
+  // Whether watch events are printed. The command printwatches sets this.
   [[nodiscard]] bool prints_events() const { return prints_events_; }
   void set_prints_events(bool prints) { prints_events_ = prints; }
   [[nodiscard]] Notices& notices() { return notices_; }
@@ -48,7 +48,8 @@ class ShellSession {
   std::atomic<bool> prints_events_ = true;
   std::multimap<std::pair<std::string, WatchKind>, zk::Watcher> watchers_;
   std::atomic<std::uint64_t> watches_made_ = 0;  // Numbers the watches from 1.
-  // The callback thread's: the event reported last, how many watches had been made then, and which have received it.
+  // The state of is_repetition(), used only on the callback thread: the last reported event, the number of watches made
+  // before it, and the watches that have received it.
   zk::Event last_event_;
   std::uint64_t watches_before_last_event_ = 0;
   std::set<std::uint64_t> receivers_;

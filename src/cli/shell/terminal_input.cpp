@@ -102,7 +102,7 @@ class TerminalInput final : public Input {
     if (line.find_first_not_of(" \t") == std::string::npos) {
       return;
     }
-    if (line.contains("addauth")) {  // It carries a password.
+    if (line.contains("addauth")) {  // Keep passwords out of the history file.
       return;
     }
     HistEvent event{};
@@ -112,7 +112,7 @@ class TerminalInput final : public Input {
     }
   }
 
-  // 1 with a key; 0 ends the line's input.
+  // libedit's input callback. Returns 1 after storing a key, or 0 to end the input.
   int read_key(wchar_t& key) {
     std::mbstate_t state{};
     while (true) {
@@ -144,7 +144,7 @@ class TerminalInput final : public Input {
     }
   }
 
-  // Returns whether to go on with the line.
+  // Handles a pending signal. Returns whether to continue reading the line.
   bool take_signal() {
     signalfd_siginfo info{};
     if (::read(signal_descriptor_, &info, sizeof info) <= 0) {

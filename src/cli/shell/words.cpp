@@ -103,7 +103,7 @@ std::string completed_word(const std::vector<std::string>& candidates) {
     length = std::min(length, static_cast<std::size_t>(std::ranges::mismatch(first, candidate).in1 - first.begin()));
   }
   while (length > 0 && length < first.size() && (static_cast<std::uint8_t>(first[length]) & 0xC0U) == 0x80U) {
-    --length;  // Not in the middle of a character.
+    --length;  // Do not split a UTF-8 character.
   }
   const std::string common = first.substr(0, length);
   const std::string quote = !common.contains(' ') ? "" : common.contains('"') ? "'" : "\"";

@@ -34,27 +34,28 @@ struct Call {
   [[nodiscard]] std::string value(std::string_view option, std::string_view otherwise = "") const;
 };
 
-// The operands, counted from 0, in whose place a quoted word is never an option.
+// The range of operand positions, counted from 0, at which a quoted word is always an operand and never an option.
 struct QuotedOperands {
   std::size_t first = 0;
   std::size_t end = SIZE_MAX;
 };
 
-// `known` lists the options, with a colon after those that take a value: "s e t:". Options may stand anywhere before
-// "--", and single letters may be joined. A negative number is an operand. nullopt: an unknown option or no value.
+// `known` lists the options, with a colon after those that take a value: "s e t:". Options may appear anywhere before
+// "--", and single letters may be combined. A negative number is an operand. Returns nothing if an option is unknown or
+// lacks its value.
 [[nodiscard]] std::optional<Call> parse_call(std::span<const Word> words, std::string_view known,
                                              QuotedOperands quoted = {});
 
 // The word that is being typed at the end of `line`.
 struct PartialWord {
   std::string text{};
-  std::size_t length = 0;  // In the line, with its opening quote.
+  std::size_t length = 0;  // Its length in the line, including an opening quote.
   bool is_first = false;
 };
 [[nodiscard]] PartialWord last_word(std::string_view line);
 
-// What replaces a partial word: the longest common start of the candidates, quoted if it needs to be. The quote is
-// closed only if there is a single candidate that does not end in a slash, and a blank then follows.
+// Returns the text that replaces a partial word: the candidates' longest common prefix, quoted if necessary. If there
+// is only one candidate and it does not end in a slash, the quote is closed and a blank is added.
 [[nodiscard]] std::string completed_word(const std::vector<std::string>& candidates);
 
 }  // namespace quorate::cli::shell

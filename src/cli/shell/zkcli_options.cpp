@@ -18,7 +18,7 @@ namespace quorate::cli::shell {
 
 namespace {
 
-// The properties of a client configuration file. It remembers the first one that cannot be used.
+// The properties of a client configuration file. mistake() describes the first one that is invalid or unsupported.
 class ClientProperties {
  public:
   explicit ClientProperties(const std::vector<server::Property>& lines) {
@@ -98,7 +98,7 @@ class ClientProperties {
     return {names.begin(), names.end()};
   }
 
-  // Java reads anything but "true" as false, which would switch a protection off silently.
+  // Accepts only true and false. Java treats anything else as false, so a typo could silently turn off security.
   bool boolean(std::string_view key, bool otherwise) {
     const std::string value = lower(text(key));
     if (!value.empty() && value != "true" && value != "false") {

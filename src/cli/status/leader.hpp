@@ -1,6 +1,7 @@
 #pragma once
 
-// What servers say of themselves (four-letter words): which of several leads, by `srvr`, which every one answers.
+// Finds the leader and the ids of servers with four-letter words. The leader is found by `srvr`, which is always
+// allowed.
 
 #include <cstdint>
 #include <optional>
@@ -14,17 +15,17 @@ namespace quorate::cli {
 
 struct Leader {
   client::Destination server;
-  std::optional<std::uint64_t> number;  // None: it does not tell.
+  std::optional<std::uint64_t> number;  // The leader's server id, if it reports one.
 };
 
-// The answer to `conf`. If that is refused, that to `clid`, which every whitelist allows, and which since 0.4.0 has the
-// same lines for the server's id and its admin port.
+// Returns the answer to `conf`, or to `clid` if `conf` is refused. Every whitelist allows `clid`, and since 0.4.0 it
+// reports the server's id and admin port in the same form as `conf`.
 [[nodiscard]] std::string ask_identity(const client::Destination& server, std::string* tls_failure = nullptr);
 
-// None: it does not answer, or does not tell.
+// Returns the server's id, or nothing if the server does not answer or does not report it.
 [[nodiscard]] std::optional<std::uint64_t> ask_number(const client::Destination& server);
 
-// Each is given a second to answer. nullopt: none says so.
+// Asks the servers in turn, with a timeout of one second each. Returns nothing if none reports being the leader.
 [[nodiscard]] std::optional<Leader> find_leader(const std::vector<client::Destination>& servers);
 
 }  // namespace quorate::cli

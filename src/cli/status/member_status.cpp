@@ -82,7 +82,7 @@ std::string notes_on_degradation(const ClusterStatus& cluster) {
   return notes;
 }
 
-// From "read-only (the reason)". A server at the normal level has no such line.
+// Parses the "Degradation:" line of srvr, such as "read-only (the reason)". A server at the normal level omits it.
 void parse_degradation_line(std::string_view line, ServerReport& report) {
   const std::size_t open = line.find(" (");
   if (open != std::string_view::npos && line.ends_with(')')) {
@@ -119,7 +119,7 @@ ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
   report.repair_wait = value_after(srvr, "Incomplete log: ");
   report.zxid = parse_number<std::int64_t>(value_after(srvr, "Zxid: 0x"), 16);
   if (const auto connections = parse_number<std::int64_t>(value_after(srvr, "Connections: "))) {
-    report.clients = std::max<std::int64_t>(*connections - 1, 0);  // One of them asked for this answer.
+    report.clients = std::max<std::int64_t>(*connections - 1, 0);  // Do not count our own connection.
   }
   if (report.is_quorate) {
     report.term = parse_number<std::int64_t>(value_after(mntr, "zk_term\t"));

@@ -1,6 +1,6 @@
 #pragma once
 
-// What is known about the members of a cluster, and how it is shown. No I/O.
+// Parses and formats the status of a cluster's members. No I/O.
 
 #include <cstdint>
 #include <optional>
@@ -29,35 +29,36 @@ struct ServerReport {
   std::optional<std::int64_t> clients{};
   std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". ZooKeeper has no levels.
   std::string degradation_reason{};
-  std::string repair_wait{};  // What its incomplete log is waiting for; empty if the log is complete.
-  std::string cluster_id{};   // ZooKeeper and Quorate 0.1.0 tell none.
-  std::string tls_failure{};  // Of a server that counts as down because no TLS connection could be made.
+  std::string repair_wait{};  // What the repair of its incomplete log is waiting for. Empty if the log is complete.
+  std::string cluster_id{};   // Not reported by ZooKeeper or Quorate 0.1.0.
+  std::string tls_failure{};  // The TLS error, if that is why the server counts as down.
 
   [[nodiscard]] bool is_degraded() const { return !degradation.empty() && degradation != "normal"; }
   [[nodiscard]] bool leads() const { return mode == "leader" || mode == "standalone"; }
 };
 
 struct MemberStatus {
-  std::optional<formats::ServerLine> line{};  // None: a server that was named, and could not be matched to a member.
-  std::string address{};                      // For clients; empty if unknown.
+  std::optional<formats::ServerLine> line{};  // Unset for a server from --server that matches no member.
+  std::string address{};                      // The client address, or empty if unknown.
   ServerReport report{};
 };
 
 struct ClusterStatus {
   std::vector<MemberStatus> members{};
-  std::string version{};           // Of the membership, in hexadecimal.
-  std::string trouble{};           // Why there is no quorum; empty if there is one.
-  bool is_quorum_unknown = false;  // With `trouble`: no server would give the session that finding out takes.
-  bool is_unreachable = false;     // With `trouble`: no server answers at all.
+  std::string version{};  // The membership's version, in hexadecimal.
+  std::string trouble{};  // Why there is no quorum; empty if there is one.
+  // The quorum could not be checked, because no server granted a usable session. `trouble` says why.
+  bool is_quorum_unknown = false;
+  bool is_unreachable = false;  // No server answers at all. `trouble` is set too.
 };
 
-// From the answers to the four-letter words srvr and mntr. Each may be empty or a refusal.
+// Parses the answers to the four-letter words srvr and mntr. Each may be empty or a refusal.
 [[nodiscard]] ServerReport parse_report(std::string_view srvr, std::string_view mntr);
 
-// From the answer to the four-letter word clid; empty if it has none.
+// Returns the cluster id in the answer to the four-letter word clid, or an empty string.
 [[nodiscard]] std::string parse_cluster_id(std::string_view clid);
 
-// Which servers belong to which cluster, if they name more than one; otherwise empty.
+// If the servers report different cluster ids, lists the servers of each cluster. Otherwise returns an empty string.
 [[nodiscard]] std::string describe_split(const std::vector<MemberStatus>& servers);
 
 // The members in the text of /zookeeper/config, with the client addresses that it gives.
@@ -66,12 +67,11 @@ struct ClusterStatus {
 // How many transactions a member is behind the leader, if that can be told.
 [[nodiscard]] std::optional<std::int64_t> lag_of(const ClusterStatus& cluster, const MemberStatus& member);
 
-// The output of `quorate status`. The table is followed by a sentence for each degraded server and each kind of
-// unknown.
+// The output of `quorate status`. Notes below the table explain degraded servers and unknown values.
 [[nodiscard]] std::string status_table(const ClusterStatus& cluster);
 [[nodiscard]] std::string status_json(const ClusterStatus& cluster);
 
-// The output of `quorate members`. Only `list` has asked the servers, and adds their health and state.
+// The output of `quorate members`. `with_health` adds the health and state columns, which only `members list` has.
 [[nodiscard]] std::string members_table(const ClusterStatus& cluster, bool with_health);
 [[nodiscard]] std::string members_json(const ClusterStatus& cluster);
 

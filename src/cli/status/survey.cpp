@@ -38,7 +38,8 @@ ServerReport ask_server(const std::string& address, const Tls& tls) {
     if (const std::string srvr = ask_word(candidate, "srvr", &tls_failure); !srvr.empty()) {
       const ServerReport brief = parse_report(srvr, "");
       ServerReport report = brief.is_quorate ? parse_report(srvr, ask_word(candidate, "mntr")) : brief;
-      if (brief.is_quorate || brief.mode.empty()) {  // A server without a leader does not say what it is.
+      // Without a leader, srvr does not show whether the server is Quorate.
+      if (brief.is_quorate || brief.mode.empty()) {
         report.cluster_id = parse_cluster_id(ask_word(candidate, "clid"));
       }
       return report;
@@ -47,7 +48,7 @@ ServerReport ask_server(const std::string& address, const Tls& tls) {
   return {.health = address.empty() ? Health::unknown : Health::down, .tls_failure = tls_failure};
 }
 
-// All at once, so that the answers are from the same moment and servers that are stalled cost one timeout together.
+// Asks all servers in parallel, so that the answers are from the same moment and timeouts do not add up.
 void ask_servers(std::vector<MemberStatus>& members, const Tls& tls) {
   std::vector<std::future<ServerReport>> reports;
   reports.reserve(members.size());
@@ -59,11 +60,11 @@ void ask_servers(std::vector<MemberStatus>& members, const Tls& tls) {
   }
 }
 
-// The servers of a connection string with their reports. A name with several addresses stands for those that answer,
-// except with TLS, where certificates are checked against the name.
+// Asks each server in a connection string. A host name is expanded to those of its addresses that answer. With TLS the
+// name is kept, because certificates are checked against it.
 std::vector<MemberStatus> ask_named_servers(std::string_view servers, const Tls& tls) {
   std::vector<MemberStatus> candidates;
-  std::vector<std::size_t> ends;  // Of each name's candidates.
+  std::vector<std::size_t> ends;  // For each name, the index after its last candidate.
   for (const std::string_view name : split_nonempty(servers.substr(0, servers.find('/')), ',')) {
     const std::vector<net::Address> addresses = tls ? std::vector<net::Address>() : resolved(name);
     for (const net::Address& address : addresses) {
@@ -92,8 +93,9 @@ std::vector<MemberStatus> ask_named_servers(std::string_view servers, const Tls&
   return named;
 }
 
-// The id of the server at `address`: as it tells it, or else from the high byte of a new session's id. That session has
-// the command's login, because a server that requires one refuses to close a session without it.
+// Returns the id of the server at `address`. If the server does not report it, this opens a session and takes the high
+// byte of the session id. That session logs in, because a server that requires a login would otherwise refuse to close
+// it.
 std::optional<std::uint64_t> identify(const std::string& address, const ClusterStatus& cluster, const Tls& tls,
                                       zk::Options login) {
   for (const client::Destination& candidate : destinations_of(address, tls)) {
@@ -110,7 +112,8 @@ std::optional<std::uint64_t> identify(const std::string& address, const ClusterS
   return client ? std::optional(static_cast<std::uint64_t>(client->session_id()) >> 56U) : std::nullopt;
 }
 
-// The only member on the host of `address`, if its line does not say where that kind of client finds it.
+// Returns the only member on the host of `address`, provided that its server line cannot be matched by port. That is so
+// if the line has no client address, or with TLS, because lines list only plaintext ports. Otherwise returns null.
 MemberStatus* find_member_on_host(ClusterStatus& cluster, const std::string& address, const Tls& tls) {
   const auto parsed = net::parse_host_port(address, default_client_port);
   if (!parsed) {
@@ -146,8 +149,9 @@ MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server,
   return member == cluster.members.end() ? nullptr : &*member;
 }
 
-// Where to ask a member directly: at the client port of its line or, with TLS, at the port that was named, because the
-// membership lists only plaintext ports. Empty unless the member has a host of its own.
+// Returns the address at which to ask a member directly, or an empty string if it shares its host with another member.
+// The port comes from its server line. With TLS it is the port of `named`, because server lines list only plaintext
+// ports.
 std::string own_address(const ClusterStatus& cluster, const MemberStatus& member, const MemberStatus& named,
                         const Tls& tls) {
   const auto host_of = [](const MemberStatus& each) {
@@ -162,8 +166,8 @@ std::string own_address(const ClusterStatus& cluster, const MemberStatus& member
   return host_and_port(host, tls ? parsed->port : member.line->client_port);
 }
 
-// A named address may be a load balancer's, which leads to another member each time. So a member that has no address
-// yet, or one that is not its own, is asked directly. It stays as it was if it does not answer there.
+// Asks members at their own addresses, if they have not been asked there yet. The address that the user named may be a
+// load balancer, which reaches a different member each time. A member that does not answer keeps its earlier report.
 void ask_directly(ClusterStatus& cluster, const MemberStatus& named, const Tls& tls) {
   std::vector<MemberStatus> direct;
   std::vector<MemberStatus*> owners;
@@ -184,16 +188,17 @@ void ask_directly(ClusterStatus& cluster, const MemberStatus& named, const Tls& 
   }
 }
 
-// The members of `config`, reached at the addresses that were named where possible, and then the other named servers.
+// Returns the status of the members in `config`, followed by the named servers that match no member. A member is asked
+// at an address that the user named, where possible.
 ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named, const Tls& tls,
                              const zk::Options& login) {
   ClusterStatus cluster = parse_membership(config);
   const bool is_split = !describe_split(named).empty();
   std::vector<MemberStatus> unmatched;
   for (const MemberStatus& server : named) {
-    // Servers of different clusters may have one id, and each of them has to be seen.
+    // Servers of different clusters may have the same id, and each must get its own row.
     MemberStatus* const member = find_member_at(cluster, server, tls, login);
-    // A member that answers at one named address is not shown as down because of another.
+    // A member that answers at one named address is not shown as down because another of its addresses fails.
     const bool is_taken = member != nullptr && server.report.health != Health::healthy &&
                           std::ranges::count(named, member->address, &MemberStatus::address) > 0 &&
                           resolved(member->address) != resolved(server.address);
@@ -205,7 +210,7 @@ ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberSt
   }
   cluster.members.insert(cluster.members.end(), unmatched.begin(), unmatched.end());
   ask_servers(cluster.members, tls);
-  // The membership lists plaintext ports. One that does not speak TLS says nothing about its server's health.
+  // The membership lists plaintext ports, so a TLS failure on one of them leaves the server's health unknown.
   for (MemberStatus& member : cluster.members) {
     if (!member.report.tls_failure.empty() && std::ranges::count(named, member.address, &MemberStatus::address) == 0) {
       member = {.line = member.line};
@@ -216,7 +221,7 @@ ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberSt
   if (serving != named.end() && !is_split) {
     ask_directly(cluster, *serving, tls);
   }
-  // Our own session is a transaction that may still be on its way. A second answer tells that from a real lag.
+  // Ask lagging members again. They may only have been missing the transaction that created our own session.
   for (MemberStatus& member : cluster.members) {
     if (lag_of(cluster, member) > 0) {
       member.report = ask_server(member.address, tls);
@@ -225,7 +230,7 @@ ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberSt
   return cluster;
 }
 
-// A session and a sync both need the leader and a majority, whatever the servers say about themselves.
+// This also proves that there is a quorum, because opening a session and syncing both need the leader and a majority.
 zk::Result<std::string> read_config(zk::Client& client) {
   if (const zk::Result<void> synced = client.sync(); !synced) {
     return std::unexpected(synced.error());
@@ -260,7 +265,7 @@ ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
     return {.members = named, .trouble = "none of the servers that were named is serving requests"};
   }
   if (options.sasl.mechanism == zk::SaslOptions::Mechanism::gssapi) {
-    options.servers = host_names;  // The servers' principals contain them.
+    options.servers = host_names;  // Kerberos principals contain host names, not addresses.
   }
   zk::Result<zk::Client> client = zk::Client::connect(options);
   const zk::Result<std::string> config = client ? read_config(*client) : std::unexpected(client.error());

@@ -14,8 +14,8 @@ namespace quorate::cli::status {
 // Returns the exit code: 1 if the cluster has no quorum, or the servers belong to different clusters.
 [[nodiscard]] int run_status(const ConnectionOptions& connection, bool json);
 
-// Prints the members in `config`, the text of /zookeeper/config. `target` may name those that have no client port
-// there. `tls` is null for plaintext.
+// Prints the members in `config`, the text of /zookeeper/config. Members without a client port in `config` are reached
+// at the addresses in `target`, if possible. `tls` is null for plaintext.
 void list_members(const ClusterTarget& target, const std::shared_ptr<const client::TlsConnector>& tls,
                   const std::string& config, bool json);
 

@@ -53,10 +53,10 @@ std::optional<Access> read_access(const std::string& directory) {
 
 Result<void> write_access(const std::string& directory, const Access& access) {
   if (read_access(directory) == access) {
-    return {};  // So that a full disk is no obstacle.
+    return {};  // Skip the write, so that a restart also works on a full disk.
   }
   const std::string path = path_in(directory);
-  // Made before anything is in it: nobody else can have opened it.
+  // Create the file with mode 0600 first, so that no other user can open it before the password is written.
   if (!net::Descriptor(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)).is_open()) {
     return std::unexpected(net::system_error(path.c_str(), errno));
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// How commands find the cluster of `quorate up` and show that they may change it: a file beside the data that
-// only its owner can read.
+// The file `operator` in the data directory of `quorate up`. It gives other commands the cluster's addresses and the
+// super user's login. Only its owner can read it.
 
 #include <optional>
 #include <string>
@@ -11,18 +11,18 @@
 namespace quorate::cli::up {
 
 struct Access {
-  std::string servers;           // For clients: host:port,...
-  std::string auth;              // Of the super user, for scheme digest: super:password.
+  std::string servers;           // The client addresses: host:port,...
+  std::string auth;              // The super user's digest login: super:password.
   std::string admin_ports = {};  // host:port,... in the order of `servers`. Empty in a file of an older release.
   bool operator==(const Access&) const = default;
 };
 
-// With a random password.
+// Returns a super user login with a random password.
 std::string new_auth();
 
-// `directory`: what --data-dir names. Whether the file is there, this user's or not.
+// Whether the file exists in `directory` (the --data-dir), even if this user cannot read it.
 bool has_access(const std::string& directory);
-// nullopt: nothing there, or not for this user.
+// Returns nothing if the file is missing, unreadable or malformed.
 std::optional<Access> read_access(const std::string& directory);
 Result<void> write_access(const std::string& directory, const Access& access);
 

@@ -16,9 +16,9 @@ namespace quorate::cli::up {
 namespace {
 
 constexpr off_t log_bytes_max = 16 << 20;
-constexpr int cannot_run = 127;  // As a shell says it.
+constexpr int cannot_run = 127;  // The exit code that shells use for a missing command.
 
-// A log that has grown large makes room before the server starts; one older part is kept.
+// Opens the log for appending. A large log is rotated first, and one old file is kept.
 net::Descriptor open_log(const std::string& path) {
   struct stat facts{};
   if (::stat(path.c_str(), &facts) == 0 && facts.st_size > log_bytes_max) {
@@ -27,11 +27,11 @@ net::Descriptor open_log(const std::string& path) {
   return net::Descriptor(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
 }
 
-// Between fork and exec: system calls only.
+// Runs between fork and exec, so it may only make system calls.
 [[noreturn]] void become_server(const char* config_path, int log, int nothing, pid_t parent) {
   (void)::setpgid(0, 0);
-  (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // One that is paused would not hear SIGTERM.
-  if (::getppid() != parent) {               // It ended before it could be watched.
+  (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // A paused server would not react to SIGTERM.
+  if (::getppid() != parent) {               // The parent exited before prctl() took effect.
     ::_exit(cannot_run);
   }
   ::dup2(nothing, STDIN_FILENO);
@@ -69,7 +69,7 @@ Result<Child> Child::start(const std::string& config_path, const std::string& lo
 }
 
 void Child::signal(int number) const {
-  (void)::kill(pid_, number);  // Until it is reaped the id is its own.
+  (void)::kill(pid_, number);  // The pid cannot be reused until the process is reaped.
 }
 
 Ending Child::reap() {

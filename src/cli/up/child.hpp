@@ -1,7 +1,7 @@
 #pragma once
 
-// The process of one server: this very program as `quorate serve`, in a process group of its own, so that Ctrl-C
-// reaches only who started it. It ends when that one does.
+// A server process, which runs this same binary as `quorate serve`. It has its own process group, so that Ctrl-C
+// reaches only the parent. It is killed when the parent exits.
 
 #include <string>
 #include <sys/types.h>
@@ -14,18 +14,18 @@ namespace quorate::cli::up {
 // How a process ended.
 struct Ending {
   int exit_code = 0;
-  int signal = 0;  // Not 0: by this signal.
+  int signal = 0;  // The signal that killed the process, or 0.
 };
 
 class Child {
  public:
-  // What it says is added to the file `log_path`.
+  // The server's output is appended to the file `log_path`.
   static Result<Child> start(const std::string& config_path, const std::string& log_path);
 
   void signal(int number) const;
-  // Readable once the process has ended.
+  // A descriptor that becomes readable once the process has ended.
   [[nodiscard]] int number() const { return handle_.number(); }
-  // Called once, when it has.
+  // Call this once, after the process has ended.
   [[nodiscard]] Ending reap();
 
  private:

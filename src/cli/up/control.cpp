@@ -24,12 +24,12 @@ constexpr time_t ending_s = 25;  // A server has 15 seconds to stop before it is
 struct Name {
   sockaddr_un address{};
   socklen_t bytes = 0;
-  uid_t owner{};  // Of the directory.
+  uid_t owner{};  // The owner of the directory.
 
   [[nodiscard]] const sockaddr* data() const { return reinterpret_cast<const sockaddr*>(&address); }
 };
 
-// In the namespace without files: the name begins with a zero byte (unix(7)).
+// Returns the directory's socket name. The leading zero byte puts it in the abstract namespace (unix(7)).
 Result<Name> name_of(const std::string& directory) {
   struct stat facts{};
   if (::stat(directory.c_str(), &facts) != 0) {
@@ -48,21 +48,22 @@ net::Descriptor open_socket(int flags) {
   return net::Descriptor(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | flags, 0));
 }
 
-// Such names have no owner in the file system, so the user at the other end is looked at here. -1: nobody's.
+// Returns the peer's user id, or -1 if it is unknown. Abstract sockets have no file permissions, so access is checked
+// by this id.
 uid_t user_behind(const net::Descriptor& socket) {
   ucred peer{};
   socklen_t bytes = sizeof(peer);
   return ::getsockopt(socket.number(), SOL_SOCKET, SO_PEERCRED, &peer, &bytes) == 0 ? peer.uid : static_cast<uid_t>(-1);
 }
 
-// Who may ask the process of user `asked`.
+// Only the same user and root may control a process of the user `asked`.
 bool may_ask(uid_t asking, uid_t asked) {
   return asking == asked || asking == 0;
 }
 
 void limit_waits(const net::Descriptor& socket, time_t seconds) {
   const timeval limit{.tv_sec = seconds, .tv_usec = 0};
-  (void)::setsockopt(socket.number(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));  // Of connect() too.
+  (void)::setsockopt(socket.number(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));  // This also limits connect().
   (void)::setsockopt(socket.number(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
 }
 
@@ -83,7 +84,7 @@ std::optional<std::string> Caller::read() {
     return std::nullopt;
   }
   char more = 0;
-  // Who gave up waiting was told that nothing came of it.
+  // Drop the request of a caller that has timed out, because its user was already told that it failed.
   const bool has_left = ::recv(socket_.number(), &more, sizeof(more), MSG_DONTWAIT | MSG_PEEK) == 0;
   return count > 0 && !has_left ? std::string(bytes.data(), static_cast<std::size_t>(count)) : std::string();
 }
@@ -124,7 +125,7 @@ Result<std::string> ask(const std::string& directory, const Order& order) {
   const net::Descriptor socket = open_socket(0);
   limit_waits(socket, order.verb == Verb::status ? answer_s : ending_s);
   const int error = !name ? ENOENT : ::connect(socket.number(), name->data(), name->bytes) == 0 ? 0 : errno;
-  if (error == EAGAIN) {  // Too many wait already.
+  if (error == EAGAIN) {  // The listen backlog is full.
     return trouble_with(directory, error);
   }
   const uid_t user = user_behind(socket);

@@ -1,7 +1,8 @@
 #pragma once
 
-// How a second command reaches the `quorate up` of a data directory: a local socket whose name is the directory's
-// identity. It has no file, so nothing is left behind, and only one process can have it. One packet asks, one answers.
+// The control socket through which commands such as `quorate up kill 2` reach the running `quorate up`. It is an
+// abstract Unix socket, named after the data directory's device and inode, so it leaves no file behind and only one
+// process can bind it. A request and its answer are one packet each.
 
 #include <optional>
 #include <string>
@@ -12,16 +13,17 @@
 
 namespace quorate::cli::up {
 
-// Somebody who asks.
+// An accepted connection on the control socket.
 class Caller {
  public:
   explicit Caller(net::Descriptor socket) : socket_(std::move(socket)) {}
 
   [[nodiscard]] int number() const { return socket_.number(); }
-  // To be called when it is readable: the question; empty if the caller went away. nullopt: nothing has come yet. A
-  // child that is being started keeps an earlier caller's socket open for a moment, so that its end is reported here.
+  // Call this when the socket is readable. Returns the request, an empty string if the caller has disconnected, or
+  // nothing if no request has arrived yet. The last case occurs when a newly forked server briefly keeps an earlier
+  // caller's socket open, so that the poller still reports events for it.
   std::optional<std::string> read();
-  // `is_done` false: refused. Ends the call.
+  // Sends the answer and closes the connection. `is_done` is false if the request was refused.
   void answer(bool is_done, const std::string& text);
 
  private:
@@ -30,11 +32,11 @@ class Caller {
 
 class ControlPort {
  public:
-  // The directory exists. ErrorCode::busy: another process runs its cluster.
+  // `directory` must exist. Fails with ErrorCode::busy if another `quorate up` is running there.
   static Result<ControlPort> open(const std::string& directory);
 
   [[nodiscard]] int number() const { return socket_.number(); }
-  // Who connected; nothing: nobody waits, or it was another user's process.
+  // Returns nothing if no connection is pending, or if it comes from another user who is not root.
   std::optional<Caller> accept();
 
  private:
@@ -43,8 +45,8 @@ class ControlPort {
   net::Descriptor socket_;
 };
 
-// Tells the process that runs this directory's cluster, and waits for its answer, but not for ever.
-// ErrorCode::not_found: there is none; ErrorCode::refused: it says no, and why, or nothing.
+// Sends `order` to the `quorate up` of this directory, and waits for the answer with a timeout. Fails with
+// ErrorCode::not_found if none is running, and with ErrorCode::refused if it rejects the order or does not answer.
 Result<std::string> ask(const std::string& directory, const Order& order);
 
 }  // namespace quorate::cli::up

@@ -19,7 +19,7 @@ std::string first_line(const std::string& path) {
   return read_first_line(path).value_or("");
 }
 
-// An empty file says nothing: a full disk, or a power loss, has left it.
+// Whether the file exists and is not empty. A full disk or a power loss can leave an empty file.
 bool says_something(const std::string& path) {
   std::error_code error;
   return std::filesystem::exists(path, error) && std::filesystem::file_size(path, error) > 0;
@@ -30,8 +30,8 @@ std::string contents(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// Whole or not at all: what is left of half a file would keep the next start from the data. Nor does a full disk, if
-// nothing has changed.
+// Writes the file atomically, because a partial file would make the next start fail. An unchanged file is not
+// rewritten, so that a restart also works on a full disk.
 Result<void> write(const std::string& directory, const std::string& name, const std::string& text) {
   if (contents(directory + "/" + name) == text) {
     return {};
@@ -83,7 +83,8 @@ FirstServer find_first_server(const std::string& base) {
   if (!says_something(base + "/zoo.cfg") && std::filesystem::is_directory(directory_of(base, 1), error)) {
     return FirstServer::in_subdirectory;
   }
-  // Damaged data and ZooKeeper's data count too: the server has to report them, and not start empty beside them.
+  // Damaged data and ZooKeeper's data count too, so that the server reports them instead of starting empty in a
+  // subdirectory.
   for (const char* name : {"zoo.cfg", "myid", "identity", "log", "snapshots", "version-2"}) {
     if (std::filesystem::exists(base + "/" + name, error)) {
       return FirstServer::in_base;
@@ -93,7 +94,7 @@ FirstServer find_first_server(const std::string& base) {
 }
 
 int count_servers(const std::string& base) {
-  // Any of them may have lost its disk: the first configuration that is left lists them all.
+  // Any server may have lost its directory, so use the first zoo.cfg that remains. Each lists all servers.
   int count = 0;
   for (int number = 0; number <= servers_max && count == 0; ++number) {
     const std::string config = (number == 0 ? base : directory_of(base, number)) + "/zoo.cfg";

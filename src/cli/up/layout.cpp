@@ -11,7 +11,7 @@ namespace quorate::cli::up {
 
 namespace {
 
-constexpr int servers_standard = 3;  // The fewest that go on when one fails.
+constexpr int servers_standard = 3;  // The smallest cluster that tolerates a failure.
 constexpr int peer_distance = 2888 - 2181;
 constexpr int election_distance = 1000;
 constexpr int admin_distance = 8080 - 2181;
@@ -20,7 +20,8 @@ std::unexpected<Error> wrong(std::string text) {
   return failure(ErrorCode::invalid, std::move(text));
 }
 
-// Of server 1. The default gives way to the other ports, so that it never makes a layout impossible.
+// Returns server 1's admin port. The default is moved if it would collide with other ports, so only an explicit port
+// can fail.
 Result<int> plan_admin_port(const Wishes& wishes, int peer_port, int count) {
   const auto fits = [&](int port) {
     return port + count - 1 <= UINT16_MAX && std::abs(port - wishes.client_port) >= count &&
@@ -113,7 +114,7 @@ std::string config_text(const Layout& layout, const Place& place) {
       text += fmt::format("server.{}=127.0.0.1:{}:{}{};127.0.0.1:{}\n", each.number, each.peer_port, each.election_port,
                           has_vote ? "" : ":observer", each.client_port);
     }
-    // The ports are those of the command line, whatever the cluster agreed on when it had others.
+    // The ports from the command line override those that the cluster stored in an earlier run.
     text += "reconfigEnabled=true\nreconfigMovesServers=false\n";
     text += layout.secret_file.empty() ? "" : fmt::format("clusterSecretFile={}\n", layout.secret_file);
   }
@@ -121,7 +122,7 @@ std::string config_text(const Layout& layout, const Place& place) {
     text += fmt::format("DigestAuthenticationProvider.superDigest={}\n", layout.super_digest);
   }
   for (std::string_view setting : layout.settings) {
-    constexpr std::string_view java_prefix = "zookeeper.";  // It counts on a command line, and not in a file.
+    constexpr std::string_view java_prefix = "zookeeper.";  // This prefix is valid in --set, but not in zoo.cfg.
     setting.remove_prefix(setting.starts_with(java_prefix) ? java_prefix.size() : 0);
     text += fmt::format("{}\n", setting);
   }

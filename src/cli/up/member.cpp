@@ -15,12 +15,13 @@ namespace quorate::cli::up {
 
 namespace {
 
-constexpr std::int64_t patience_ms = 15'000;  // Of a stop that was asked for; then the process is killed.
+constexpr std::int64_t patience_ms = 15'000;  // How long a server may take to stop before it is killed.
 constexpr std::int64_t probe_ms = 1000;
-constexpr std::int64_t first_probe_ms = 100;  // Until it serves, so that the start is seen as it is.
+// The probe interval while a server is not serving, so that its start shows promptly.
+constexpr std::int64_t first_probe_ms = 100;
 constexpr std::string_view no_leader = "not currently serving requests";
 
-// The last line that a server wrote: why it ended.
+// Returns the last line of a server's log, which usually says why it exited.
 std::string last_words(const std::string& log_path) {
   constexpr std::streamoff tail = 4096;
   std::ifstream file(log_path, std::ios::binary | std::ios::ate);
@@ -44,7 +45,7 @@ Member::Member(const Layout& layout, Place place, Tags tags, net::Poller& poller
       address_(net::resolve("127.0.0.1", place_.client_port).value().front()) {}
 
 Result<void> Member::start() {
-  failure_code_ = static_cast<int>(server::ExitCode::unexpected);  // Unless all goes well.
+  failure_code_ = static_cast<int>(server::ExitCode::unexpected);  // Cleared below on success.
   if (Result<void> restored = restore_files(*layout_, place_); !restored) {
     return restored;
   }
@@ -118,7 +119,7 @@ void Member::stop(MonoTime now) {
     return;
   }
   child_->signal(SIGTERM);
-  child_->signal(SIGCONT);  // A paused process hears nothing.
+  child_->signal(SIGCONT);  // A paused process cannot handle SIGTERM.
   state_ = State::stopping;
   patience_ends_ = after_ms(now, patience_ms);
 }
@@ -215,7 +216,7 @@ std::string Member::state_in_words() const {
     return figures_->role;
   }
   if (!answer_.empty()) {
-    return serves() ? "runs" : "has no leader";  // Its whitelist may keep the figures from us.
+    return serves() ? "runs" : "has no leader";  // Its whitelist may not allow mntr.
   }
   return has_served_ ? "does not answer" : "starting";
 }

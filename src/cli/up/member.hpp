@@ -1,6 +1,6 @@
 #pragma once
 
-// One server of `quorate up`: its process, what was asked of it, and what it says of itself.
+// One server of `quorate up`: its process, the orders given to it, and the status that it reports.
 
 #include <optional>
 #include <string>
@@ -14,39 +14,39 @@
 
 namespace quorate::cli::up {
 
-// What came of an order.
+// The result of an order.
 struct Outcome {
-  enum class Kind { done, refused, ends };  // ends: it is carried out once the process has ended.
+  enum class Kind { done, refused, ends };  // `ends` means that the order completes when the process has exited.
   Kind kind = Kind::done;
   std::string text;
 };
 
 class Member {
  public:
-  // What the poller reports for it.
+  // The poller tags of this server's descriptors.
   struct Tags {
     net::Tag process;
     net::Tag probe;
   };
-  // `layout` outlives it.
+  // `layout` must outlive this object.
   Member(const Layout& layout, Place place, Tags tags, net::Poller& poller);
 
   Result<void> start();
   Outcome obey(Verb verb, MonoTime now);
-  // Stops it cleanly if it runs, and starts it no more.
+  // Asks a running server to stop cleanly, and cancels a pending restart.
   void stop(MonoTime now);
-  // Ends it now.
+  // Kills the server with SIGKILL.
   void kill();
-  // To be called when its process has ended: says how, and starts it again if that was asked for.
+  // Call this when the process has ended. Restarts it if that was requested, and returns a message about what happened.
   std::string take_end();
   void take_probe();
-  // Whatever time brings: the next question, the end of patience.
+  // Sends the next status probe when it is due, and kills a server that takes too long to stop.
   void tick(MonoTime now);
   [[nodiscard]] MonoTime next_tick() const { return next_tick_; }
 
   [[nodiscard]] const Place& place() const { return place_; }
   [[nodiscard]] bool is_running() const { return child_.has_value(); }
-  // It is not running, and nobody asked for that: how a shell would say it ended; 0 otherwise.
+  // Returns the shell-style exit code if the server failed to start or ended unexpectedly, and otherwise 0.
   [[nodiscard]] int failure_code() const { return child_ ? 0 : failure_code_; }
   [[nodiscard]] Row row() const;
 
@@ -56,7 +56,7 @@ class Member {
   Outcome start_again();
   Outcome pause(bool pauses);
   std::string words_for(const Ending& ending);
-  [[nodiscard]] bool serves() const;  // By its newest answer.
+  [[nodiscard]] bool serves() const;  // According to the latest probe.
   [[nodiscard]] std::string state_in_words() const;
 
   const Layout* layout_;
@@ -65,17 +65,17 @@ class Member {
   net::Poller* poller_;
   net::Address address_;
   std::optional<Child> child_;
-  State state_ = State::running;  // Of the process, if there is one.
-  bool restarts_ = false;         // As soon as it has ended.
+  State state_ = State::running;  // Valid only while there is a process.
+  bool restarts_ = false;         // Restart the process as soon as it has ended.
   std::string ended_ = "not started";
   int failure_code_ = 0;
-  MonoTime patience_ends_{};  // While stopping.
+  MonoTime patience_ends_{};  // When a stopping server is killed.
   MonoTime next_tick_{};
   Probe probe_;
   MonoTime asked_{};
-  bool has_served_ = false;         // Since its start.
-  std::string answer_;              // To the newest question that is decided; empty: none.
-  std::optional<Figures> figures_;  // Out of that answer.
+  bool has_served_ = false;         // It has served requests since its last start.
+  std::string answer_;              // The answer to the latest finished probe, or empty.
+  std::optional<Figures> figures_;  // Parsed from answer_.
 };
 
 }  // namespace quorate::cli::up

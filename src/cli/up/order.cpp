@@ -12,7 +12,7 @@ namespace {
 
 constexpr int none = 0;
 
-// The number that a digit names; `none` for what names no server.
+// Returns the server number for a digit key, or `none` for any other key.
 int server_named(char digit) {
   return digit >= '1' && digit - '0' <= servers_max ? digit - '0' : none;
 }
@@ -48,7 +48,7 @@ std::optional<Order> Keys::press(char key) {
     return order;
   }
   const auto* const found = std::ranges::find(verbs, key, &VerbInfo::key);
-  chosen_ = key != '\0' && found != verbs.end() ? found : nullptr;  // Any other key: never mind.
+  chosen_ = key != '\0' && found != verbs.end() ? found : nullptr;  // Any other key cancels the order.
   return std::nullopt;
 }
 

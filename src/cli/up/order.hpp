@@ -1,6 +1,6 @@
 #pragma once
 
-// What can be asked of a running `quorate up`: by a second command, or by two keys.
+// The orders that a running `quorate up` accepts, from its control socket or from the keyboard.
 
 #include <array>
 #include <optional>
@@ -14,7 +14,7 @@ enum class Verb { start, stop, kill, pause, unpause, restart, status };
 struct VerbInfo {
   Verb verb;
   std::string_view name;
-  char key;  // 0: none.
+  char key;  // The keyboard shortcut, or 0 if there is none.
   std::string_view meaning;
 };
 
@@ -30,20 +30,20 @@ inline constexpr std::array<VerbInfo, 7> verbs{{
 
 struct Order {
   Verb verb = Verb::status;
-  int server = 0;  // 0: none, for `status`.
+  int server = 0;  // The server id, or 0 for `status`.
 
   friend bool operator==(const Order&, const Order&) = default;
 };
 
-// "kill 2"; and back. Nothing: it is no order.
+// These convert between an order and its text, such as "kill 2". Parsing returns nothing for invalid text.
 std::optional<Order> parse_order(std::string_view text);
 std::string describe(const Order& order);
 
-// Two keys make an order: the verb's and the server's number.
+// Builds an order from two key presses: the verb's key, and then the server's number.
 class Keys {
  public:
   std::optional<Order> press(char key);
-  // The line under the table: which keys there are, or what the next one decides.
+  // The line below the table. It lists the keys, or asks for the server's number.
   [[nodiscard]] std::string hint() const;
 
  private:

@@ -28,7 +28,7 @@ std::optional<std::string> Probe::end() {
 
 std::optional<std::string> Probe::proceed() {
   if (!stream_) {
-    return std::nullopt;  // A report from before it was dropped.
+    return std::nullopt;  // A stale event for a dropped request.
   }
   if (!has_asked_) {
     if (!stream_->connect_outcome() || stream_->send("mntr").bytes != 4) {

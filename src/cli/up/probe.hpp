@@ -1,6 +1,6 @@
 #pragma once
 
-// Asks a server `mntr`, without waiting for it.
+// Sends `mntr` to a server and reads the answer without blocking.
 
 #include <optional>
 #include <string>
@@ -13,12 +13,13 @@ namespace quorate::cli::up {
 
 class Probe {
  public:
-  // Asks anew; what was under way is dropped.
+  // Starts a new request, and drops any request in progress.
   void ask(const net::Address& server, net::Poller& poller, net::Tag tag);
   void drop() { stream_.reset(); }
   [[nodiscard]] bool is_under_way() const { return stream_.has_value(); }
 
-  // To be called when the poller reports the tag: the whole answer once it is there, empty if there is none.
+  // Call this when the poller reports the tag. Returns nothing until the answer is complete, and an empty string on
+  // failure.
   std::optional<std::string> proceed();
 
  private:

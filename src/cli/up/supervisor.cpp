@@ -14,14 +14,14 @@ namespace {
 constexpr std::uint64_t signal_tag = 1;
 constexpr std::uint64_t keyboard_tag = 2;
 constexpr std::uint64_t control_tag = 3;
-// These and the positions that follow.
+// The first tags of three ranges. The index of the server or caller is added.
 constexpr std::uint64_t process_tags = 100;
 constexpr std::uint64_t probe_tags = 200;
 constexpr std::uint64_t caller_tags = 300;
 constexpr std::size_t callers_max = 16;
 
 void watch(net::Poller& poller, int descriptor, std::uint64_t tag) {
-  // A terminal's other end, a signal's, a socket's: none of them can be refused.
+  // Ignore the result, because epoll supports terminals, signalfds and sockets.
   (void)poller.add(descriptor, net::Interest::input_level, net::Tag{tag});
 }
 
@@ -147,7 +147,7 @@ void Supervisor::take_question(std::size_t position, MonoTime now) {
     return;
   }
   const std::optional<Order> order = parse_order(*question);
-  if (!order || waiting->server != 0) {  // It went away, or is none of ours.
+  if (!order || waiting->server != 0) {  // The caller has disconnected, or sent something invalid.
     waiting.reset();
     return;
   }
@@ -187,7 +187,8 @@ void Supervisor::take_end(Member& member) {
   }
 }
 
-// Servers that were stopped by hand can be started again by hand; where all have failed, nobody is left to ask.
+// The loop ends after a shutdown, or when all servers have failed. It continues if the user has stopped servers one by
+// one, so that they can be started again.
 bool Supervisor::is_over() const {
   return std::ranges::none_of(members_, &Member::is_running) &&
          (is_stopping_ || std::ranges::all_of(members_, [](const Member& each) { return each.failure_code() != 0; }));

@@ -1,6 +1,6 @@
 #pragma once
 
-// The loop of `quorate up`: processes, keys, second commands and signals, one after the other in one thread.
+// The single-threaded event loop of `quorate up`. It handles the server processes, keys, control requests and signals.
 
 #include <optional>
 #include <string>
@@ -18,14 +18,15 @@ namespace quorate::cli::up {
 
 class Supervisor {
  public:
-  // All three outlive it.
+  // All three arguments must outlive this object.
   Supervisor(const Layout& layout, server::Signals& signals, ControlPort& control);
 
-  // Starts all servers, and returns when all were stopped together: 0; or have failed: the code of the first one.
+  // Starts all servers, and runs until the user stops the cluster (returns 0) or all have failed (returns server 1's
+  // exit code).
   int run();
 
  private:
-  // A second command whose answer has to wait until a process has ended.
+  // A control connection. If `server` is not 0, its answer waits until that server's process has ended.
   struct Waiting {
     Caller caller;
     int server = 0;
@@ -51,8 +52,8 @@ class Supervisor {
   Keyboard keyboard_;
   Keys keys_;
   std::vector<Member> members_;
-  std::vector<std::optional<Waiting>> callers_;  // By position, which is in their tags.
-  std::vector<std::string> told_states_;         // Where there is no table.
+  std::vector<std::optional<Waiting>> callers_;  // Indexed by poller tag minus caller_tags.
+  std::vector<std::string> told_states_;         // Each server's last printed state, if no table is shown.
   bool is_stopping_ = false;
 };
 

@@ -13,7 +13,7 @@ template <class Number>
 Number number_of(std::string_view mntr, std::string_view key) {
   const std::string_view text = value_after(mntr, std::string(key) + '\t');
   Number number{};
-  std::from_chars(text.data(), text.data() + text.size(), number);  // What is missing counts as 0.
+  std::from_chars(text.data(), text.data() + text.size(), number);  // A missing value counts as 0.
   return number;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// What is known of each server, as rows for people.
+// The status table of `quorate up`, with one row for each server.
 
 #include <cstdint>
 #include <optional>
@@ -10,24 +10,24 @@
 
 namespace quorate::cli::up {
 
-// Out of a server's answer to `mntr`.
+// The values taken from a server's answer to `mntr`.
 struct Figures {
   std::string role;  // zk_server_state: leader, follower, observer, standalone.
   std::uint64_t term = 0;
   std::int64_t zxid = 0;
-  std::uint64_t clients = 0;  // Without the connection that asked.
+  std::uint64_t clients = 0;  // Excludes the probe's own connection.
   std::uint64_t memory_bytes = 0;
 
   friend bool operator==(const Figures&, const Figures&) = default;
 };
 
-// Nothing if the answer is none of a server that serves.
+// Returns nothing unless the answer comes from a server that is serving requests.
 std::optional<Figures> parse_figures(std::string_view mntr);
 
 struct Row {
   int number = 0;
   std::string state;
-  std::optional<Figures> figures;  // Of a server that serves.
+  std::optional<Figures> figures;  // Set only if the server is serving requests.
   std::string address;             // Where clients connect.
 };
 

@@ -35,7 +35,7 @@ Screen::Screen() : has_table_(is_ours(STDOUT_FILENO)) {}
 
 void Screen::erase_table() {
   if (lines_ > 0) {
-    print(fmt::format("\x1b[{}F\x1b[J", lines_));  // Up to its first line, and clear from there.
+    print(fmt::format("\x1b[{}F\x1b[J", lines_));  // Move up to the table's first line, and clear from there.
   }
   lines_ = 0;
 }
@@ -54,7 +54,7 @@ void Screen::show(const std::string& table) {
   }
   erase_table();
   table_ = table;
-  // A line that wraps would be two to go up.
+  // Truncate long lines, because a wrapped line would make erase_table() move up too few rows.
   const std::size_t width = columns();
   std::string cut;
   for (std::string_view rest = table; !rest.empty(); ++lines_) {
@@ -72,7 +72,7 @@ Keyboard::Keyboard() {
   settings.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   settings.c_cc[VMIN] = 1;
   settings.c_cc[VTIME] = 0;
-  settings.c_cc[VSUSP] = _POSIX_VDISABLE;  // Ctrl-Z would leave the terminal like this.
+  settings.c_cc[VSUSP] = _POSIX_VDISABLE;  // Suspending with Ctrl-Z would leave the terminal without echo.
   (void)::tcsetattr(STDIN_FILENO, TCSANOW, &settings);
 }
 

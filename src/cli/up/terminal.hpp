@@ -1,6 +1,6 @@
 #pragma once
 
-// The terminal, if there is one: lines that stay, a table below them that is drawn anew, and single keys.
+// The terminal interface of `quorate up`: scrolling messages, a redrawn table below them, and single-key input.
 
 #include <optional>
 #include <string>
@@ -8,24 +8,24 @@
 
 namespace quorate::cli::up {
 
-// Standard output. Where it is no terminal, or another program has it at the moment, there is no table.
+// Writes to standard output. The table is shown only if that is a terminal and this process is in the foreground.
 class Screen {
  public:
   Screen();
 
   [[nodiscard]] bool has_table() const { return has_table_; }
-  void say(const std::string& lines);  // Each with its newline.
+  void say(const std::string& lines);  // Prints above the table. Each line must end in a newline.
   void show(const std::string& table);
 
  private:
   void erase_table();
 
   bool has_table_;
-  std::string table_;  // As it stands there.
+  std::string table_;  // The table that is on the screen.
   std::size_t lines_ = 0;
 };
 
-// Standard input, key by key and without echo, for as long as this lives.
+// Reads standard input key by key and without echo. The destructor restores the terminal.
 class Keyboard {
  public:
   Keyboard();
@@ -33,9 +33,9 @@ class Keyboard {
   Keyboard(const Keyboard&) = delete;
   Keyboard& operator=(const Keyboard&) = delete;
 
-  // There is a terminal, and it is ours.
+  // Whether standard input is a terminal with this process in the foreground.
   [[nodiscard]] bool is_there() const { return former_.has_value(); }
-  // What was pressed; nothing: the terminal is gone.
+  // Returns the keys that were pressed, or nothing if the terminal was closed.
   std::optional<std::string> read();
 
  private:

@@ -63,7 +63,8 @@ zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
   return {};
 }
 
-// Neither the history nor a backup's walk gives the three fields about children.
+// Unless `is_live`, pzxid, cversion and num_children are printed as null, because reads of the history or a backup lack
+// them.
 zk::Result<void> print_data(const Arguments& arguments, const zk::Data& data, bool is_live) {
   if (arguments.json) {
     print_line(dump::znode_json(arguments.path, data.bytes, data.is_null)
@@ -75,7 +76,7 @@ zk::Result<void> print_data(const Arguments& arguments, const zk::Data& data, bo
   return write_stdout(for_stdout(data.bytes, Lines::keep) + (needs_line_feed ? "\n" : ""));
 }
 
-// With --data, an event comes with what the znode holds when it is read, which may be newer.
+// With --data, the znode is read after the event arrives, so the data may be newer than the event.
 std::string event_line(zk::Client& client, const Arguments& arguments, const zk::Event& event) {
   const bool has_data = event.type == zk::EventType::created || event.type == zk::EventType::data_changed;
   const zk::Result<zk::Data> data =
@@ -112,7 +113,7 @@ int run_connected(std::string_view name, Arguments& arguments, const Run& comman
   }
   arguments.target = *target;
   zk::Result<void> result = command(*client, arguments);
-  client->close();  // Whoever reads the output can rely on the ephemeral znodes being gone.
+  client->close();  // Close before flushing, so that the ephemeral znodes are gone when the output is read.
   if (result) {
     result = flush_stdout();
   }

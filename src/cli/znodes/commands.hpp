@@ -1,6 +1,6 @@
 #pragma once
 
-// The commands that read and write znodes, without their command lines. docs/znode-commands.md describes their output.
+// Implements the commands that read and write znodes. docs/znode-commands.md describes their output.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,30 +21,31 @@ struct CommandOptions {
   bool json = false;
   bool recursive = false;
   std::int32_t version = zk::any_version;
-  std::string data{};  // "-": standard input.
+  std::string data{};  // "-" means standard input.
   std::optional<std::string> acl{};
   std::optional<std::int64_t> count{};
   std::optional<std::size_t> max_depth{};
-  // create
-  bool ephemeral = false;  // Also of find.
+  // Flags of `create`.
+  bool ephemeral = false;  // Also used by `find`.
   bool sequential = false;
   bool parents = false;
   bool container = false;
   std::optional<std::int64_t> ttl_ms{};
-  // find
+  // Flags of `find`.
   std::optional<std::string> name{};
   std::optional<std::string> contains{};
   std::optional<std::string> owner{};
-  // dump and load
+  // Flags of `dump` and `load`.
   std::string file = "-";
   bool no_acl = false;
   bool raw_acl = false;
   bool keep_stats = false;
   bool overwrite = false;
   bool no_counters = false;
-  std::string destination{};        // Of cp and mv.
-  bool has_large_requests = false;  // The command finds out the server's jute.maxbuffer by itself.
-  // The past. `at`, `from` and `to` are points, as past::parse_point() reads them.
+  std::string destination{};  // The new path for `cp` and `mv`.
+  // Lift the client's request size limit, because the command finds out the server's jute.maxbuffer itself.
+  bool has_large_requests = false;
+  // Flags of the history commands. `at`, `from` and `to` are in the syntax of past::parse_point().
   std::optional<std::string> at{};
   std::optional<std::string> backup{};
   std::optional<std::string> from{};
@@ -66,14 +67,14 @@ using Arguments = CommandOptions;
 class TreeSource;
 
 using Command = zk::Result<void> (*)(zk::Client&, const Arguments&);
-// One that also reads the past, and with --backup needs no server.
+// A command that can also read a past state (--at), or a backup file without a server (--backup).
 using ReadingCommand = zk::Result<void> (*)(const TreeSource&, const Arguments&);
 
 // Checks the path, connects, runs the command, reports a failure on standard error, and returns the exit code.
 [[nodiscard]] int run_command(std::string_view name, Command command, Arguments arguments);
 [[nodiscard]] int run_command(std::string_view name, ReadingCommand command, Arguments arguments);
 
-// commands.cpp
+// Defined in commands.cpp.
 zk::Result<void> run_get(const TreeSource& source, const Arguments& arguments);
 zk::Result<void> run_set(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_create(zk::Client& client, const Arguments& arguments);
@@ -84,13 +85,13 @@ zk::Result<void> run_watch(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_id(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_resolve(zk::Client& client, const Arguments& arguments);
 
-// listings.cpp
+// Defined in listings.cpp.
 zk::Result<void> run_ls(const TreeSource& source, const Arguments& arguments);
 zk::Result<void> run_tree(const TreeSource& source, const Arguments& arguments);
 zk::Result<void> run_find(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_du(zk::Client& client, const Arguments& arguments);
 
-// dump.cpp and load.cpp
+// Defined in dump.cpp and load.cpp.
 zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments);
 zk::Result<void> run_load(zk::Client& client, const Arguments& arguments);
 

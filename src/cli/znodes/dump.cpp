@@ -16,7 +16,8 @@ namespace quorate::cli::znodes {
 
 namespace {
 
-// KE-801. Where cversion is only an upper bound, a high one wastes much of what is left of the 31 bits.
+// Returns the sequence counter to store in the dump (KE-801). If the server gives no exact counters, cversion serves as
+// an upper bound. A high bound gets a warning, because it uses up much of the counter's 31 bits.
 std::int64_t counter_to_dump(const Visited& node, const SourceServer& server) {
   if (server.has_exact_counters) {
     return history::counter_of(node.stat);
@@ -36,7 +37,8 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
   bool has_discovery = false;
   bool warns_of_versions = server.serves_clickhouse && !arguments.keep_stats;
   return source.walk(arguments.path, options, [&](const Visited& node) -> zk::Result<void> {
-    // A /keeper that no write created describes the server. A copy would announce extensions that another one lacks.
+    // Skip a built-in /keeper (czxid 0). It lists this server's ClickHouse Keeper extensions, which the destination may
+    // lack.
     const bool is_keeper = node.path == "/keeper";
     if (is_keeper && node.depth == 1 && !node.denied && node.stat.czxid == 0) {
       has_discovery = true;
@@ -79,9 +81,10 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
 }  // namespace
 
 zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) {
-  zk::Result<SourceServer> server = SourceServer{.has_exact_counters = true};  // Only Quorate has a past, or backups.
+  // A past state or a backup always comes from Quorate.
+  zk::Result<SourceServer> server = SourceServer{.has_exact_counters = true};
   if (zk::Client* const client = source.live()) {
-    // A move must not miss the last writes because this server lags.
+    // --keep-stats is used for migrations, so sync first in case this server lags behind the last writes.
     if (zk::Result<void> synced = arguments.keep_stats ? client->sync("/") : zk::Result<void>(); !synced) {
       return synced;
     }
@@ -91,7 +94,7 @@ zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) 
     return std::unexpected(server.error());
   }
   std::optional<ProgressLine> progress;
-  if (!stdout_is_terminal()) {  // There the dump itself shows it, and its last line is not finished.
+  if (!stdout_is_terminal()) {  // On a terminal, a progress line would overwrite the dump's unfinished last line.
     progress.emplace("dump");
   }
   const zk::Result<void> walked = write_records(source, *server, arguments);

@@ -1,5 +1,4 @@
-// ls, tree, find and du. Like their namesakes for files, they report a znode that they may not read, go on, and fail at
-// the end.
+// ls, tree, find and du. Like the Unix commands, they report each unreadable znode, continue, and fail at the end.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -164,7 +163,8 @@ zk::Result<void> run_du(zk::Client& client, const Arguments& arguments) {
     std::int64_t bytes = 0;
     std::int64_t znodes = 0;
   };
-  std::vector<Usage> open;  // The subtrees to be printed that contain the znode visited last, outermost first.
+  // The last visited znode and its ancestors, outermost first, as far as they are within --max-depth.
+  std::vector<Usage> open;
   std::vector<JsonWriter> documents;
   const auto close_to = [&](std::size_t depth) {
     for (; open.size() > depth; open.pop_back()) {

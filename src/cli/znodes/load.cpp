@@ -83,7 +83,7 @@ void print_load_counts(std::string_view command, const std::string& path, bool a
 
 zk::Result<void> run_load(zk::Client& client, const Arguments& arguments) {
   std::optional<ProgressLine> progress;
-  if (arguments.file != "-" || ::isatty(STDIN_FILENO) == 0) {  // It would overwrite what is being typed.
+  if (arguments.file != "-" || ::isatty(STDIN_FILENO) == 0) {  // A progress line would overwrite typed input.
     progress.emplace("load");
   }
   OperationRunner runner(client, "load");
@@ -95,11 +95,13 @@ zk::Result<void> run_load(zk::Client& client, const Arguments& arguments) {
   zk::Result<dump::DumpImages> images =
       result ? read_dump(arguments, request_bytes_max) : std::unexpected(result.error());
   if (!images || images->znodes.empty()) {
-    images ? print_load_counts("load", arguments.path, arguments.json, {}, images->skipped_ephemerals) : void();
+    if (images) {
+      print_load_counts("load", arguments.path, arguments.json, {}, images->skipped_ephemerals);
+    }
     return outcome_of(images);
   }
   subtree::Import import(runner.context(), std::move(images->znodes), load_options_of(arguments));
-  result = prepare();  // Reading may have taken long.
+  result = prepare();  // Prepare again, because reading the dump may have taken a long time.
   result = result ? runner.run<void>([&import](auto done) { import.prepare(std::move(done)); }) : result;
   result = result ? runner.run<void>([&import](auto done) { import.write(std::move(done)); }) : result;
   if (result) {

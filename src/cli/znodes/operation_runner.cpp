@@ -19,7 +19,7 @@ std::atomic<int> deferred_signal{0};
 
 }  // namespace
 
-// Delays the signals that would end the process until it is destroyed. The second one of a kind is not delayed.
+// Defers SIGINT, SIGTERM and SIGHUP until this object is destroyed. A repeated signal takes effect at once.
 class OperationRunner::DeferredSignals {
  public:
   DeferredSignals() {
@@ -37,7 +37,7 @@ class OperationRunner::DeferredSignals {
       (void)::sigaction(number, &former, nullptr);
     }
     if (deferred_signal != 0) {
-      (void)::kill(::getpid(), deferred_signal);  // This thread may block it.
+      (void)::kill(::getpid(), deferred_signal);  // Not raise(), because this thread may have the signal blocked.
     }
   }
   DeferredSignals(const DeferredSignals&) = delete;
@@ -77,7 +77,7 @@ bool OperationRunner::is_interrupted() const {
   return deferred_signal != 0;
 }
 
-// Logging in blocks, which the I/O thread must not.
+// The login runs on the callback thread, because it blocks and the I/O thread must not block.
 void OperationRunner::before_grants(bool may_log_in, zk::Callback<zk::Acl> done) {
   if (!signals_) {
     signals_ = std::make_unique<DeferredSignals>();
@@ -93,19 +93,21 @@ void OperationRunner::before_grants(bool may_log_in, zk::Callback<zk::Acl> done)
   });
 }
 
-// The login dies with this process, so its entry grants nothing even if it is left behind.
+// Logs in with a random password, and returns the ACL entries for that login. Only this process knows the password, so
+// an entry that is left behind is harmless.
 zk::Result<zk::Acl> OperationRunner::add_random_login() {
   const std::string secret = fmt::format("quorate-load:{:016x}{:016x}", host::true_random(), host::true_random());
   zk::Options options = runner_.runtime().options();
   options.credentials.push_back({.scheme = "digest", .secret = secret});
-  // A server without the digest scheme ends the session that tries it, so another session goes first.
+  // Try the login in a separate session first, because a server without the digest scheme would close the session.
   if (const zk::Result<zk::Client> other = zk::Client::connect(options); !other) {
     return other.error().code == zk::Code::auth_failed ? zk::Result<zk::Acl>() : std::unexpected(other.error());
   }
   if (const zk::Result<void> added = client_.add_auth(options.credentials.back()); !added) {
     return std::unexpected(added.error());
   }
-  zk::Acl entries;  // Servers do not tell their DigestAuthenticationProvider.digestAlg.
+  // One entry per algorithm, because servers do not report their DigestAuthenticationProvider.digestAlg.
+  zk::Acl entries;
   for (const char* algorithm : {"SHA1", "SHA-256", "SHA3-256", "SHA-512", "SHA-384", "SHA3-512", "SHA3-384", "MD5"}) {
     if (replica::is_digest_algorithm(algorithm)) {
       entries.push_back({.scheme = "digest", .id = replica::digest_id(secret, algorithm)});

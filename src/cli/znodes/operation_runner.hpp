@@ -17,20 +17,21 @@ using subtree::outcome_of;
 // their warnings, and adds the command line's advice to their errors.
 class OperationRunner final : private subtree::Host {
  public:
-  // `command` is a literal. Without `may_raise_level`, the cluster's feature level stays as it is.
+  // `command` must outlive this object. Unless `may_raise_level` is set, the cluster's feature level is never raised.
   OperationRunner(zk::Client& client, std::string_view command, bool may_raise_level = true);
   ~OperationRunner() override;
   OperationRunner(const OperationRunner&) = delete;
   OperationRunner& operator=(const OperationRunner&) = delete;
 
-  // For making a machine. Only run() may use it further.
+  // The context for constructing a state machine. Requests on it may be made only inside run().
   [[nodiscard]] subtree::Context& context() { return runner_.context(); }
-  // For the calls of subtree_api, whose errors get no advice.
+  // The underlying runner, for the functions of subtree_api. No advice is added to their errors.
   [[nodiscard]] subtree_api::Runner& runner() { return runner_; }
-  // It is called on the I/O thread.
+  // The listener is called on the I/O thread.
   void set_move_listener(std::function<void(const subtree::MoveState&)> listener) { on_move_ = std::move(listener); }
 
-  // Calls `start` on the I/O thread, and waits for its callback. The machine may then be looked at or destroyed.
+  // Calls `start` on the I/O thread, and waits for its callback. Afterwards the state machine may be inspected or
+  // destroyed.
   template <class T>
   [[nodiscard]] zk::Result<T> run(const std::function<void(zk::Callback<T>)>& start) {
     zk::Result<T> result = runner_.run<T>(start);
@@ -60,8 +61,8 @@ class OperationRunner final : private subtree::Host {
   zk::Client& client_;
   const std::string_view command_;
   std::function<void(const subtree::MoveState&)> on_move_;
-  std::unique_ptr<DeferredSignals> signals_;  // While ACLs may have a temporary entry.
-  subtree_api::Runner runner_;                // Last: its machines call the rest.
+  std::unique_ptr<DeferredSignals> signals_;  // Set while ACLs may contain a temporary entry.
+  subtree_api::Runner runner_;                // Declared last, because its state machines use the other members.
 };
 
 }  // namespace quorate::cli::znodes

@@ -14,8 +14,8 @@
 namespace quorate::cli::znodes {
 namespace {
 
-// The first answer to `srvr` that names a version, or nothing. The znodes cannot identify ZooKeeper, because a Keeper
-// that was converted from it has /zookeeper too.
+// Returns the first answer to `srvr` that names a version, or an empty string. The znodes alone cannot identify
+// ZooKeeper, because a ClickHouse Keeper with converted data has /zookeeper too.
 std::string version_report_of(const ClusterTarget& target) {
   const auto tls = client::TlsConnector::open(target.client_options().tls);
   if (!tls) {
@@ -46,7 +46,7 @@ zk::Result<SourceServer> identify_source(zk::Client& client, const ClusterTarget
     return std::unexpected(facts.error());
   }
   const std::optional<zk::Stat> keeper = client.exists("/keeper").value_or(std::nullopt);
-  const bool has_discovery = keeper && keeper->czxid == 0;  // No write has created it.
+  const bool has_discovery = keeper && keeper->czxid == 0;  // A czxid of 0 marks a built-in znode.
   if (facts->has_counters || has_discovery) {
     return SourceServer{.has_exact_counters = facts->has_counters, .serves_clickhouse = has_discovery};
   }

@@ -8,7 +8,7 @@ namespace quorate::cli::znodes {
 
 // What a dump has to know about the server that it reads (KE-801).
 struct SourceServer {
-  // It has shown that it is Quorate or ZooKeeper, whose sequence counters follow from a Stat.
+  // The server is known to be Quorate or ZooKeeper, whose sequence counters can be computed from a Stat.
   bool has_exact_counters = false;
   bool serves_clickhouse = false;  // It is ClickHouse Keeper, or offers Keeper's extensions.
 };

@@ -23,7 +23,8 @@ using subtree_api::Visitor;
 [[nodiscard]] zk::Result<void> walk(zk::Client& client, const std::string& root, const WalkOptions& options,
                                     const Visitor& visit);
 
-// `root` and all paths below it, parents first. Errors: those of walk(), and no_auth for any znode.
+// Returns `root` and all paths below it, parents first. Errors: those of walk(), and no_auth if any znode is
+// unreadable.
 [[nodiscard]] zk::Result<std::vector<std::string>> subtree_paths(zk::Client& client, const std::string& root);
 
 // The error for a create of `path` that failed with no_node. It names the first ancestor that is missing, and `remedy`.
@@ -37,7 +38,7 @@ using subtree_api::Visitor;
 [[nodiscard]] zk::Result<zk::Stat> set_subtree_acl(zk::Client& client, const std::string& root, const zk::Acl& acl,
                                                    std::int32_t version);
 
-// As zk::Client::exists(), but a missing znode is the error no_node.
+// Like zk::Client::exists(), but fails with no_node if the znode is missing.
 [[nodiscard]] zk::Result<zk::Stat> stat_of(zk::Client& client, const std::string& path,
                                            const zk::Watcher& watcher = {});
 

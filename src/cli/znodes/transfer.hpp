@@ -1,6 +1,6 @@
 #pragma once
 
-// What load and cp share.
+// Output that `load` and `cp` share.
 
 #include <cstddef>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace quorate::cli::znodes {
 
-// As JSON; without --json, only a note about skipped ephemerals.
+// Prints the counts as JSON. Without `as_json`, it only reports skipped ephemeral znodes.
 void print_load_counts(std::string_view command, const std::string& path, bool as_json,
                        const subtree::Import::Counts& counts, std::size_t skipped_ephemerals);
 

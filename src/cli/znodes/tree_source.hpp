@@ -15,9 +15,10 @@ class TreeSource {
   // `client` is null only with --backup.
   TreeSource(zk::Client* client, const Arguments& arguments) : client_(client), arguments_(arguments) {}
 
-  // Null unless it is the live tree.
+  // Returns the client if the source is the live tree, and otherwise null.
   [[nodiscard]] zk::Client* live() const { return arguments_.at || arguments_.backup ? nullptr : client_; }
-  // As znodes::walk(). A tree that is not live is one consistent state, and is held in memory. Its stats have no pzxid.
+  // Like znodes::walk(). A past or backup tree is one consistent state that is held in memory, and its stats have no
+  // pzxid.
   [[nodiscard]] zk::Result<void> walk(const std::string& root, const WalkOptions& options, const Visitor& visit) const;
 
  private:
@@ -25,12 +26,12 @@ class TreeSource {
   const Arguments& arguments_;
 };
 
-// These three return an empty subtree if there is no `root`.
+// The next three functions return an empty subtree if `root` does not exist.
 
 // Errors: those of walk(), and no_auth for a znode whose data or children are wanted and cannot be read.
 [[nodiscard]] zk::Result<history::Subtree> read_live_subtree(zk::Client& client, const std::string& root,
                                                              const WalkOptions& options);
-// H-502. Errors: the same, and those of past::HistoryReader.
+// Reads the subtree as it was at `point` (H-502). Errors: those of read_live_subtree() and past::HistoryReader.
 [[nodiscard]] zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const std::string& root,
                                                              const WalkOptions& options, const std::string& point);
 // Errors: system_error if the file cannot be read or is damaged.
