@@ -26,7 +26,7 @@ std::optional<std::string> from_base64(std::string_view text) {
     return std::nullopt;
   }
   bytes.resize(bytes.size() - (text.ends_with("==") ? 2U : text.ends_with('=') ? 1U : 0U));
-  // OpenSSL skips blanks and accepts padding anywhere.
+  // Encode again to reject non-canonical input, because OpenSSL skips blanks and accepts padding anywhere.
   return to_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 

@@ -10,7 +10,7 @@ namespace quorate::dump {
 
 [[nodiscard]] std::string to_base64(std::string_view bytes);
 
-// nullopt unless `text` is exactly what to_base64() writes for some bytes.
+// Returns nothing unless `text` is canonical base64, exactly as to_base64() writes it.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace quorate::dump

@@ -46,7 +46,7 @@ zk::Result<void> read_dumped_acl(const nlohmann::json& value, zk::Acl& acl) {
   return {};
 }
 
-// Removes the stat's keys from the record. A version that has wrapped is negative, but never -1.
+// Reads the stat's keys and removes them from the record. A version that has wrapped around is negative, but never -1.
 zk::Result<DumpedStat> take_dumped_stat(nlohmann::json& record) {
   bool is_valid = true;
   const auto take = [&](const char* key, std::int64_t lowest, std::int64_t highest) {
@@ -68,7 +68,8 @@ zk::Result<DumpedStat> take_dumped_stat(nlohmann::json& record) {
   return stat;
 }
 
-// The number in the name of one of ClickHouse's sequential znodes. Other names may end in a hash or a time.
+// Returns the sequence number if `path` is one of ClickHouse's sequential znodes. Only known prefixes count, because
+// the digits at the end of other names may be a hash or a time.
 std::optional<std::int64_t> clickhouse_number_of(std::string_view path) {
   constexpr auto prefixes = std::to_array<std::string_view>({"log-", "queue-", "block-", "query-", "csn-"});
   const std::string_view name = tree::name_of(path);
@@ -109,7 +110,7 @@ zk::Result<void> read_dumped_member(const std::string& key, nlohmann::json& valu
   return {};
 }
 
-// `is_ephemeral` has the znodes that came before.
+// `is_ephemeral` maps the path of each earlier record to whether that znode is ephemeral.
 zk::Result<DumpedZnode> read_dumped_znode(nlohmann::json& record,
                                           const std::map<std::string, bool, std::less<>>& is_ephemeral) {
   if (!record.is_object() || !record.contains("path")) {
@@ -150,10 +151,10 @@ zk::Result<DumpedZnode> read_dumped_znode(nlohmann::json& record,
   return znode;
 }
 
-// Feeds the JSON parser, and takes each record away from it as soon as it is complete.
+// Streams the input into the JSON parser. Each complete record is converted and then dropped from the JSON document.
 class DumpParser : private std::streambuf {
  public:
-  // The record of a request has six times its size if every byte is escaped.
+  // A record may be 8 times as large as a request, because JSON escaping can turn each byte into six.
   DumpParser(const TextSource& source, std::size_t request_bytes_max)
       : source_(source), record_bytes_max_(8 * std::max<std::size_t>(request_bytes_max, 1U << 20)) {}
 
@@ -182,9 +183,10 @@ class DumpParser : private std::streambuf {
 
  private:
   using Event = nlohmann::json::parse_event_t;
-  // A record of a request of 1 MiB has fewer ACL entries than this.
+  // The limit on JSON values in one record. It exceeds the number of ACL entries that fit into a 1 MiB request.
   static constexpr std::size_t record_values_max = 100'000;
-  // With a callback, the parser takes quadratic time for a list of objects that it keeps.
+  // The limit on JSON values outside the records. It is low because parsing with a callback takes quadratic time for a
+  // list of objects that are kept.
   static constexpr std::size_t other_values_max = 1000;
   static constexpr int nesting_max = 16;
 
@@ -251,7 +253,7 @@ class DumpParser : private std::streambuf {
 
   void stop_in_record(std::string_view why) { stop(fmt::format("znode {} of the input: {}", dumped_.size() + 1, why)); }
 
-  // The parser has no way to be stopped, so its input ends here.
+  // Records the first error and cuts off the input, because the JSON parser cannot be stopped in any other way.
   void stop(std::string_view why) {
     failure_ = failure_.value_or(invalid_dump(why).error());
     setg(nullptr, nullptr, nullptr);
@@ -260,8 +262,8 @@ class DumpParser : private std::streambuf {
   const TextSource& source_;
   const std::size_t record_bytes_max_;
   std::string piece_;
-  std::string key_;  // Of the document's member that is being read.
-  // What the parser holds of the present record, and of the document's other members.
+  std::string key_;  // The top-level key that is being read.
+  // The bytes and values that the parser holds for the current record, and for the other top-level keys.
   std::size_t bytes_held_ = 0;
   std::size_t record_values_ = 0;
   std::size_t other_bytes_ = 0;
@@ -309,13 +311,13 @@ zk::Result<std::vector<DumpedZnode>> parse_dump(const TextSource& source, std::s
 void derive_counters(std::vector<DumpedZnode>& dumped) {
   constexpr std::size_t digits = 10;
   std::unordered_map<std::string_view, std::pair<std::int64_t, std::int64_t>>
-      children;  // Their count, and the next number.
+      children;  // By parent path: the number of children, and the next sequence number.
   for (const DumpedZnode& znode : dumped) {
     const std::string_view path = znode.path;
     if (path != "/") {
       auto& [count, next] = children[tree::parent_of(path)];
       ++count;
-      if (znode.stat) {  // Its dump has counters, which are too low only if a cversion has wrapped (KE-802).
+      if (znode.stat) {  // A dump with stats has counters, which are too low only if a cversion has wrapped (KE-802).
         next = std::max(next, clickhouse_number_of(path).value_or(0) + 1);
       } else if (history::looks_sequential(path)) {
         next = std::max(next, parse_number<std::int64_t>(path.substr(path.size() - digits)).value_or(0) + 1);

@@ -16,7 +16,7 @@
 
 namespace quorate::dump {
 
-// What `dump --keep-stats` adds to each znode.
+// The fields that `dump --keep-stats` adds to each znode.
 struct DumpedStat {
   std::int32_t version = 0;
   std::int64_t czxid = 0;
@@ -30,11 +30,12 @@ struct DumpedZnode {
   std::string path{};  // Relative to the root of the dump, which is "/".
   std::string data{};
   bool is_null = false;
-  zk::Acl acl{};  // Empty: the dump has none.
+  zk::Acl acl{};  // Empty if the dump has no ACL for this znode.
   bool is_ephemeral = false;
   bool is_container = false;
   std::int64_t ttl_ms = 0;
-  // At least the number of its next sequential child, which has 64 bits on ClickHouse Keeper. 0: the dump has none.
+  // The sequence number of the next sequential child, or an upper bound of it. It is 0 if the dump has none. The type
+  // has 64 bits because ClickHouse Keeper's counters do.
   std::int64_t counter = 0;
   std::optional<DumpedStat> stat{};
 
@@ -49,17 +50,17 @@ inline constexpr std::string_view dump_trailer = "]}";
 // Returns the next piece of a text, or an empty one at its end.
 using TextSource = std::function<Result<std::string>()>;
 
-// Stops at the first thing that is wrong, and holds no more of the text than one record. The result starts with the
-// root, and every other znode comes after its parent. Errors: bad_arguments, and system_error if `source` cannot read.
-// A record may have 8 MiB of text, or more if the server's `request_bytes_max` is above its default.
+// Parses a dump, holding only one record's text in memory at a time, and stops at the first error. The result starts
+// with the root, and every other znode comes after its parent. A record may have 8 MiB of text, or more if the server's
+// `request_bytes_max` is above its default. Errors: bad_arguments, and system_error if `source` cannot read.
 [[nodiscard]] zk::Result<std::vector<DumpedZnode>> parse_dump(const TextSource& source,
                                                               std::size_t request_bytes_max = 0);
 
-// Raises the counters to what the children show. A counter has counted every child in the dump, the ephemeral ones too.
-// Earlier releases wrote no counters, but the names of sequential children still show how far one had come.
+// Raises each sequence counter to at least the number of children, including ephemeral ones, and above the highest
+// number in a sequential child's name. This recovers the counters of dumps from earlier releases, which stored none.
 void derive_counters(std::vector<DumpedZnode>& dumped);
 
-// What to do about a counter that is only an upper bound, and too high.
+// The advice to print when a dumped counter is only an upper bound and is too high.
 inline constexpr std::string_view exact_counter_advice =
     "`quorate create -s -e ZNODE/probe-` on the source prints the exact number; put it into the dump as that znode's "
     "counter";

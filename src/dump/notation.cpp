@@ -97,12 +97,12 @@ zk::Result<zk::Acl> parse_acl(std::string_view entries_with_commas) {
 }
 
 zk::Result<void> check_digest_id(const zk::AclEntry& entry) {
-  // Those of MD5, SHA-1, SHA-2 and SHA-3.
+  // The digest sizes of MD5, SHA-1, SHA-2 and SHA-3.
   constexpr std::array<std::size_t, 6> hash_bytes{16, 20, 28, 32, 48, 64};
   const std::size_t colon = entry.id.find(':');
   const std::string hash = entry.id.substr(colon + 1);
   const std::optional<std::string> bytes = from_base64(hash);
-  // A password of 64 hexadecimal digits is valid base64 of the right length.
+  // Reject hexadecimal text, because a password of 64 hex digits would pass as base64 of a valid length.
   const bool is_hexadecimal = hash.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
   if (entry.scheme != "digest" || (bytes && std::ranges::count(hash_bytes, bytes->size()) > 0 && !is_hexadecimal)) {
     return {};
