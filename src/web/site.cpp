@@ -57,8 +57,8 @@ bool is_from_browser(const net::http::Request& request) {
       (agent.starts_with("Mozilla/") && !agent.contains("PowerShell/"))) {
     return true;
   }
-  // Over plain HTTP a browser sends no Sec-Fetch headers, and a page may have replaced the User-Agent. Node.js sends a
-  // language too, but with Sec-Fetch-Mode alone, which a page cannot set.
+  // Over plain HTTP a browser sends no Sec-Fetch headers, and a page may have replaced the User-Agent, so fall back to
+  // Accept-Language. Node.js sends that too, but is recognized by Sec-Fetch-Mode, which a page cannot set.
   return request.header("accept-language") && !request.header("sec-fetch-mode");
 }
 
@@ -71,7 +71,7 @@ bool is_same_origin_json(const net::http::Request& request) {
   if (!origin) {
     return true;
   }
-  // The scheme may differ, behind a proxy that terminates TLS.
+  // Ignore the scheme, because it differs behind a proxy that terminates TLS.
   const std::size_t scheme = origin->find("://");
   return scheme != std::string_view::npos &&
          lower(origin->substr(scheme + 3)) == lower(request.header("host").value_or(""));
