@@ -31,11 +31,11 @@ zk::Result<void> create_parents(zk::Client& client, const std::string& path) {
     if (created || created.error().code == zk::Code::node_exists) {
       continue;
     }
-    // Servers check the permission to create before they look whether the znode exists.
+    // After no_auth the parent may still exist, because servers check the create permission first.
     if (created.error().code != zk::Code::no_auth) {
       return outcome_of(created);
     }
-    // ZooKeeper 3.9 refuses exists only for a znode that is there.
+    // no_auth from exists() also proves existence, because ZooKeeper 3.9 returns it only for an existing znode.
     const auto found = client.exists(parent);
     if (found ? !found->has_value() : found.error().code != zk::Code::no_auth) {
       return outcome_of(created);

@@ -25,18 +25,18 @@ using Visitor = std::function<zk::Result<void>(const subtree::Visited&)>;
 // Creates the missing ancestors of `path`, empty and with the client's default ACL.
 [[nodiscard]] zk::Result<void> create_parents(zk::Client& client, const std::string& path);
 
-// Runs a subtree::Removal, and returns how many znodes it deleted. An error's message has that number too, and
-// so has `deleted`, unless it is null.
+// Runs a subtree::Removal, and returns how many znodes it deleted. On failure, the error message includes the count. If
+// `deleted` is not null, it receives the count in both cases.
 [[nodiscard]] zk::Result<std::size_t> remove_subtree(Runner& runner, subtree::RemovalOptions options,
                                                      std::size_t* deleted = nullptr);
 
-// The subtree is empty if there is no `root`. Errors: those of walk(); no_auth for a znode whose data or children are
-// wanted and cannot be read; limit_reached beyond `bytes_max` of memory.
+// Reads the current subtree into memory. The result is empty if `root` does not exist. Errors: those of walk(); no_auth
+// if requested data or children cannot be read; limit_reached if it needs more than `bytes_max` bytes.
 [[nodiscard]] zk::Result<history::Subtree> read_live(Runner& runner, const std::string& root,
                                                      const subtree::WalkOptions& options, std::size_t bytes_max);
 
-// Takes a result of read_live() back to the zxid `then`, which preceded that call (H-502). It may then have znodes
-// beyond `options.max_depth`. Errors: those of HistoryPages::read().
+// Rolls `live`, a result of read_live(), back to the zxid `then`, which must be older than that read (H-502). The
+// result may contain znodes deeper than `options.max_depth`. Errors: those of HistoryPages::read().
 [[nodiscard]] zk::Result<void> rewind(history::Subtree& live, const std::string& root,
                                       const subtree::WalkOptions& options, std::int64_t then, HistoryPages& pages,
                                       std::size_t bytes_max);

@@ -14,7 +14,7 @@ namespace {
 
 using PageState = zk::ChangePage::State;
 
-// `call` must be harmless to repeat.
+// Retries `call` after transient errors, so it must be idempotent.
 template <class Call>
 auto with_repeats(const Call& call) {
   constexpr int attempts_max = 5;
@@ -42,7 +42,7 @@ zk::Result<zk::ChangePage> HistoryPages::ask(zk::Client& client, const std::stri
 }
 
 void HistoryPages::connect_to_others() {
-  constexpr zk::Duration patience{2000};  // One of them may be down.
+  constexpr zk::Duration patience{2000};  // A short connect timeout, because a server may be down.
   others_.emplace();
   const zk::Options& own = client::Runtime::of(client_)->options();
   const std::string hosts = own.servers.substr(0, own.servers.find('/'));

@@ -14,31 +14,31 @@
 
 namespace quorate::subtree_api {
 
-// Reads a cluster's history for a thread that waits. What the client's server lacks, it looks for on the other servers
-// of the client's options (H-402), and it repeats a request that fails for a passing reason.
+// Reads a cluster's history with blocking calls. If the client's server lacks some changes, it asks the other servers
+// in the connection string (H-402). Requests are retried after transient errors.
 //
 // Errors of all calls: unimplemented (no server keeps history), history_gap (the cluster was replaced meanwhile), and
 // those of the client.
 class HistoryPages {
  public:
-  // Words the error for a page that no server keeps.
+  // Builds the error for a page that no server has kept.
   using GapError = zk::Error (*)(const zk::ChangePage& page);
 
-  // `on_changes` is told how many changes each page of source() has.
+  // `on_changes` is called with the number of changes in each page that is read through source().
   HistoryPages(zk::Client& client, GapError gap_error, std::function<void(std::size_t)> on_changes = {})
       : client_(client), gap_error_(gap_error), on_changes_(std::move(on_changes)) {}
 
-  // The page is not_kept only if it is so on all servers, and then it names the nearest end of the gap.
+  // Returns a not_kept page only if no server has the changes. The page then names the nearest end of the gap.
   [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query);
-  // The present includes all that was acknowledged before the call. Errors: history_gap for a time that is not kept,
-  // bad_arguments for a zxid that the cluster has not reached.
+  // Returns the zxid at `moment`. The default moment, now, includes every write acknowledged before the call. Errors:
+  // history_gap for a time that the history does not cover, bad_arguments for a zxid that the cluster has not reached.
   [[nodiscard]] zk::Result<std::int64_t> zxid_of(const zk::Moment& moment);
-  // As history::read_changes().
+  // Runs history::read_changes() on the pages of source().
   [[nodiscard]] zk::Result<void> read(const std::string& path, const zk::ChangeQuery& how, history::Range range,
                                       std::size_t bytes_max, history::NetChanges& into);
-  // page(), for the pure code that reads on by itself. It refers to this object.
+  // Returns page() as a callback for the algorithms in src/history. This object must outlive the callback.
   [[nodiscard]] history::PageSource source();
-  // Replaces a history_gap of that code with the error for the page that has caused it.
+  // If `result` is a history_gap error from reading source(), replaces it with the GapError of the missing page.
   [[nodiscard]] zk::Result<void> with_last_gap(zk::Result<void> result) const;
 
  private:
@@ -49,7 +49,7 @@ class HistoryPages {
   zk::Client& client_;
   const GapError gap_error_;
   const std::function<void(std::size_t)> on_changes_;
-  std::optional<std::vector<zk::Client>> others_;  // Opened when they are first needed.
+  std::optional<std::vector<zk::Client>> others_;  // Sessions with the other servers, opened on first use.
   std::string cluster_id_;
   std::optional<zk::Error> last_gap_;
 };

@@ -11,7 +11,7 @@
 namespace quorate::zk {
 namespace {
 
-// Walks and deletes have no warnings, and a library shows no progress.
+// A host that prints nothing. Walks and deletes produce no warnings, and the library shows no progress.
 class SilentHost final : public subtree::Host {
   void warn(const std::string& /*message*/) override {}
 };
@@ -34,7 +34,8 @@ std::size_t depth_of(std::string_view path) {
   return path == "/" ? 0 : static_cast<std::size_t>(std::ranges::count(path, '/'));
 }
 
-// The images come from a walk or from the history, and must look alike.
+// Builds the public result. It clears the fields that depend on whether an image came from the live tree or the
+// history.
 PastSubtree as_past_subtree(history::Subtree& images, std::string_view root, std::int64_t zxid,
                             const PastOptions& options) {
   PastSubtree past{.zxid = zxid};
@@ -55,7 +56,8 @@ PastSubtree as_past_subtree(history::Subtree& images, std::string_view root, std
 
 Result<Created> create_with_parents(Client& client, std::string_view path, std::string_view data,
                                     const CreateOptions& how) {
-  // An ancestor may be deleted between two steps, as an empty container is. A missing chroot gives no_node for good.
+  // Retry, because an ancestor such as an empty container may be deleted between the steps. Limit the attempts, because
+  // a missing chroot always gives no_node.
   constexpr int attempts_max = 4;
   Result<Created> created = client.create(path, data, how);
   for (int attempt = 0; attempt < attempts_max && subtree::code_of(created) == Code::no_node; ++attempt) {
