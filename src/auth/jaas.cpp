@@ -151,7 +151,7 @@ class JaasParser {
     while (!rest_.empty() && error_.empty()) {
       if (static_cast<unsigned char>(rest_[0]) <= ' ') {
         skip(1);
-      } else if (rest_.starts_with(byte_order_mark)) {  // Of a file that was appended to another one.
+      } else if (rest_.starts_with(byte_order_mark)) {  // Concatenated files may have one in the middle.
         skip(byte_order_mark.size());
       } else if (rest_.starts_with("/*")) {
         const std::size_t end = rest_.find("*/", 2);
@@ -203,7 +203,8 @@ class JaasParser {
     reject("a quoted text is not closed");
   }
 
-  // As java.io.StreamTokenizer: C's letters, up to three octal digits, and any other character stands for itself.
+  // Reads an escape as java.io.StreamTokenizer does: a C escape letter, up to three octal digits, or else the character
+  // itself.
   void read_escape() {
     const std::size_t digits_max = rest_[0] <= '3' ? 3 : 2;
     unsigned code = 0;

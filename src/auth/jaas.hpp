@@ -26,11 +26,11 @@ inline constexpr std::size_t jaas_bytes_max = 1U << 20;
 // One login module of a section, with its options.
 struct JaasModule {
   std::string class_name;
-  std::map<std::string, std::string, std::less<>> options;  // Of a repeated option the last value counts.
+  std::map<std::string, std::string, std::less<>> options;  // If an option is repeated, the last value wins.
 
   // The option's value, or an empty text.
   [[nodiscard]] std::string_view option(std::string_view name) const;
-  // Whether the option is `true`, in any case.
+  // Whether the option is `true`, ignoring case.
   [[nodiscard]] bool is_true(std::string_view name) const;
   // Whether this is a Krb5LoginModule, of any vendor.
   [[nodiscard]] bool is_kerberos() const;
@@ -44,7 +44,7 @@ struct JaasSection {
   [[nodiscard]] std::map<std::string, std::string, std::less<>> users() const;
   // The first Kerberos module, or null.
   [[nodiscard]] const JaasModule* kerberos() const;
-  // The first module with a `username` option, or null. Its `password` option goes with it.
+  // The first module with a `username` option, or null. The password is in that module's `password` option.
   [[nodiscard]] const JaasModule* digest_login() const;
 };
 
@@ -64,7 +64,7 @@ using JaasProperties = std::map<std::string, std::string, std::less<>>;
 // `user.home` and `user.name`, from the environment.
 [[nodiscard]] JaasProperties environment_properties();
 
-// Java takes a file: URL wherever it takes the path of a JAAS file or a keytab.
+// Strips the prefix of a file: URL. Java accepts such a URL as the path of a JAAS file or a keytab.
 [[nodiscard]] std::string path_of_url(std::string_view path_or_url);
 
 // Reads and parses a file with environment_properties(). Errors: not_found, io or invalid,

@@ -1,4 +1,4 @@
-// Any text is parsed or refused with a line number, and any text survives as a quoted value.
+// Checks that any text either parses or fails with a line number, and that any text round-trips as a quoted value.
 
 #include <cstddef>
 #include <cstdint>

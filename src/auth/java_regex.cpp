@@ -26,8 +26,8 @@ std::unexpected<Error> pcre_failure(int code) {
   return failure(ErrorCode::invalid, reinterpret_cast<const char*>(text.data()));
 }
 
-// PCRE2's optimisations are off: names are short, and whether a search meets the limit of steps then depends less on
-// the library's version.
+// Turns off PCRE2's optimisations, so that reaching the step limit depends less on the library's version. Speed does
+// not matter, because the texts are short names.
 Result<PcrePtr<pcre2_code>> compile_pcre(const std::string& pattern) {
   constexpr std::uint32_t options =
       PCRE2_UTF | PCRE2_NO_AUTO_POSSESS | PCRE2_NO_START_OPTIMIZE | PCRE2_NO_DOTSTAR_ANCHOR;
@@ -75,10 +75,11 @@ struct JavaRegex::Compiled {
   PcrePtr<pcre2_code> anywhere;
 };
 
-// One attempt after another on the same text, and the groups of the latest.
+// Runs successive searches on one text, and holds the groups of the latest match.
 class JavaRegex::Search {
  public:
-  // The steps are divided among the positions at which a match may start, because PCRE2 counts them for each anew.
+  // The step limit is divided by `starts`, the number of possible start positions, because PCRE2 applies it to each one
+  // separately.
   Search(const pcre2_code& code, std::string_view text, std::size_t starts)
       : code_(code),
         text_(text),
@@ -144,7 +145,7 @@ Result<JavaRegex::Replacement> JavaRegex::parse_replacement(std::string_view tex
     const char sign = text[0];
     text.remove_prefix(1);
     if (sign == '\\' && (text.empty() || is_replacement_digit(text))) {
-      // Java reads sed's \1 as the digit, which would give every user the same name.
+      // Reject a sed-style \1. Java reads it as a literal digit, which would map every user to the same name.
       return failure(ErrorCode::invalid, "a backslash is last or stands before a digit; write $1 for a group");
     }
     if (sign != '$') {

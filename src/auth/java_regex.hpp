@@ -10,17 +10,17 @@
 
 namespace quorate::auth {
 
-// A regular expression with the meaning that Java gives it, run by PCRE2. It gives Java's answer or an error, and never
-// another answer. Copies share the compiled form, and any thread may use them.
+// A Java regular expression, executed by PCRE2. A match either gives the same result as in Java or fails with an error.
+// Copies share the compiled form, and any thread may use them.
 //
-// Errors of matching: invalid, for a text that is longer than text_bytes_max, is not UTF-8, or has a line break or a
-// character beyond U+FFFF, and for a search that takes more than steps_max steps.
+// Matching fails with ErrorCode::invalid if the search takes more than steps_max steps, or if the text is longer than
+// text_bytes_max, is not UTF-8, or contains a line break or a character beyond U+FFFF.
 class JavaRegex {
  public:
   static constexpr std::size_t text_bytes_max = 1024;
   static constexpr unsigned steps_max = 1'000'000;
 
-  // The text that takes the place of a match, with Java's $1, ${name} and backslashes resolved.
+  // A parsed replacement string: literal text, and references to groups such as $1 and ${name}.
   struct Replacement {
     struct Part {
       std::string text;
@@ -30,14 +30,14 @@ class JavaRegex {
     std::vector<Part> parts;
   };
 
-  // Errors: invalid, naming the construct.
+  // Fails with ErrorCode::invalid, naming the invalid or unsupported construct.
   [[nodiscard]] static Result<JavaRegex> compile(std::string_view expression);
-  // Errors: invalid, for what Java would refuse at the first match.
+  // Fails with ErrorCode::invalid for a malformed replacement, which Java would reject only at the first match.
   [[nodiscard]] Result<Replacement> parse_replacement(std::string_view text) const;
 
-  // Whether the whole text matches, as Matcher.matches().
+  // Whether the whole text matches, like Java's Matcher.matches().
   [[nodiscard]] Result<bool> matches(std::string_view text) const;
-  // As Matcher.replaceFirst(), or as replaceAll() if `is_global`.
+  // Works like Java's Matcher.replaceFirst(), or like replaceAll() if `is_global`.
   [[nodiscard]] Result<std::string> replace(std::string_view text, const Replacement& with, bool is_global) const;
 
  private:

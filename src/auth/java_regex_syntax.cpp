@@ -19,7 +19,7 @@ struct RegexCharacter {
   bool is_quoted = false;  // Between \Q and \E.
 };
 
-// `text` is valid UTF-8. Java, too, resolves \Q...\E before it parses anything else.
+// Decodes `text`, which must be valid UTF-8. Like Java, it resolves \Q...\E before anything else is parsed.
 std::vector<RegexCharacter> regex_characters(std::string_view text) {
   std::vector<RegexCharacter> characters;
   bool is_quoted = false;
@@ -49,7 +49,7 @@ std::string pcre_character(char32_t code) {
   return "\\x{" + std::string(digits.data(), end) + "}";
 }
 
-// The name in \p{name} as an item of a PCRE2 class; empty if it is not supported.
+// Translates \p{name} into an item of a PCRE2 character class. Returns an empty string if it is not supported.
 std::string pcre_property(std::string_view name, bool is_negated) {
   constexpr std::string_view posix = " Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space ";
   constexpr std::string_view categories =
@@ -92,7 +92,7 @@ class RegexTranslator {
     bool is_group = false;
     bool is_capture = false;
   };
-  // What a backslash stands for: one character, or else an item of a class.
+  // The meaning of an escape sequence: either one character (`code`), or a character class item such as \d (`item`).
   struct Escaped {
     char32_t code = 0;
     std::string item = {};
@@ -105,7 +105,7 @@ class RegexTranslator {
     at_ = input_.size();
   }
   [[nodiscard]] bool is_at_end() const { return at_ >= input_.size(); }
-  // The character if it can be syntax, otherwise 0.
+  // Returns the upcoming character if it is unquoted ASCII, and so may be a metacharacter. Otherwise returns 0.
   [[nodiscard]] char peek(std::size_t ahead = 0) const {
     const std::size_t at = at_ + ahead;
     return at < input_.size() && !input_[at].is_quoted && input_[at].code < 0x80 ? static_cast<char>(input_[at].code)
@@ -170,7 +170,7 @@ class RegexTranslator {
       }
     }
     const std::string mode = take_run("?+", 1);
-    // Java ends a loop differently after an empty round, and keeps captures from rounds that it has undone.
+    // Java and PCRE2 end a repetition differently after an empty iteration, and Java keeps captures after backtracking.
     if (!piece.is_repeatable || (quantifier != "?" && (piece.may_be_empty || piece.has_inner_capture))) {
       refuse("repeating an assertion, or a group that can be empty or has a capturing group inside, is not supported");
     } else if (mode == "+" && piece.is_group) {
@@ -266,7 +266,7 @@ class RegexTranslator {
     return piece;
   }
 
-  // The flags s and d only concern line breaks.
+  // The flags s and d are ignored, because they affect only line breaks, which the text never contains.
   void read_flags() {
     take("?");
     ignores_case_ |= take_run("isd").contains('i');
@@ -287,7 +287,8 @@ class RegexTranslator {
     }
   }
 
-  // Java's (?i) concerns ASCII letters only. PCRE2's would also take the Kelvin sign for a k.
+  // Returns a range for a character class, with the other case added under (?i). Java folds only ASCII letters, whereas
+  // PCRE2's own (?i) would also match the Kelvin sign for k.
   [[nodiscard]] std::string range(char32_t first, char32_t last) const {
     std::string text = pcre_character(first) + "-" + pcre_character(last);
     for (const char32_t a : {U'a', U'A'}) {
@@ -303,7 +304,8 @@ class RegexTranslator {
     return ignores_case_ ? "[" + range(code, code) + "]" : pcre_character(code);
   }
 
-  // After the opening bracket. PCRE2 has neither nested classes nor &&, so these become alternatives and lookaheads.
+  // Parses a class after its opening bracket. PCRE2 has neither nested classes nor &&, so these become alternatives and
+  // lookaheads.
   std::string character_class() {
     if (is_next_in(":.=") && is_posix_bracket()) {
       refuse("Java has no POSIX classes such as [:alpha:], and reads them as single characters; write \\p{Alpha}");
@@ -323,7 +325,7 @@ class RegexTranslator {
       }
     }
     leave("]");
-    if (is_negated && !is_plain) {  // Java 8 and Java 9 disagree about it.
+    if (is_negated && !is_plain) {  // Java 8 and Java 9 interpret such a class differently.
       refuse("a class that starts with ^ cannot contain && or another class");
     }
     return is_negated ? "(?:(?!" + text + ").)" : "(?:" + conditions + text + ")";
@@ -337,7 +339,7 @@ class RegexTranslator {
     return ahead > 1 && peek(ahead) == peek() && peek(ahead + 1) == ']';
   }
 
-  // The members up to ] or &&. At the start of a class, ] is a member.
+  // Parses a class's members up to ] or &&. A ] at the start of a class is a literal.
   std::string class_union(bool& is_plain, bool is_first) {
     std::string ranges;
     std::string others;
@@ -378,7 +380,7 @@ class RegexTranslator {
     return {.code = is_at_end() ? U'\0' : input_[at_++].code};
   }
 
-  // After a backslash.
+  // Parses the escape sequence after a backslash.
   Escaped escape() {
     if (is_at_end()) {
       refuse("it ends with a backslash");

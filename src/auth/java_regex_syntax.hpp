@@ -1,7 +1,7 @@
 #pragma once
 
-// Translates the syntax of java.util.regex.Pattern into PCRE2's. The two look alike and differ in many details, so
-// nothing is passed through unread: a construct is either written out with Java's meaning or refused.
+// Translates the syntax of java.util.regex.Pattern into PCRE2's. The two differ in many details, so every construct is
+// parsed, and then either rewritten to have Java's meaning or rejected.
 
 #include <cstddef>
 #include <functional>
@@ -16,14 +16,14 @@ namespace quorate::auth {
 inline constexpr std::size_t java_regex_bytes_max = 16U << 10;
 
 struct TranslatedRegex {
-  // For PCRE2_UTF. It has Java's meaning for a text without line breaks and without characters beyond U+FFFF.
+  // Compile this with PCRE2_UTF. It matches as in Java if the text has no line breaks and no characters beyond U+FFFF.
   std::string pattern;
-  std::size_t groups = 0;  // Capturing ones.
+  std::size_t groups = 0;  // The number of capturing groups.
   std::map<std::string, std::size_t, std::less<>> group_numbers;
-  bool has_word_boundary = false;  // Versions of Java disagree about it next to a character that is not ASCII.
+  bool has_word_boundary = false;  // It uses \b or \B, on which Java versions disagree next to non-ASCII characters.
 };
 
-// Errors: invalid, naming the construct, for what Java refuses and for what has no exact counterpart.
+// Fails with ErrorCode::invalid, naming the construct, if Java would reject it or PCRE2 has no exact equivalent.
 [[nodiscard]] Result<TranslatedRegex> translate_java_regex(std::string_view expression);
 
 }  // namespace quorate::auth

@@ -66,7 +66,7 @@ std::string utf16_of(std::string_view password) {
   return out;
 }
 
-// The octets of an EncryptedPrivateKeyInfo; empty unless the JDK's own scheme protects them.
+// Returns the encrypted bytes of an EncryptedPrivateKeyInfo, or an empty string unless it uses the JDK's own algorithm.
 std::string protected_octets_of(std::string_view der) {
   const auto* next = reinterpret_cast<const unsigned char*>(der.data());
   const std::unique_ptr<X509_SIG, decltype(&::X509_SIG_free)> info(
@@ -127,7 +127,8 @@ bool verify_jks(std::string_view bytes, std::string_view password) {
   return sha1_of(utf16_of(password).append("Mighty Aphrodite").append(bytes.substr(0, body))) == bytes.substr(body);
 }
 
-// The octets are a salt, the key masked with a chain of hashes that begins at the salt, and a hash of the key.
+// A protected key has three parts: a salt, the key XORed with a SHA-1 chain that starts from the salt, and a hash of
+// the key.
 Result<std::string> recover_jks_key(std::string_view protected_key, std::string_view password) {
   const std::string octets = protected_octets_of(protected_key);
   if (octets.size() <= 2 * sha1_bytes) {

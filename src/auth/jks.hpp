@@ -7,7 +7,7 @@
 //                for tag 2: one trusted certificate
 //   certificate  type ("X.509"; version 2 only), length, DER
 //
-// Texts have a length of two bytes, other numbers take four. The password is hashed as UTF-16.
+// A string's length field takes two bytes, and all other numbers take four. The password is hashed as UTF-16.
 
 #include <string>
 #include <string_view>

@@ -1,5 +1,5 @@
-// Any bytes are a JKS store or an error, never a crash. Keys are recovered whatever the checksum says, which a fuzzer
-// could not get right.
+// Checks that arbitrary bytes never crash the JKS parser. Keys are recovered without checking the checksum, because a
+// fuzzer cannot produce a valid one.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const auto entries = auth::parse_jks(bytes);
   if (!entries) {
-    ensure(!entries.error().message.empty(), "every error says something");
+    ensure(!entries.error().message.empty(), "every error has a message");
     return 0;
   }
   std::size_t used = 0;

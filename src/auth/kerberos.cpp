@@ -62,7 +62,7 @@ Result<KerberosCredentials> acquire_credentials(std::string principal, gss_cred_
   });
 }
 
-// "TYPE:RESIDUAL", from the places in which the Kerberos library looks, in its order.
+// Returns the replay cache's name as "TYPE:RESIDUAL", using the same lookup order as the Kerberos library.
 std::string replay_cache_name() {
   if (const char* name = std::getenv("KRB5RCACHENAME")) {
     return name;
@@ -95,7 +95,8 @@ std::string default_replay_cache_path() {
          ".rcache2";
 }
 
-// Empty if the file can be written or created. The library insists on owning a file with the default name.
+// Returns an empty string if the file can be written or created. The Kerberos library requires the default file to be
+// owned by this user (`must_be_own`).
 std::string why_cache_is_unwritable(const std::string& path, bool must_be_own) {
   struct stat status{};
   const bool exists = ::lstat(path.c_str(), &status) == 0;
@@ -129,7 +130,8 @@ Result<KerberosCredentials> acceptor_credentials(const KerberosLogin& login) {
 }
 
 Result<KerberosCredentials> initiator_credentials(const KerberosLogin& login) {
-  // Tickets from a keytab stay in the process, where later connections find them, and leave the user's cache alone.
+  // Tickets from a keytab go into an in-memory cache, so that later connections reuse them and the user's cache is
+  // untouched.
   const std::string cache =
       login.keytab.empty() ? login.ticket_cache : "MEMORY:quorate " + login.principal + " " + login.keytab;
   std::vector<gss_key_value_element_desc> places;
@@ -172,7 +174,7 @@ std::string default_realm() {
   return name;
 }
 
-// Cyrus SASL passes on the text of a Kerberos error and not its code.
+// This matches the text, because Cyrus SASL does not pass on Kerberos error codes.
 bool says_kdc_is_unreachable(const std::string& message) {
   return message.contains("Cannot contact any KDC") || message.contains("Cannot resolve network address for KDC");
 }

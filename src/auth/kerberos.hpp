@@ -13,12 +13,12 @@ struct JaasModule;
 
 // Empty fields stand for the Kerberos library's defaults.
 struct KerberosLogin {
-  std::string principal = {};  // A server without one accepts tickets for every key of its keytab.
-  std::string keytab = {};     // A client with one gets and renews its own tickets.
+  std::string principal = {};  // If empty, a server accepts tickets for every key in its keytab.
+  std::string keytab = {};     // If set, a client obtains and renews its own tickets.
   std::string ticket_cache = {};
 };
 
-// From the options principal, keyTab, useKeyTab and ticketCache of a Krb5LoginModule.
+// Builds the login from the options principal, keyTab, useKeyTab and ticketCache of a Krb5LoginModule.
 [[nodiscard]] KerberosLogin kerberos_login_of(const JaasModule& login);
 
 // Owns a gss_cred_id_t.
@@ -29,8 +29,8 @@ using KerberosCredentials = std::shared_ptr<void>;
 // May block on the KDC. Errors: io if no KDC answers, otherwise invalid.
 [[nodiscard]] Result<KerberosCredentials> initiator_credentials(const KerberosLogin& login);
 
-// A server records every ticket that it accepts in a file, the replay cache. This changes no file. Errors: io, with the
-// path, the reason and the fix, if the Kerberos library could not write that file.
+// Checks that the Kerberos library can write the replay cache, the file in which a server records every accepted
+// ticket. The check changes no file. Errors: io, with the path, the reason and the fix.
 [[nodiscard]] Result<void> check_replay_cache();
 
 // Empty if none is configured.

@@ -32,7 +32,7 @@ struct KeyEntry {
   Certificates chain;  // The key's own certificate first.
 };
 
-// A key store has only keys, and a trust store only the rest.
+// A key store uses only `keys`, and a trust store uses only the other fields.
 struct StoreItems {
   std::vector<KeyEntry> keys;
   Certificates trusted;
@@ -73,7 +73,8 @@ bool is_issued_by(X509* certificate, const X509* issuer) {
          ::X509_verify(certificate, ::X509_get0_pubkey(issuer)) == 1;
 }
 
-// The key's certificate and its issuers. The file's other certificates are not for the other side to see.
+// Builds the chain of the key's certificate and its issuers. The file's other certificates must not be sent to the
+// peer.
 KeyEntry entry_of(EVP_PKEY* key, X509* own, const Certificates& all) {
   constexpr std::size_t chain_length_max = 10;  // Java accepts no more.
   (void)::EVP_PKEY_up_ref(key);
@@ -94,7 +95,7 @@ KeyEntry entry_of(EVP_PKEY* key, X509* own, const Certificates& all) {
   return entry;
 }
 
-// One entry for each certificate of the key, because a renewed one may stand beside the old one.
+// Adds one entry for each certificate of the key, because a file may contain both an old and a renewed certificate.
 void add_entries(EVP_PKEY* key, const Certificates& all, std::vector<KeyEntry>& into) {
   for (const OpenSslPtr<X509>& certificate : all) {
     if (into.size() <= store_keys_max && ::X509_check_private_key(certificate.get(), key) == 1) {
@@ -112,7 +113,7 @@ int supply_store_password(char* into, int size, int /*is_writing*/, void* argume
   return static_cast<int>(password.size());
 }
 
-// False if an item is damaged. Items of other kinds are skipped.
+// Reads all PEM items of one kind, and skips the others. Returns false if an item is damaged.
 template <class T, class Read>
 bool read_all_pem(std::string_view text, std::string password, Read read, std::vector<OpenSslPtr<T>>& into) {
   const OpenSslPtr<BIO> source = source_of(text);
@@ -123,8 +124,8 @@ bool read_all_pem(std::string_view text, std::string password, Read read, std::v
   return ERR_GET_REASON(::ERR_peek_last_error()) == PEM_R_NO_START_LINE;
 }
 
-// Files that were joined with `cat` have byte order marks in the middle, and may lack a line feed between them. Text
-// that was pasted into YAML or XML is indented. Java reads all of these, and OpenSSL would skip items without a word.
+// Normalizes PEM text that Java accepts but OpenSSL would silently skip. Files joined with `cat` may have byte order
+// marks in the middle or lack a line feed between them, and text pasted into YAML or XML is indented.
 std::string tidied_pem(std::string_view text) {
   std::string tidy;
   while (!text.empty()) {
@@ -194,8 +195,9 @@ Result<StoreItems> items_of_pem(std::string_view text, const std::string& passwo
   return only_keys;
 }
 
-// ZooKeeper trusts only the marked certificates. A file with neither marks nor keys, from `openssl pkcs12 -export
-// -nokeys`, is useless to it, and can only mean that all of its certificates are trusted.
+// Like ZooKeeper, this trusts only the certificates that are marked as trusted. The exception is a file with neither
+// marks nor keys, from `openssl pkcs12 -export -nokeys`. ZooKeeper cannot use such a file, and here all of its
+// certificates are trusted.
 StoreItems trusted_of_pkcs12(const Pkcs12Entries& entries) {
   const bool is_plain_list =
       entries.keys.empty() && std::ranges::none_of(entries.certificates, &Pkcs12Entries::Certificate::is_trusted);
@@ -284,7 +286,7 @@ Result<StoreItems> items_of_jks(std::string_view bytes, const std::string& passw
     return wrong_store_password(password);
   }
   StoreItems items;
-  std::optional<Error> problem;  // A key with a password of its own is skipped if there is another.
+  std::optional<Error> problem;  // A key with a different password is an error only if no other key is usable.
   for (const JksEntry& entry : *entries) {
     if (use == StoreUse::key && entry.protected_key.empty()) {
       continue;
@@ -318,11 +320,12 @@ Result<StoreItems> items_of(std::string_view bytes, const std::string& password,
     return items_of_jks(bytes, password, use);
   }
   using namespace std::string_view_literals;
-  if (bytes.contains("-----BEGIN ") && bytes.contains("-\0B\0E\0G\0I\0N"sv)) {  // As after `>>` in PowerShell.
+  // PowerShell's `>>` produces such a mix.
+  if (bytes.contains("-----BEGIN ") && bytes.contains("-\0B\0E\0G\0I\0N"sv)) {
     return unusable_store("is partly UTF-8 and partly UTF-16; save all of it as UTF-8");
   }
   const Result<std::string> text = decode_text(bytes);
-  constexpr char der_sequence = 0x30;  // The first byte of a PKCS12 file, whose names are UTF-16.
+  constexpr char der_sequence = 0x30;  // The first byte of a PKCS12 file, which is binary and contains UTF-16 names.
   if (!text && bytes.front() != der_sequence) {
     return unusable_store("cannot be read as text: " + text.error().message);
   }
@@ -415,7 +418,8 @@ Result<std::string> decode_trust_store(std::string_view bytes, const std::string
   if (!items) {
     return std::unexpected(items.error());
   }
-  if (items->trusted.empty()) {  // ZooKeeper cannot use such a store. Servers that share one key can.
+  // Unlike ZooKeeper, fall back to the keys' own certificates. This suits servers that share one key.
+  if (items->trusted.empty()) {
     items->trusted = std::move(items->of_keys);
   }
   if (items->trusted.empty()) {
@@ -426,7 +430,7 @@ Result<std::string> decode_trust_store(std::string_view bytes, const std::string
 
 std::size_t count_untrusted_authorities(const StoreContent& trust_store) {
   const Result<StoreItems> items = items_of(trust_store.bytes, trust_store.password, StoreUse::trust);
-  // One that another in the file has issued stands or falls with that one.
+  // Do not count a certificate whose issuer is also in the file, because its trust depends on that issuer.
   const auto is_untrusted = [&items](const OpenSslPtr<X509>& each) {
     const auto is_issuer = [&each](const OpenSslPtr<X509>& other) {
       return other != each && is_issued_by(each.get(), other.get());

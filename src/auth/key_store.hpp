@@ -15,15 +15,15 @@ namespace quorate::auth {
 inline constexpr std::size_t store_bytes_max = 4U << 20;
 inline constexpr std::size_t store_keys_max = 256;
 
-// For each private key that the password opens: the key, unencrypted, then its certificate, then its issuers.
+// Returns each private key that the password opens, unencrypted and followed by its certificate and its issuers.
 Result<std::string> decode_key_store(std::string_view bytes, const std::string& password);
-// The trusted certificates, and the revocation lists of a PEM file. In PKCS12 and JKS those are the trusted entries, as
-// in ZooKeeper; if there is none, the keys' own certificates.
+// Returns the trusted certificates, and for a PEM file also the revocation lists. In PKCS12 and JKS, only entries
+// marked as trusted count, as in ZooKeeper. If there are none, the keys' own certificates are used.
 Result<std::string> decode_trust_store(std::string_view bytes, const std::string& password);
 
 // Where a store is, and how it is opened.
 struct StoreFile {
-  std::string path;  // Empty: there is none.
+  std::string path;  // Empty if no store is configured.
   std::string password;
   std::string password_path;  // A file whose first line is the password; takes precedence.
 };
@@ -38,10 +38,10 @@ struct StoreContent {
 // Only regular files of at most store_bytes_max are read. Errors name the file.
 Result<StoreContent> read_store(const StoreFile& file);
 
-// How many authorities in a trust store are not trusted, because they only accompany a key.
+// Counts the CA certificates in a trust store that are not trusted, because they appear only in a key's chain.
 std::size_t count_untrusted_authorities(const StoreContent& trust_store);
 
-// read_store(), then decode. The result is empty if the path is. Errors name the file.
+// These read and decode a store. The result is empty if the path is empty. Errors name the file.
 Result<std::string> load_key_store(const StoreFile& file);
 Result<std::string> load_trust_store(const StoreFile& file);
 

@@ -60,7 +60,7 @@ class Pkcs12Reader {
   Pkcs12Entries take() { return std::move(entries_); }
 
  private:
-  // Tools encode an empty password in two ways, as no bytes or as a terminator.
+  // An empty password is tried in both encodings that tools use: no bytes, and only a NUL terminator.
   template <class Attempt>
   bool with_password(Attempt attempt) const {
     const auto attempt_both = [&] { return attempt(password_.c_str()) || (password_.empty() && attempt(nullptr)); };

@@ -23,34 +23,34 @@ struct OpenSslFree {
 template <class T>
 using OpenSslPtr = std::unique_ptr<T, OpenSslFree>;
 
-// Java 8 and OpenSSL 1.1 encrypt stores with RC2 or DES, which OpenSSL 3 has in a provider of its own. Call this only
-// after a store has failed without it. False: the provider is not installed.
+// Loads OpenSSL 3's legacy provider for RC2 and DES, with which Java 8 and OpenSSL 1.1 encrypt stores. Call this only
+// after a store has failed to open without it. Returns false if the provider is not installed.
 bool load_legacy_algorithms();
 
 struct Pkcs12Entries {
-  // What ties a key to its certificate. Either may be empty.
+  // The attributes that link a key to its certificate. Either may be empty.
   struct Label {
     std::string key_id;
     std::string alias;
   };
   struct Key {
     Label label;
-    OpenSslPtr<EVP_PKEY> key;  // Null if it was not asked for, or if it has another password.
+    OpenSslPtr<EVP_PKEY> key;  // Null if the key is beyond `keys_max` or has a different password.
   };
   struct Certificate {
     Label label;
     OpenSslPtr<X509> certificate;
-    bool is_trusted = false;  // It has the mark of `keytool -importcert`.
+    bool is_trusted = false;  // Marked as trusted, as `keytool -importcert` does.
   };
   std::vector<Key> keys;
   std::vector<Certificate> certificates;
 
-  // The certificate that the labels give to `key`; null if there is none.
+  // Returns the certificate whose label matches that of `key`, or null.
   [[nodiscard]] X509* certificate_of(const Key& key) const;
 };
 
-// Decrypts at most `keys_max` keys. Errors: invalid if it is no PKCS12 file, and refused if the password does not open
-// it or it is damaged; unsupported if OpenSSL, in FIPS mode, cannot check the password.
+// Decrypts at most `keys_max` keys. Errors: invalid if this is not a PKCS12 file; refused if the password is wrong or
+// the file is damaged; unsupported if OpenSSL is in FIPS mode and cannot check the password.
 Result<Pkcs12Entries> parse_pkcs12(std::string_view bytes, const std::string& password, std::size_t keys_max);
 
 }  // namespace quorate::auth

@@ -1,5 +1,5 @@
-// Any bytes are a PKCS12 store or an error, never a crash. The seeds include stores without a MAC and without
-// encryption, whose entries a fuzzer can change.
+// Checks that arbitrary bytes never crash the PKCS12 parser. The seeds include stores without a MAC and without
+// encryption, so that the fuzzer can mutate their entries.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +12,8 @@
 
 namespace {
 
-// Whether a salt may be followed by an iteration count of 65,536 or more. Such a store is slow on purpose.
+// Whether the input seems to contain a salt followed by an iteration count of 65,536 or more. Opening such a store is
+// slow by design.
 bool asks_for_many_iterations(const std::uint8_t* data, std::size_t size) {
   constexpr std::uint8_t octet_string = 4;
   constexpr std::uint8_t integer = 2;
@@ -36,7 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const std::string password : {"changeit", ""}) {
     const auto entries = auth::parse_pkcs12(bytes, password, 1);
     if (!entries) {
-      ensure(!entries.error().message.empty(), "every error says something");
+      ensure(!entries.error().message.empty(), "every error has a message");
       continue;
     }
     for (std::size_t at = 0; at < entries->keys.size(); ++at) {

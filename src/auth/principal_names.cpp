@@ -20,7 +20,7 @@ std::optional<std::size_t> take_rule_number(std::string_view& rest) {
   return error == std::errc{} ? std::optional(number) : std::nullopt;
 }
 
-// Replaces $0, $1 and so on. Nothing if a $ names no parameter.
+// Replaces $0, $1 and so on. Returns nothing if a $ is not followed by the number of a parameter.
 std::optional<std::string> with_parameters(std::string_view format, std::span<const std::string_view> parameters) {
   std::string text;
   for (std::size_t dollar = format.find('$'); dollar != std::string_view::npos; dollar = format.find('$')) {
@@ -117,7 +117,8 @@ struct PrincipalNames::Rule {
     return {};
   }
 
-  // The short name, or nothing if the rule does not apply. `parts`: the realm, then the components.
+  // Returns the short name, or nothing if the rule does not apply. `parts` holds the realm and then the principal's
+  // components.
   [[nodiscard]] Result<std::optional<std::string>> apply(std::span<const std::string_view> parts,
                                                          std::string_view default_realm) const {
     if (is_default) {

@@ -23,7 +23,7 @@ class PrincipalNames {
   // optional. The expressions are Java's (see JavaRegex). Errors: invalid, with the rule's number and the cause.
   [[nodiscard]] static Result<PrincipalNames> create(std::string_view rules, Removed removed);
 
-  // Errors: invalid, if JavaRegex cannot tell whether a rule applies. Later rules are not tried then.
+  // Fails with ErrorCode::invalid if matching a rule's regular expression fails. Later rules are then not tried.
   [[nodiscard]] Result<std::string> identity_of(std::string_view principal, std::string_view default_realm) const;
 
  private:

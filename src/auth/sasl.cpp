@@ -13,11 +13,11 @@
 namespace quorate::auth {
 
 struct SaslExchange::State {
-  const SaslServerOptions* server = nullptr;  // Null at a client.
+  const SaslServerOptions* server = nullptr;  // Null on a client.
   bool is_kerberos = false;
   bool has_begun = false;
   bool is_complete = false;
-  std::string user;          // A client's own. At a server, the known user that the client claims to be.
+  std::string user;          // On a client, its user name. On a server, the known user that the client claims to be.
   std::vector<char> secret;  // A client's sasl_secret_t.
   KerberosCredentials credentials;
   std::array<sasl_callback_t, 6> callbacks{};  // Zeros end the list.
@@ -33,7 +33,8 @@ using State = SaslExchange::State;
 
 constexpr const char* digest_host = "zk-sasl-md5";  // ZooKeeper's realm and server name for DIGEST-MD5.
 
-// The exchange whose step runs on this thread: Cyrus gives a password plugin no context of the connection.
+// The exchange whose step is running on this thread. It is needed because Cyrus passes no per-connection context to a
+// password plugin.
 thread_local State* stepping_exchange = nullptr;
 
 template <class Function>
@@ -56,7 +57,8 @@ int give_option(void* /*context*/, const char* /*plugin*/, const char* option, c
   return *value != nullptr ? SASL_OK : SASL_FAIL;
 }
 
-// The Java client asks to act as its own name, in a form that Cyrus takes for another. The wish is never used.
+// Accepts any authorization id, because it is never used. The Java client sends its own name in a form that Cyrus would
+// take for another user's.
 int ignore_authorization_id(sasl_conn_t* /*connection*/, void* /*context*/, const char* /*wanted*/, unsigned /*length*/,
                             const char* /*proved*/, unsigned /*length*/, const char* /*realm*/, unsigned /*length*/,
                             propctx* /*properties*/) {
@@ -113,7 +115,8 @@ int unlock_sasl_mutex(void* mutex) {
   return SASL_OK;
 }
 
-// Once for each side. Cyrus ignores the mutex functions if the program has initialised it already.
+// Initialises Cyrus once for clients and once for servers. Cyrus ignores the mutex functions if the program has already
+// initialised it.
 int initialise_sasl(bool is_server) {
   static std::mutex mutex;
   static std::array<std::optional<int>, 2> outcomes;
@@ -144,7 +147,8 @@ std::unexpected<Error> sasl_failure(const State& state, int status) {
   const std::string detail =
       state.connection ? sasl_errdetail(state.connection.get()) : sasl_errstring(status, nullptr, nullptr);
   if (state.server != nullptr && state.is_kerberos) {
-    // The library reports only the error of the system call, and not what the file is for.
+    // If the replay cache is unwritable, Kerberos reports only the system call's error. Check the cache to give a
+    // better message.
     if (const Result<void> cache = check_replay_cache(); !cache) {
       return failure(ErrorCode::io, cache.error().message + " (" + detail + ")");
     }
@@ -253,7 +257,7 @@ Result<std::string> SaslExchange::step(std::string_view token) {
     status = is_first ? sasl_client_start(connection, state.mechanism(), nullptr, &output, &output_length, nullptr)
                       : sasl_client_step(connection, input.c_str(), length, nullptr, &output, &output_length);
   } else if (is_first) {
-    // DIGEST-MD5 always begins with a fresh challenge: what a client sends before it is not looked at.
+    // DIGEST-MD5 always begins with a fresh challenge, so the client's initial token is ignored.
     const bool has_input = state.is_kerberos && length > 0;
     status = sasl_server_start(connection, state.mechanism(), has_input ? input.c_str() : nullptr,
                                has_input ? length : 0, &output, &output_length);
