@@ -10,7 +10,7 @@ namespace quorate::node {
 
 namespace {
 
-// How long one address of a member is tried. It is longer than resolving a name may take.
+// How long one address of a member is tried. It exceeds the longest time that a name lookup may take.
 constexpr std::int64_t address_trial_ms = 4'000;
 constexpr std::size_t recent_lines_max = 16;
 
@@ -147,8 +147,8 @@ void MembershipManager::detect_relocation() {
   }
 }
 
-// A reconfig may have moved a member since the file was written, or an operator since the log was. A member that is not
-// reached at one of its two addresses is therefore dialed at the other.
+// Either of a member's two addresses may be stale: the one in the file after a reconfig, or the one in the log after an
+// operator has moved the server. A member that is not reached at one address is therefore dialed at the other.
 void MembershipManager::alternate_addresses(MonoTime now) {
   if (now < next_alternation_ || !may_reconfig_move()) {
     return;
@@ -177,7 +177,8 @@ RestartCheck::Incumbent MembershipManager::incumbent_of(NodeId id) {
 
 // ---- The feature level.
 
-// A cluster that was bootstrapped with extended ids needs their level before it has been raised to it.
+// A cluster that was bootstrapped with extended server ids requires extended_ids_level even before its feature level
+// has been raised that far.
 std::uint32_t MembershipManager::required_level(const Node& node) {
   const bool has_extended = formats::has_extended_ids(node.core().configuration());
   return std::max(node.state().feature_level(), has_extended ? formats::extended_ids_level : 0);
@@ -228,7 +229,7 @@ MembershipManager::Round MembershipManager::manage(MonoTime now) {
 }
 
 Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::vector<raft::Member> target) {
-  // A present member might be unable to read an extended id. A retirement adds none.
+  // A current member might be unable to decode an extended server id. A retirement adds no id, so it is always safe.
   if (kind != Change::Kind::retirement && required_level(node_) < formats::extended_ids_level &&
       std::ranges::any_of(target, is_extended, &raft::Member::id)) {
     return failure(
@@ -259,15 +260,15 @@ std::vector<NodeId> MembershipManager::awaited_voters(const raft::Configuration&
     const raft::Member* const member = raft::find_member(current, id);
     const bool was_removed = std::ranges::find(current.removed, id, &raft::RemovedMember::id) != current.removed.end();
     if (member != nullptr ? is_logged_as_observer(*member) : reconfig_enabled && was_removed) {
-      return {};  // The file is older than the log, so its voters are no quorum to wait for.
+      return {};  // The file is older than the log, so there is no point in waiting for its voters.
     }
     awaited.push_back(id);
   }
   return awaited;
 }
 
-// One change adds them all, so that every later quorum is a majority of the listed voters. The core refuses it until
-// such a majority has caught up.
+// Adds all listed voters in one change, so that every later quorum is a majority of them. The core refuses the change
+// until such a majority has caught up.
 void MembershipManager::add_listed_voters(Round& round) {
   std::vector<raft::Member> target = joiners_.with_listed_voters(current());
   std::string absent;
@@ -283,7 +284,8 @@ void MembershipManager::add_listed_voters(Round& round) {
            false);
 }
 
-// Returns whether a change has begun.
+// Retires a member or changes its role if the configuration files call for it. Returns whether a change
+// has begun.
 bool MembershipManager::follow_listings(Round& round, MonoTime now) {
   const auto report_of = [this](NodeId id) {
     const std::span<const raft::Progress> peers = node_.core().peers();
@@ -313,7 +315,8 @@ bool MembershipManager::follow_listings(Round& round, MonoTime now) {
   return true;
 }
 
-// An address that the log names without a member could lead a copy to its original, so none may be left.
+// Returns the step that updates the logged addresses after the cluster has moved. It waits while the log names
+// the address of any non-member, because that address could lead a copied cluster to its original.
 std::optional<Joiners::Step> MembershipManager::follow_move() const {
   const auto announced_by = [this](NodeId id) {
     const PeerLinks::State link = links_.state_of(id);
@@ -333,8 +336,8 @@ std::optional<Joiners::Step> MembershipManager::follow_move() const {
                        .words = "updating /zookeeper/config to match the changed server lines"};
 }
 
-// With nobody to admit, the logged addresses are updated from the file. Where reconfig is in charge of them,
-// that happens only when the whole cluster has moved.
+// Proposes the next step for a joining server. If there is none, it updates the logged addresses from the file.
+// If reconfig manages the addresses, they are updated only when the whole cluster has moved.
 void MembershipManager::admit(Round& round, MonoTime now) {
   for (const paxos::Seat& seat : links_.strangers()) {
     joiners_.found_at_home(seat);
@@ -379,7 +382,7 @@ bool MembershipManager::on_join_request(const paxos::Seat& joiner, MonoTime now)
   const bool is_duplicate = shares_id && is_connected(joiner.id);
   joiners_.asked(joiner, is_duplicate, now);
   if (is_duplicate || (shares_id && joiners_.is_twin(joiner))) {
-    // F-702: the joiner waits for ever, and its own log cannot say why.
+    // F-702: the joining server will wait forever and cannot know why, so the reason is logged here.
     const std::string id = std::to_string(raw(joiner.id));
     log_once("two servers use the id " + id + ": the member " +
                  (is_duplicate ? "is connected" : "is disconnected but may return") +
@@ -394,8 +397,8 @@ bool MembershipManager::on_join_request(const paxos::Seat& joiner, MonoTime now)
   return shares_id && !is_duplicate && is_leading() && !paxos::holds(links_.strangers(), joiner);
 }
 
-// This process may have started after the server was removed, so that only its answer tells which incarnation a
-// reconfig asks back.
+// Records which removed incarnation a reconfig wants to add back. If this process started after the removal,
+// the server's answer is the only way to learn that.
 void MembershipManager::on_found(const paxos::Seat& server) {
   const formats::ServerLine* const asked_at = find_line(settings_.listed, server.id);
   AddressMatcher matcher(settings_.lookup);
@@ -433,8 +436,8 @@ std::vector<NodeId> MembershipManager::absent_servers() {
   return absent;
 }
 
-// A reconfig may reuse a removed id for another machine, so the last incarnation is recalled only if the reconfig names
-// its address, in whichever spelling.
+// Returns the removed incarnations that must reset and rejoin. A reconfig may reuse a removed id for another machine,
+// so the last incarnation is included only if the reconfig names its address, in any spelling.
 paxos::Seats MembershipManager::recalled() const {
   if (!settings_.reconfig_enabled) {
     return is_leading() ? listings_.recalled(committed(), links_.strangers()) : paxos::Seats{};
@@ -459,8 +462,8 @@ bool MembershipManager::must_reset(const Rejections& rejections) const {
   if (rejections.is_copy && !has_had_leader_) {
     return true;
   }
-  // A retired member was down when it was removed, so its log cannot know. The leader recalls it only after the commit.
-  // One that has left keeps its data until its own file lists it again.
+  // A retired member was down when it was removed, so its log lacks the removal. It can trust the leader, which asks it
+  // to rejoin only after the removal is committed. It still keeps its data until its own file lists it again.
   if (!settings_.reconfig_enabled && rejections.is_recalled) {
     return find_line(settings_.listed, settings_.self.id) != nullptr;
   }

@@ -1,9 +1,10 @@
 #pragma once
 
-// The membership policy of one server: which servers it dials and where, whom it admits, replaces and retires while it
-// leads, when the cluster's feature level may rise, and when this server must discard its own data directory. It reads
-// the node and the state of the peer links, proposes changes to the node, and returns what the links must do.
-// It has no clock and does no I/O, so the server and the simulator run the same code.
+// The membership policy of one server. It decides which servers to dial and at which addresses, when the cluster's
+// feature level may rise, and when this server must discard its data directory. On the leader it also decides which
+// servers to admit, replace and retire. It reads the node and the state of the peer links, proposes changes to the
+// node, and returns what the links must do. It has no clock and does no I/O, so the server and the simulator run the
+// same code. "Listed" means named in a configuration file, and "logged" means named in the Raft configuration.
 //
 // These always hold:
 //  - A member that is connected is never replaced (F-702). One that a reachable member's configuration file lists,
@@ -43,15 +44,15 @@ class PeerLinks {
   struct State {
     bool is_connected = false;            // A link with the member's own incarnation is up, dialed by either side.
     bool is_reached = false;              // This server dialed it, so the member is at the address that is dialed.
-    std::uint32_t feature_level = 0;      // The highest that it supports; 0 without a link.
-    std::uint16_t protocol_version = 0;   // Of the latest link; 0 if there was none.
+    std::uint32_t feature_level = 0;      // The highest level that the peer supports; 0 without a link.
+    std::uint16_t protocol_version = 0;   // The version used on the latest link; 0 if there was none.
     std::uint64_t announced_address = 0;  // The formats::address_digest() in its latest greeting; 0 if unknown.
     const formats::ListedServers* listed = nullptr;  // See MemberReport.
   };
 
   virtual ~PeerLinks() = default;
   [[nodiscard]] virtual State state_of(NodeId peer) const = 0;
-  // The incarnations that answer at a dialed address in place of the member with their id.
+  // The servers that answered at a member's address with that member's id, but with a different incarnation.
   [[nodiscard]] virtual paxos::Seats strangers() const = 0;
 };
 
@@ -63,10 +64,10 @@ struct MembershipSettings {
   bool reconfig_enabled = false;
   bool reconfig_moves = true;        // reconfigMovesServers
   bool allows_single_voter = false;  // standaloneEnabled=false
-  bool has_acl_schemes = false;      // sasl or x509
+  bool has_acl_schemes = false;      // The sasl or x509 ACL scheme is enabled.
   bool has_keeper_extensions = false;
   bool is_copy = false;    // The data directory is a file copy.
-  HostLookup lookup = {};  // Empty: addresses are compared by their spelling.
+  HostLookup lookup = {};  // If empty, addresses are compared as text.
 };
 
 class MembershipManager {
@@ -100,35 +101,38 @@ class MembershipManager {
   MembershipManager(const MembershipSettings& settings, raft::Configuration initial, Node& node,
                     const PeerLinks& links);
 
-  // The other listed voters, if `self` is the only voter of `current` and must not serve until a majority of them has
-  // joined (Node::is_forming). They may hold data of their own, or may have become voters after this disk was
-  // imaged, and their silence disproves neither. Empty if the log explains why they have no vote.
+  // If `self` is the only voter of `current` but the file lists more, returns those other voters. This server must not
+  // serve until a majority has joined (Node::is_forming), because they may hold data of their own, or may have become
+  // voters after this disk was imaged. Their silence rules out neither. Returns an empty list if the log explains why
+  // they have no vote.
   [[nodiscard]] static std::vector<NodeId> awaited_voters(const raft::Configuration& current,
                                                           std::span<const formats::ServerLine> listed, NodeId self,
                                                           bool reconfig_enabled);
   // The feature level that a peer must support to be connected.
   [[nodiscard]] static std::uint32_t required_level(const Node& node);
 
-  // Replaces the server lines, which need not include this server's own. They outlive this object or the next
-  // call. The next follow_log() returns the peers.
+  // Replaces the server lines, which need not include this server's own. They must stay valid until the next
+  // call or until this object is destroyed. The next follow_log() returns the updated peers.
   void set_listed(std::span<const formats::ServerLine> listed);
 
-  // Call at the start of every turn. Returns the peers if the membership has changed.
+  // Call at the start of every loop iteration. Returns the peers if the membership has changed.
   [[nodiscard]] std::optional<PeerList> follow_log();
   // Call once a second. Returns the peers, whose addresses and removals also depend on time.
   [[nodiscard]] PeerList tick(MonoTime now);
   // Call every round_ms. Tells the node which feature level it may propose. A leader then proposes the next
   // membership change, if one is due.
   [[nodiscard]] Round manage(MonoTime now);
-  // The servers that a leader must ask, once a second, whether they want to join: their files may not list it.
+  // The servers that a leader must ask once a second whether they want to join. They may not dial the leader
+  // themselves, because their files may not list it.
   [[nodiscard]] std::vector<NodeId> absent_servers();
 
-  // A server that belongs to no cluster has spoken. True: dial its id again at once, because it replaces the member
-  // with that id sooner if it is found at the member's address.
+  // Handles a join request from a server that belongs to no cluster. Returns true if the caller should redial that
+  // server id at once, because a joining server replaces a member sooner if it is found at that member's address.
   bool on_join_request(const paxos::Seat& joiner, MonoTime now);
-  // A server of this cluster has answered at the address where absent_servers() had it asked.
+  // Call when one of the absent_servers() answers and turns out to belong to this cluster.
   void on_found(const paxos::Seat& server);
-  // Call before the node hears of a link event, because it forgets the progress of a lost peer.
+  // Records the peers' replication progress. Call it before passing a link event to the node, because the node forgets
+  // the progress of a lost peer.
   void note_progress() { held_.note(node_.core()); }
   // What RestartCheck needs from the log to tell a restart of this member from a copy of it.
   [[nodiscard]] RestartCheck::Incumbent incumbent_of(NodeId id);
@@ -138,10 +142,10 @@ class MembershipManager {
   // Whether a reconfig may change addresses, so that the log may be more current than the files.
   [[nodiscard]] bool may_reconfig_move() const;
   [[nodiscard]] const HostLookup& host_lookup() const { return settings_.lookup; }
-  // Both as of the latest round.
+  // Whether and since when this server leads, as of the latest manage().
   [[nodiscard]] bool is_leading() const { return led_term_.has_value(); }
   [[nodiscard]] MonoTime led_since() const { return led_since_; }
-  // What the calls since the last one have to report.
+  // Returns the log lines collected since the previous call.
   [[nodiscard]] std::vector<LogLine> take_log_lines() { return std::exchange(log_lines_, {}); }
 
  private:
@@ -175,17 +179,20 @@ class MembershipManager {
   bool has_had_leader_ = false;
   bool is_unconfirmed_copy_;  // The data directory is a copy, and no tick has seen a leader since.
 
-  std::optional<raft::LogId> followed_;             // The configuration of the latest peer list,
-  std::map<NodeId, std::string> departed_;          // and ChangeDriver::departed() at that time.
-  paxos::Seats last_seats_;                         // For each id, the incarnation that was a member last.
-  std::map<NodeId, raft::Member> former_;           // The same with addresses, and only members that have run.
-  std::map<NodeId, paxos::Incarnation> returning_;  // Who answers at the address of a server that a reconfig adds.
+  std::optional<raft::LogId> followed_;     // The configuration that the latest peer list was built from.
+  std::map<NodeId, std::string> departed_;  // ChangeDriver::departed() when that list was built.
+  paxos::Seats last_seats_;                 // For each id, the incarnation that was a member last.
+  std::map<NodeId, raft::Member> former_;   // For each id, the last member that has run, with its address.
+  // The incarnation found at the address of each server that a reconfig adds.
+  std::map<NodeId, paxos::Incarnation> returning_;
 
   bool is_relocated_ = false;
-  // The configuration by which this server is relocated unless a pending lookup shows otherwise.
+  // The configuration in which this server's address seems to differ from its listed one. A pending host lookup may
+  // still show that they are the same.
   std::optional<raft::Configuration> suspected_by_;
   std::optional<raft::Configuration> first_served_;  // The configuration when this process began to serve.
-  std::vector<NodeId> at_logged_address_;            // Members that are dialed there, and not at their listed one.
+  // Members that are dialed at their logged address instead of their listed one.
+  std::vector<NodeId> at_logged_address_;
   MonoTime next_alternation_{};
 
   std::vector<LogLine> log_lines_;

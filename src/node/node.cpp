@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::uint64_t startup_barrier = 0;  // The id of the read barrier that precedes serving.
 
-// The lease setting of the newest term that starts in `entries`. It counts from the append on.
+// Returns the lease setting of the newest term that starts in `entries`. A setting takes effect as soon as its entry is
+// appended.
 std::optional<bool> leases_in(const formats::ContentFormat& format, std::span<const raft::Entry> entries) {
   const auto newest_first = std::views::reverse(entries);
   const auto start = std::ranges::find(newest_first, raft::EntryKind::noop, &raft::Entry::kind);
@@ -65,7 +66,8 @@ void Node::tick(MonoTime now, WallTime wall) {
     return;
   }
   if (is_ready_leader_) {
-    if (!is_forming_) {  // The only voter so far is no majority of the clocks that its cluster will have.
+    // While the cluster is forming, this server's clock is not a majority of the future voters' clocks.
+    if (!is_forming_) {
       clock_.check_as_leader(!application_.settings().holds_time);
     }
     application_.on_tick(interval_us, true);
@@ -99,7 +101,8 @@ void Node::take_output(Output& into) {
     return;
   }
   notice_leader();
-  // A forming cluster cannot know the time. It takes no client's write, but may need a feature level to admit a server.
+  // A forming cluster cannot agree on the time yet, but must still propose. It accepts no client writes, but may have
+  // to raise the feature level to admit a server.
   forwarder_.propose(snapshots_.blocks_proposals() || (clock_.blocks_proposals() && !is_forming_));
   // A follower starts serving once it has applied what was committed when it found a leader.
   if (!is_serving_ && !is_barrier_pending_ && is_following() && clock_.now() >= barrier_not_before_) {
@@ -130,7 +133,8 @@ void Node::take_output(Output& into) {
   into.start_snapshot = snapshots_.is_due(clock_.now());
 }
 
-// No vote, acknowledgement or reply may rest on a diverged state. A leader's last message names its successor.
+// A diverged server must send no vote, acknowledgement or reply. If it leads, it sends only a TimeoutNow to its
+// successor.
 [[gnu::noinline]] void Node::report_divergence(Output& into) {
   into.clear();
   into.divergence = divergence_;
@@ -160,7 +164,7 @@ bool Node::has_batch() {
 }
 
 void Node::read_index(std::uint64_t id, MonoTime now, bool by_lease) {
-  ensure(id != startup_barrier, "0 is this server's own barrier");
+  ensure(id != startup_barrier, "read id 0 is reserved for the startup barrier");
   core_.read_index(id, now, by_lease);
 }
 
@@ -279,7 +283,8 @@ void Node::compare_digests(Index index) {
   const auto is_other_voter = [this](const raft::Member& member) {
     return member.id != core_.self() && member.role == raft::MemberRole::voter;
   };
-  // A cluster that has shrunk to one voter replays configurations with several. The newest one tells those apart.
+  // A cluster that has shrunk to one voter replays old configurations with several voters, so the newest configuration
+  // must have another voter too.
   if (is_forming_ && std::ranges::any_of(state_.configuration().members, is_other_voter) &&
       std::ranges::any_of(core_.configuration().members, is_other_voter)) {
     is_forming_ = false;
@@ -292,7 +297,7 @@ formats::StateDigest Node::digest() const {
   return {.index = state_.applied(), .digest = application_.digest() ^ state_.streams().digest()};
 }
 
-// The path of a command is inlined.
+// Flattened, so that the hot path of applying a command is inlined.
 [[gnu::flatten]] bool Node::apply(std::size_t entries) {
   bool goes_on = true;
   do {
@@ -345,8 +350,8 @@ bool Node::apply_entry(const raft::Entry& entry) {
 }
 
 void Node::install(const raft::SnapshotId& id, const formats::SnapshotHeader& header, DetachedState& state) {
-  ensure(id.point == header.point, "what is installed is what was asked for (R-605)");
-  ensure(header.point.index > state_.applied(), "a snapshot never takes back what is applied (R-607)");
+  ensure(id.point == header.point, "the installed snapshot is the requested one (R-605)");
+  ensure(header.point.index > state_.applied(), "an installed snapshot is ahead of the applied index (R-607)");
   state_.load(header);
   forwarder_.on_installed();
   changes_.on_installed();

@@ -8,9 +8,9 @@
 // A command that is submitted to writes() is resent to each new leader until it is applied here, and is executed
 // exactly once. A change of leader is therefore a pause and not an error (design chapter 6).
 //
-// The caller, a server or the simulator, repeats a turn: it passes on what has arrived, calls tick() and take_output(),
-// carries out the Output in the order of its fields, and calls apply(). host::StorageService does the
-// disk's part of that, and tells disk() and core() how much space is left. Only one thread may use a node.
+// In each iteration of its event loop (a turn), the server or the simulator passes in what has arrived, calls tick()
+// and take_output(), carries out the Output in the order of its fields, and calls apply(). host::StorageService does
+// the disk work, and tells disk() and core() how much space is left. Only one thread may use a node.
 
 #include <cstddef>
 #include <cstdint>
@@ -34,52 +34,55 @@ namespace quorate::node {
 
 class Node {
  public:
-  // `application` and `format` must outlive the node, and the constructor does not call the application. The config's
-  // lease setting is that of the restored state. `term_start` is the payload of the no-op that starts a term here.
+  // `application` and `format` must outlive the node. The constructor does not call the application. `config` must have
+  // the lease setting of the restored state. `term_start` is the payload of the no-op entry with which this server
+  // begins each term that it leads.
   Node(Application& application, const formats::ContentFormat& format, const NodeConfig& config, StoredLog stored,
        Blob term_start, Prng prng);
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  // ---- A turn.
+  // ---- One iteration of the event loop.
   // Handles a peer's message; the link has verified the sender. Fails if the message is malformed, impossible
   // or of a newer version, and the caller must then close the link (S-301).
   Result<void> step(NodeId from, formats::PeerMessage&& message);
   // A link to `peer` has been established. Messages in flight on the previous link may have been lost.
   void connected(NodeId peer);
-  // What `token` names, and everything before it, is on disk.
+  // The write with this token, and every earlier one, is on disk.
   void persisted(raft::PersistToken token) { pump_.persisted(token); }
-  // Asks for a read barrier. `id`, which is not 0, comes back in Output::reads once this server has applied
-  // everything that was committed anywhere when it was asked, or in Output::refused_reads: ask again. `now` must be
-  // read after the request has come. With `by_lease` it may rest on the leader's lease, if the cluster has leases.
+  // Asks for a read barrier. `id` must not be 0. It comes back in Output::reads once this server has applied
+  // everything that was committed anywhere at the time of the call. If it comes back in Output::refused_reads, ask
+  // again. `now` must be read after the request has arrived. With `by_lease`, the barrier may rely on the leader's
+  // lease, if the cluster uses leases.
   void read_index(std::uint64_t id, MonoTime now, bool by_lease = true);
-  // Advances time. Call it once a turn, before take_output().
+  // Advances time. Call it once per loop iteration, before take_output().
   void tick(MonoTime now, WallTime wall);
-  // Closes the turn's batch: everything submitted since becomes one proposal with one time. What the core refuses for
-  // now stays queued.
+  // Returns the effects to carry out. Everything submitted since the last call becomes one proposal with one timestamp.
+  // Commands that the core cannot accept yet stay queued.
   void take_output(Output& into);
   // Whether take_output() would return anything without further input, such as the read barriers that apply() passed.
   [[nodiscard]] bool has_output() const;
-  // The same, but entries that wait to be applied do not count.
+  // Like has_output(), but ignores entries that are waiting to be applied.
   [[nodiscard]] bool has_batch();
   // Has the application execute up to `entries` committed entries, and returns whether more are waiting.
   bool apply(std::size_t entries);
   [[nodiscard]] bool can_apply() { return !pump_.committed().empty() && !divergence_; }
 
-  // ---- Snapshots. Header and state are those of the applied index now; Application::step_snapshot() writes
-  // the rest of the items. A snapshot that has begun is either abandoned or becomes durable.
+  // ---- Snapshots. A snapshot captures the header and the state at the current applied index.
+  // Application::step_snapshot() then writes its items. Every snapshot is either abandoned or becomes durable.
   [[nodiscard]] formats::SnapshotHeader snapshot_header() const;
   void begin_snapshot(formats::ItemWriter write);
   void abandon_snapshot();
   void snapshot_durable(raft::LogId point);
-  // Call it after a snapshot's walk or a check has ended. False: the state is wrong, and this server has diverged.
+  // Call it after a snapshot or a scrub has traversed the whole state. Returns false if the state is corrupt, in which
+  // case this server has diverged.
   bool confirm_state();
   // Completes Output::snapshot_install by replacing the whole state. The snapshot `id` must be durable, the stored log
   // reset to its index (R-606 steps 1 and 2), and any snapshot that this server was writing abandoned. `state` comes
   // from Application::load(), and holds the old state afterwards, because destroying a large one takes long.
   void install(const raft::SnapshotId& id, const formats::SnapshotHeader& header, DetachedState& state);
 
-  // ---- How this server stands.
+  // ---- Status.
   // Whether this process has caught up with its cluster. It stays true through elections and without a leader.
   [[nodiscard]] bool is_serving() const { return is_serving_; }
   // This server is the only voter of a cluster that must have more before it serves. Until it applies a
@@ -90,9 +93,10 @@ class Node {
   // This server's state differs from the majority's, or there is no majority with one state.
   [[nodiscard]] bool has_diverged() const { return divergence_.has_value(); }
   [[nodiscard]] bool is_halted() const { return divergence_ || stats_.disputed_at; }
-  // The log knows a later start of this server, whose disk is an old image (F-706): no write of this start counts.
+  // Whether the log holds writes from a later start of this server, which means that this disk is an old image (F-706).
+  // All writes of this process are then ignored.
   [[nodiscard]] bool is_outdated() const { return state_.streams().next(config_.stream) == 0; }
-  // As of the last tick or output, when the application was last told of a change.
+  // The leader and term as of the last tick() or take_output(). The application has been notified of them.
   [[nodiscard]] NodeId leader() const { return leader_; }
   [[nodiscard]] Term term() const { return term_; }
   [[nodiscard]] Index applied() const { return state_.applied(); }
@@ -134,7 +138,7 @@ class Node {
   void broadcast_digest();
   void compare_digests(Index index);
 
-  // A part refers only to those above it.
+  // Each part refers only to the parts that are declared above it.
   Application& application_;
   const NodeConfig config_;
   NodeStats stats_;

@@ -43,18 +43,18 @@ void hand_to_rescuer(raft::Recovered& log, formats::SnapshotHeader& header) {
   for (raft::Entry& entry : log.entries) {
     if (entry.kind == raft::EntryKind::configuration) {
       Result<raft::Configuration> configuration = codec.decode(entry.command.view());
-      ensure(configuration.has_value(), "recovery hands out what can be carried out");
+      ensure(configuration.has_value(), "a recovered configuration entry is valid");
       entry.command = codec.encode(led_by_rescuer(std::move(*configuration)));
     }
   }
   header.pending_change.reset();
-  // No server is left that could know more.
+  // Clear the doubts about lost entries, because no other server is left to restore them.
   log.may_lack_last = false;
   log.loss.reset();
 }
 
-// The node gets a single tick, because a leader with time would continue the old cluster's changes of members. It gets
-// no wall time, so that the log's own time holds.
+// The node gets only one tick, because further ticks would make it continue the old cluster's membership changes. It
+// gets no wall time, so the log's time stays unchanged.
 void replay_alone(Node& node, const std::function<bool()>& apply) {
   node.tick(after_ms(MonoTime{}, 1000), WallTime{});
   settle_alone(node, apply);
@@ -88,8 +88,9 @@ std::uint64_t skip_numbers(std::uint64_t number, const NewCluster& cluster) {
   return std::max(number + numbers_skipped, cluster.numbers_min);
 }
 
-// An import, a migration or an earlier rescue may have raised the numbers, and only the lost data knew by how much. The
-// clock outruns every cluster at 2,048 numbers a millisecond, and stays below 2^53, which JSON carries exactly.
+// An import, a migration or an earlier rescue may have raised the zxids or indexes by an unknown amount, so the minimum
+// is derived from the clock. At 2,048 per millisecond it grows faster than any cluster writes, and it stays below 2^53,
+// which JSON represents exactly.
 std::uint64_t numbers_min_for(const raft::Recovered& log, WallTime now) {
   constexpr std::int64_t numbers_a_ms = 2048;
   constexpr std::int64_t time_max = 4'000'000'000'000;

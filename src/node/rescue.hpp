@@ -1,7 +1,8 @@
 #pragma once
 
-// How one server's log becomes the first snapshot of a new cluster, for a rescue, a restore and an accepted loss
-// . The application runs on a node that leads alone, whose writes and messages go nowhere.
+// Turns one server's log into the first snapshot of a new cluster. This is used for a rescue, a restore and an accepted
+// data loss. The log is replayed on a node that is the only voter, and whose disk writes and
+// messages are discarded.
 
 #include <cstdint>
 #include <functional>
@@ -21,21 +22,23 @@ struct NewCluster {
 // Stores the node's state under this header.
 using WriteFirstSnapshot = std::function<Result<void>(Node& node, const formats::SnapshotHeader& header)>;
 
-// The node's config and log, changed so that it alone votes.
+// These two provide the node's config and rewrite its log, so that the node is the only voter.
 [[nodiscard]] NodeConfig rescuer_config();
 void hand_to_rescuer(raft::Recovered& log, formats::SnapshotHeader& header);
 
 // Elects the node and applies its whole log. `apply` applies some entries, and returns whether more are waiting.
 void replay_alone(Node& node, const std::function<bool()>& apply);
-// Commits and applies what has been submitted since.
+// Commits and applies the commands that were submitted after replay_alone().
 void settle_alone(Node& node, const std::function<bool()>& apply);
 
 // The header of the new cluster's first snapshot. The caller still has to apply skip_numbers() to it.
 [[nodiscard]] formats::SnapshotHeader first_header(const Node& node, const NewCluster& cluster);
 
-// Applications fence with zxids or indexes, so the new cluster continues such a number beyond all that were lost.
+// Returns a zxid or index for the new cluster that is above any that the old cluster may have issued, because
+// applications use these numbers as fencing tokens.
 [[nodiscard]] std::uint64_t skip_numbers(std::uint64_t number, const NewCluster& cluster);
-// NewCluster::numbers_min for this log. It is 0 unless so little is left that nothing shows how high the numbers were.
+// Returns NewCluster::numbers_min for this log. It is 0 unless the log has neither a snapshot nor a command to show how
+// high the zxids or indexes were.
 [[nodiscard]] std::uint64_t numbers_min_for(const raft::Recovered& log, WallTime now);
 
 }  // namespace quorate::node

@@ -20,7 +20,7 @@ void move_to(std::vector<T>& into, std::vector<T>& from) {
   from.clear();
 }
 
-// Most batches have something in one or two of their lists only.
+// Skips empty lists quickly, because most batches use only one or two of their lists.
 template <class T>
 void append_to(std::vector<T>& into, std::vector<T>& from) {
   if (!from.empty()) {
@@ -35,7 +35,7 @@ void append_to(std::vector<formats::PeerEnvelope>& into, std::vector<raft::Envel
   from.clear();
 }
 
-// The newer value, if there is one.
+// Overwrites `value` if `newer` is set.
 template <class T>
 void supersede(std::optional<T>& value, const std::optional<T>& newer) {
   if (newer) {
@@ -104,8 +104,8 @@ void Pump::persisted(raft::PersistToken token) {
   core_.persisted(token);
   while (!promises_.empty() && promises_.front().token <= token) {
     std::vector<raft::Envelope>& messages = promises_.front().messages;
-    // An earlier term's, or an earlier candidate's, may rest on entries that were replaced since; nobody waits for
-    // them.
+    // Drop the messages of an earlier term or of a candidacy that has ended. They may depend on entries that have been
+    // replaced since, and no server waits for them.
     const bool is_candidate = core_.role() == raft::Role::candidate;
     std::erase_if(messages, [this, is_candidate](const raft::Envelope& envelope) {
       const bool asks_for_votes = std::holds_alternative<raft::VoteRequest>(envelope.message);
@@ -126,7 +126,8 @@ void Pump::applied(std::size_t entries) {
   if (entries == 0) {
     return;
   }
-  ensure(!committed_.empty() && entries <= committed_.front().size(), "only what was handed out is applied");
+  ensure(!committed_.empty() && entries <= committed_.front().size(),
+         "only entries that committed() has returned are applied");
   raft::Entries& oldest = committed_.front();
   const Index last = oldest[entries - 1].index;
   oldest = oldest.from(entries);
@@ -153,10 +154,10 @@ void Pump::pull(Output& batch) {
   has_batch_ = has_batch_ || !from_core_.empty();
   supersede(batch.hard_state, from_core_.hard_state);
   merge_append(batch.append, std::move(from_core_.append));
-  supersede(batch.token, from_core_.token);  // The newest covers the older ones.
+  supersede(batch.token, from_core_.token);  // The newest token covers the older ones.
   append_to(batch.send, from_core_.send);
   if (!from_core_.send_after_sync.empty()) {
-    ensure(from_core_.token.has_value(), "a promise names the write that it waits for (R-102)");
+    ensure(from_core_.token.has_value(), "messages that wait for a flush come with its token (R-102)");
     promises_.push_back(Promise{.token = *from_core_.token, .messages = std::exchange(from_core_.send_after_sync, {})});
   }
   append_to(batch.reads, from_core_.reads);
@@ -169,7 +170,8 @@ void Pump::pull(Output& batch) {
   supersede(batch.change, from_core_.change);
 }
 
-// Two turns' entries in one write: what the later one replaces was never handed over.
+// Merges two appends into one disk write. Entries that `newer` replaces can be dropped, because they have not been
+// passed to storage yet.
 void Pump::merge_append(raft::Entries& batch, raft::Entries newer) {
   if (newer.empty()) {
     return;

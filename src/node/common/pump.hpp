@@ -1,7 +1,7 @@
 #pragma once
 
-// The order in which effects are obeyed: persist, send, apply (R-003; design chapter 8). Between the core and whoever
-// has a disk and a network: the server's loop and the simulator's servers both drive this one.
+// Pump collects the Raft core's effects and releases them in a safe order: persist, send, apply (R-003; design chapter
+// 8). It sits between the core and the code that does disk and network I/O, in the server and in the simulator.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,57 +18,58 @@
 
 namespace quorate::node {
 
-// One batch of effects, obeyed in the order of its fields. The durable part goes to storage in one write; when it is on
-// disk the shell calls persisted(token).
+// One batch of effects, to be carried out in the order of its fields. The hard state and the entries go to storage in
+// one write. Once that is on disk, the host calls persisted(token).
 struct Output {
   std::optional<raft::HardState> hard_state;
   raft::Entries append;
   std::optional<raft::PersistToken> token;
   Index commit_hint{};
   raft::LogId configuration{};               // The log's newest configuration entry.
-  std::vector<formats::PeerEnvelope> send;   // All of it may leave now.
-  std::vector<std::uint64_t> reads;          // May be served from what is applied.
-  std::vector<std::uint64_t> refused_reads;  // To be asked again.
+  std::vector<formats::PeerEnvelope> send;   // Messages that may be sent at once.
+  std::vector<std::uint64_t> reads;          // Reads that may now be served from the applied state.
+  std::vector<std::uint64_t> refused_reads;  // Reads whose barrier must be requested again.
   std::vector<raft::LogRead> log_reads;
   std::vector<raft::SnapshotRead> snapshot_reads;
   std::vector<raft::SnapshotWrite> snapshot_writes;
   std::optional<raft::SnapshotId> snapshot_install;
-  std::optional<raft::Role> role;  // The newest one, if it changed.
+  std::optional<raft::Role> role;  // The current role, if it has changed.
   std::optional<raft::ChangeOutcome> change;
-  // From here on this server acknowledges and applies nothing, and has to stop.
+  // If set, this server no longer acknowledges or applies anything, and must stop.
   std::optional<Divergence> divergence;
   bool can_apply = false;       // There are committed entries that are not applied yet.
-  bool start_snapshot = false;  // It is time, says the state machine: the shell begins one when storage is ready.
+  bool start_snapshot = false;  // A snapshot is due. The host begins it when storage is ready.
 
   void clear();
-  void swap(Output& other) noexcept;  // Buffers and all, without moving each.
+  void swap(Output& other) noexcept;  // Swaps the buffers too, without moving their elements.
 };
 
 class Pump {
  public:
-  // Keeps the reference.
+  // `core` must outlive this object.
   explicit Pump(raft::Core& core) : core_(core) {}
 
-  // Whether take() would bring anything, or committed() does.
+  // Whether take() or committed() would return anything.
   [[nodiscard]] bool has_output() const { return has_batch_ || has_committed() || core_.has_output(); }
-  // Whether take() would bring anything but that there are entries to apply.
+  // Whether take() would return anything besides Output::can_apply.
   [[nodiscard]] bool has_batch();
-  // Everything that the core has to say so far; `into` keeps nothing of an earlier batch.
+  // Replaces the contents of `into` with all of the core's pending output.
   void take(Output& into);
-  // What `token` names, and everything before it, is durable: the promises that waited for it leave with the next batch
-  //
+  // The write with this token, and every earlier one, is durable. The messages that waited for these writes go out with
+  // the next batch.
   void persisted(raft::PersistToken token);
 
-  // The oldest entries that are committed and durable here, those that came together, each until applied() counts it
-  // off (I-110); then the next ones.
+  // Returns the oldest group of entries that are committed and durable here, but not applied yet (I-110). applied()
+  // removes entries from its front. Once the group is used up, the next one is returned.
   [[nodiscard]] std::span<const raft::Entry> committed();
   void applied(std::size_t entries);
-  // A snapshot took the place of log and state: what nobody took of the old ones is gone with them.
+  // A snapshot has replaced the log and the state. Drops the entries that still waited to be written or
+  // applied.
   void snapshot_installed(const raft::SnapshotId& id, raft::Configuration configuration, WallTime time);
   [[nodiscard]] bool has_committed() const { return !committed_.empty(); }
 
  private:
-  // Messages that wait for a write.
+  // Messages that may be sent only once the disk write `token` is durable.
   struct Promise {
     raft::PersistToken token;
     std::vector<raft::Envelope> messages;
@@ -78,11 +79,11 @@ class Pump {
   static void merge_append(raft::Entries& batch, raft::Entries newer);
 
   raft::Core& core_;
-  raft::Output from_core_;  // Its buffers are used again.
+  raft::Output from_core_;  // Kept to reuse its buffers.
   Output batch_;
-  bool has_batch_ = false;  // There is something in it.
+  bool has_batch_ = false;  // `batch_` is not empty.
   std::deque<Promise> promises_;
-  std::deque<raft::Entries> committed_;  // As the core handed them out; none is empty.
+  std::deque<raft::Entries> committed_;  // Grouped as the core returned them. No group is empty.
 };
 
 }  // namespace quorate::node

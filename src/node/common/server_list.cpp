@@ -83,7 +83,7 @@ std::string describe(const ServerList& servers) {
 
 ServerList parse_servers(std::string_view text) {
   ServerList servers;
-  ensure(read_members(text, servers), "what was written here can be read here");
+  ensure(read_members(text, servers), "the output of describe() can be parsed");
   return servers;
 }
 

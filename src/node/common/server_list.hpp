@@ -1,7 +1,7 @@
 #pragma once
 
-// The members of a cluster as server lines, and the text of those. These functions depend on their arguments alone, so
-// every server comes to the same result.
+// Converts between a cluster's members, server lines and the text of those lines. These functions depend only on their
+// arguments, so every server gets the same result.
 
 #include <algorithm>
 #include <cstddef>
@@ -41,22 +41,23 @@ bool for_each_part(std::string_view text, std::string_view separators, Visit vis
 // Null if no line has this id.
 [[nodiscard]] const formats::ServerLine* find_line(ServerLines lines, NodeId id);
 [[nodiscard]] bool has_line(ServerLines lines, std::uint64_t id);
-// Parses the address of a member. Errors as formats::parse_server_line(), also for an empty address.
+// Parses the address of a member. Fails like formats::parse_server_line(), including for an empty address.
 [[nodiscard]] Result<formats::ServerLine> parse_line(NodeId id, const std::string& address);
 
-// The members that are what their addresses say: a learner whose line says participant is on its way to its vote, and
-// not shown yet. Empty for a server alone, whose member has no address.
+// Returns the members whose Raft role matches their server line. This omits learners that are still waiting to become
+// voters. The result is empty for a standalone server, which has no address.
 [[nodiscard]] ServerList servers_of(const raft::Configuration& configuration);
 
-// One line for each, as ZooKeeper writes them, with newlines between.
+// Formats the servers as ZooKeeper does, one per line.
 [[nodiscard]] std::string describe(const ServerList& servers);
-// Reads lines that are separated by newlines or commas, and skips comments and a version. False: one is malformed.
+// Parses server lines that are separated by newlines or commas, skipping comments and the version line. Returns false
+// if a line is malformed.
 [[nodiscard]] bool read_members(std::string_view text, ServerList& servers);
-// Parses "server.N=VALUE", if a configuration has room for the value.
+// Parses "server.N=VALUE". Returns nothing if it is malformed, or if the value is too long for a configuration entry.
 [[nodiscard]] std::optional<formats::ServerLine> parse_member(std::string_view line);
-// Adds the line in its place. It replaces one with the same id.
+// Inserts the line in id order, replacing any line with the same id.
 void put_server(ServerList& servers, formats::ServerLine line);
-// What a text of describe() says.
+// Parses a text that describe() has produced.
 [[nodiscard]] ServerList parse_servers(std::string_view text);
 
 }  // namespace quorate::node

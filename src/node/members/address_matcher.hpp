@@ -1,7 +1,7 @@
 #pragma once
 
-// Compares the peer addresses of server lines by what they lead to, and not by their spelling. It is pure: the
-// shell resolves the hosts. Lines that have the same spelling, or different ports, need no lookup.
+// Compares the peer addresses of server lines by the IP addresses that they resolve to, and not as text. The
+// caller supplies the name lookup. Lines with the same host text, or with different ports, need no lookup.
 
 #include <functional>
 #include <optional>
@@ -12,27 +12,27 @@
 
 namespace quorate::node {
 
-// The IP addresses of a host name or of an address in any notation, each in its canonical text. It must not block. The
-// list is empty if the host cannot be resolved, and nullopt while the answer is awaited, which is for a limited time.
+// Resolves a host name, or an address in any notation, to IP addresses in canonical form. It must not block. It returns
+// an empty list if the host cannot be resolved, and nullopt while the lookup is pending. Lookups have a timeout.
 using HostLookup = std::function<std::optional<std::vector<std::string>>(const std::string& host)>;
 
-// Create one for each decision, and ask is_waiting() before acting on a difference that it has reported.
+// Create a new matcher for each decision. If it reports a difference, check is_waiting() before acting on that.
 class AddressMatcher {
  public:
-  // With an empty `lookup`, only spellings are compared. It must outlive this object.
+  // If `lookup` is empty, hosts are compared as text. `lookup` must outlive this object.
   explicit AddressMatcher(const HostLookup& lookup) : lookup_(lookup) {}
 
-  // Whether dialing the one line may reach the server at the other.
+  // Whether dialing `one` may reach the server at `other`.
   [[nodiscard]] bool overlaps(const formats::ServerLine& one, const formats::ServerLine& other);
-  // Whether they overlap, and neither has a further address of an IP version that both have. A name of several machines
-  // is thus not the same as one of them, while localhost is the same as 127.0.0.1.
+  // Whether the lines overlap and resolve to the same addresses in every IP version that both have. So localhost is the
+  // same as 127.0.0.1, but a name for several machines is not the same as one of them.
   [[nodiscard]] bool is_same(const formats::ServerLine& one, const formats::ServerLine& other);
   // The IP addresses of the line's host; empty if none is known.
   [[nodiscard]] std::vector<std::string> addresses_of(const formats::ServerLine& line);
   // Whether a lookup has finished without finding the line's host.
   [[nodiscard]] bool is_unresolvable(const formats::ServerLine& line) const;
 
-  // Whether an answer so far lacked the result of a lookup, and may change.
+  // Whether any result so far depended on a pending lookup, and may therefore change.
   [[nodiscard]] bool is_waiting() const { return is_waiting_; }
 
  private:

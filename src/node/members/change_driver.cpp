@@ -18,7 +18,7 @@ std::string peer_address_text(const formats::ServerLine& line) {
   return host_and_port(line.addresses.front().host, line.addresses.front().quorum_port);
 }
 
-// A wildcard does not identify a machine.
+// Whether both lines have the same peer address. A wildcard never matches, because it does not identify a machine.
 bool take_one_place(const formats::ServerLine& one, const formats::ServerLine& other, AddressMatcher& matcher) {
   const auto is_any = [](const std::string& address) { return formats::is_wildcard(address); };
   return !is_any(one.addresses.front().host) && matcher.is_same(one, other) &&
@@ -35,7 +35,7 @@ void ChangeDriver::on_requested(const ServerList& servers, std::vector<std::uint
         leaving_.push_back(raw(member.id));
       }
     }
-    // Clients do not see a server that has lost its disk, so a list without it is no request to remove it.
+    // Clients do not see a server that has lost its disk, so leaving it out of the list does not remove it.
     std::erase_if(leaving_, [this](std::uint64_t id) { return departed_.contains(node_id(id)); });
   }
   std::erase_if(refused_joiners_,
@@ -86,7 +86,7 @@ void ChangeDriver::set_candidate(NodeId server, raft::Incarnation incarnation) {
   candidates_[server] = incarnation;
 }
 
-// A departed server is remembered until it has its old role again, because nothing else records that it should.
+// A departed server is remembered until it has regained its old role, because that role is recorded nowhere else.
 void ChangeDriver::forget_returned() {
   const ServerList visible = servers_of(state_.configuration());
   std::erase_if(departed_, [&visible](const auto& each) { return has_line(visible, raw(each.first)); });
@@ -121,8 +121,8 @@ void ChangeDriver::drive_change(const formats::PendingChange& change, MonoTime n
   }
 }
 
-// The application has compared the spellings; it cannot resolve names, because every server must decide alike.
-// Returns the reason for a refusal, or an empty string.
+// Returns the reason for a refusal if two servers would share an address, or else an empty string. The application has
+// compared the addresses only as text, because resolving names is not deterministic.
 std::string ChangeDriver::find_shared_address(const formats::PendingChange& change, AddressMatcher& matcher) const {
   const ServerList lines = parse_servers(change.servers);
   const ServerList before = servers_of(core_.configuration());
@@ -141,7 +141,7 @@ std::string ChangeDriver::find_shared_address(const formats::PendingChange& chan
   return {};
 }
 
-// Why the new voters that target_members() waits for are missing.
+// Explains why the new voters that target_members() waits for are missing.
 std::string ChangeDriver::explain_absence(const AddressMatcher& matcher) const {
   std::string reasons;
   for (const formats::ServerLine& line : wanted_members()) {
@@ -162,7 +162,7 @@ std::string ChangeDriver::explain_absence(const AddressMatcher& matcher) const {
   return reasons.empty() ? "a joining server has not connected" : reasons;
 }
 
-// A former leader decides nothing. Its successor starts the change again.
+// A server that no longer leads must not refuse the change. The next leader restarts it.
 void ChangeDriver::on_change_ended(const raft::ChangeOutcome& outcome) {
   const bool is_own = attempt_.is_begun && attempt_.term == core_.term() && core_.role() == raft::Role::leader;
   if (!outcome.done && is_own && state_.pending_change()) {

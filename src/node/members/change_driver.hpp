@@ -26,8 +26,8 @@ class ChangeDriver {
   ChangeDriver(raft::Core& core, const AppliedState& state, WriteForwarder& forwarder)
       : core_(core), state_(state), forwarder_(forwarder) {}
 
-  // The application has executed a request for these members. `leaving` are the ids that it removes, members or not.
-  // `is_whole`: it has listed all members, and not a difference.
+  // The application has executed a request to make `servers` the members. `leaving` holds the ids that the request
+  // removes, which need not be members. `is_whole` is set if the request listed all members, and was not incremental.
   void on_requested(const ServerList& servers, std::vector<std::uint64_t> leaving, bool is_whole);
   // The application has executed a leader's refusal, which has ended the pending change.
   void on_refused();
@@ -36,17 +36,19 @@ class ChangeDriver {
   void on_installed();
   // Call it on each tick of a leader that has applied an entry of its term.
   void tick_as_leader(MonoTime now);
-  // Raft has ended a membership change. If it gave up the pending one, the leader proposes a refusal.
+  // Raft has finished or aborted a membership change. If it aborted the pending change, the leader proposes a refusal.
   void on_change_ended(const raft::ChangeOutcome& outcome);
 
   // Records the incarnation of a non-member that has connected. A reconfig that names its id admits this incarnation
   // . It may be called at any time, and repeatedly.
   void set_candidate(NodeId server, raft::Incarnation incarnation);
-  // Whether a reconfig that a client submits here may leave one voter (standaloneEnabled=false). Initially not.
+  // Sets whether a reconfig that a client submits here may leave only one voter (standaloneEnabled=false). The default
+  // is false.
   void allow_single_voter(bool is_allowed) { allows_single_voter_ = is_allowed; }
-  // Without it, the addresses of a reconfig are compared by their spelling.
+  // Without a lookup, the addresses in a reconfig are compared as text.
   void set_host_lookup(HostLookup lookup) { lookup_ = std::move(lookup); }
-  // The reason, for the log, if this leader has refused a reconfig since the last call. Clients get only an error code.
+  // If this leader has refused a reconfig since the last call, returns the reason to be logged. Clients get only an
+  // error code.
   [[nodiscard]] std::optional<std::string> take_change_refusal() { return std::exchange(refusal_, std::nullopt); }
   // The servers that the pending reconfig or the configuration names, and that have never connected. An observer may
   // become a member before it first runs.
@@ -54,17 +56,18 @@ class ChangeDriver {
   // The addresses of members that were removed because they had lost their disks, and not by a reconfig. A leader
   // admits them again. The list is not stored: it covers the removals that this process has applied.
   [[nodiscard]] const std::map<NodeId, std::string>& departed() const { return departed_; }
-  // The servers that a refused reconfig would have added. They may catch up, but get no vote until another names them.
+  // The servers that a refused reconfig would have added. They may catch up, but do not become voters until another
+  // reconfig names them.
   [[nodiscard]] const std::set<NodeId>& refused_joiners() const { return refused_joiners_; }
   [[nodiscard]] bool allows_single_voter() const { return allows_single_voter_; }
 
  private:
-  // What this server, as the leader of `term`, has done about the change that the entry `asked` requested.
+  // This server's attempt, as the leader of `term`, to carry out the change that was requested at log index `asked`.
   struct Attempt {
     Term term{};
     Index asked{};
     MonoTime since{};
-    bool is_begun = false;  // Raft has the change, or a refusal is queued.
+    bool is_begun = false;  // The change was passed to Raft, or a refusal is queued.
   };
 
   void forget_returned();

@@ -43,7 +43,7 @@ void FeatureLevels::set_member_level(NodeId member, std::uint32_t level) {
   }
 }
 
-// What was heard of an earlier server with the member's id says nothing about it.
+// A level that was announced by an earlier incarnation with the same id does not count.
 std::optional<std::uint32_t> FeatureLevels::level_of(const raft::Member& member) const {
   const auto heard = member_levels_.find(member.id);
   const bool is_known = heard != member_levels_.end() && has_incarnation(member, heard->second.incarnation);
@@ -59,9 +59,9 @@ std::uint32_t FeatureLevels::common_level() const {
   return common_level_of_ == core_.configuration_id() ? common_level_ : 0;
 }
 
-// A raise waits in a queue, or comes from a follower, so a server may have been admitted since it was decided.
-// The leader therefore checks it against the configuration that it will follow in the log. For a member of an earlier
-// term that the leader has never heard, it relies on the server that asks for the raise.
+// A server may have been admitted while the raise was queued or being forwarded. The leader therefore checks the raise
+// again, against the newest configuration in its log. If a member dates from an earlier term and has never
+// announced its level to this leader, the leader trusts the server that requested the raise.
 bool FeatureLevels::may_append_raise(std::uint32_t level) {
   const raft::Configuration& earlier = changed_in_ == core_.term() ? before_changes_ : state_.configuration();
   const auto supports_level = [&](const raft::Member& member) {

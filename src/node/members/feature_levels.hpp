@@ -1,7 +1,7 @@
 #pragma once
 
-// FeatureLevels decides when the cluster's feature level is raised. A raise is a command in the log, and it is
-// appended only if every member is known to read the level, so that servers of two releases can serve together.
+// FeatureLevels decides when the cluster's feature level is raised. A raise is a command in the log. It is
+// appended only if every member is known to support the new level, so servers of two releases can run together.
 
 #include <cstdint>
 #include <map>
@@ -18,15 +18,15 @@ class FeatureLevels {
   FeatureLevels(const FeatureLevels&) = delete;
   FeatureLevels& operator=(const FeatureLevels&) = delete;
 
-  // Makes sure that `level` is in force when the next write of this server is applied, by queueing a raise if needed.
-  // False: a member is not known to support it.
+  // Makes sure that `level` is in force when this server's next write is applied, by queueing a raise if needed.
+  // Returns false if some member is not known to support the level.
   [[nodiscard]] bool require_level(std::uint32_t level);
   // Sets the highest feature level that all members support, or 0 if one is disconnected. A leader raises the
   // cluster's level to it, unless the configuration changes first.
   void set_common_level(std::uint32_t level);
-  // The highest level that another member said it can read when it connected. 0 changes nothing.
+  // Records the highest level that a member announced when it connected. A level of 0 is ignored.
   void set_member_level(NodeId member, std::uint32_t level);
-  // What this very data directory's process has said, if anything.
+  // Returns the level that this incarnation of the member has announced, if any.
   [[nodiscard]] std::optional<std::uint32_t> level_of(const raft::Member& member) const;
   // Call it on each tick of a leader that has applied an entry of its term.
   void tick_as_leader();
@@ -34,7 +34,7 @@ class FeatureLevels {
   void on_configuration();
 
  private:
-  // What a data directory's process has said that it can read.
+  // The highest level that one incarnation of a member has announced.
   struct HeardLevel {
     std::uint32_t level = 0;
     raft::Incarnation incarnation;
@@ -47,10 +47,11 @@ class FeatureLevels {
   const AppliedState& state_;
   WriteForwarder& forwarder_;
   std::uint32_t common_level_ = 0;
-  raft::LogId common_level_of_;                      // The configuration for which it was determined.
+  raft::LogId common_level_of_;                      // The configuration that `common_level_` applies to.
   std::pair<Term, std::uint32_t> proposed_level_{};  // Each level is proposed once per term.
   std::map<NodeId, HeardLevel> member_levels_;
-  // The applied configuration that preceded the first one of `changed_in_`, the term of the latest.
+  // `changed_in_` is the term of the latest applied configuration entry. `before_changes_` is the configuration that
+  // was in force before the first change in that term.
   raft::Configuration before_changes_;
   Term changed_in_{};
 };

@@ -10,13 +10,14 @@
 
 namespace quorate::node {
 
-// Remembers how far each member's log is known to have held committed entries, beyond the term in which that was seen.
-// Committed entries are never truncated, so a directory that has fewer is an older copy (F-706). Pure.
+// Remembers, across terms, the highest committed index that each member's log is known to have held. Committed entries
+// are never truncated, so a data directory with fewer entries is an older copy (F-706).
 class HeldEntries {
  public:
-  // A leader knows what its followers have acknowledged, and a follower that its leader has all committed entries.
+  // Records what the core knows now. A leader knows what its followers have acknowledged. A follower knows that its
+  // leader has all committed entries.
   void note(const raft::Core& core);
-  // For the incarnation that `configuration` names; 0: nothing is known.
+  // Returns the index for the incarnation of `id` in `configuration`, or 0 if none is known.
   [[nodiscard]] Index of(const raft::Configuration& configuration, NodeId id) const;
   // Calls note(), and returns `held` and `is_dispensable` for the member `id`.
   [[nodiscard]] RestartCheck::Incumbent incumbent(const raft::Core& core, NodeId id, bool has_had_leader,

@@ -10,11 +10,11 @@ namespace quorate::node {
 
 namespace {
 
-// Who joins asks everybody at least every three seconds. Who has stopped asking replaces nobody: it may have been
-// started by mistake, without its disk.
+// A joining server repeats its request to all servers at least every three seconds. One that stops is forgotten and
+// replaces no member, because it may have been started by mistake without its disk.
 constexpr std::int64_t forget_ms = 5'000;
-// the former self may be alive, and only cut off for a moment. But not where its successor answers at its
-// address.
+// How long a member must be disconnected before it is replaced, since it may only be partitioned briefly. The
+// shorter wait applies if its replacement answers at its address.
 constexpr std::int64_t election_timeouts_unseen = 10;
 constexpr std::int64_t election_timeouts_replaced = 1;
 
@@ -22,7 +22,8 @@ bool is_incarnation(const paxos::Incarnation& incarnation, std::uint64_t high, s
   return incarnation.high == high && incarnation.low == low;
 }
 
-// Its line says that it votes, and it does not yet: whoever led when it was admitted did not come to that.
+// Whether the member is a learner although its server line says participant. This happens if the leader that admitted
+// it did not get to promote it.
 bool waits_for_its_vote(const raft::Member& member) {
   const auto line = parse_line(member.id, member.address);
   return member.role == raft::MemberRole::learner && line && !line->observer;
@@ -30,8 +31,8 @@ bool waits_for_its_vote(const raft::Member& member) {
 
 }  // namespace
 
-// A link that only seems to stand breaks sooner than that. So this is no successor, and the member may come back from a
-// restart (F-702).
+// A half-open link breaks within `election_timeouts_unseen`. If the member stays connected for longer while another
+// server asks to join with its id, that server is a duplicate. It must not replace the member during a restart (F-702).
 void Joiners::asked(const paxos::Seat& seat, bool is_twin, MonoTime now) {
   Joiner& joiner = joiners_[seat.id];
   const bool is_known = joiner.seat == seat;
@@ -106,7 +107,7 @@ std::optional<Joiners::Step> Joiners::step_for(const raft::Configuration& curren
     return gone.id == id && is_incarnation(incarnation, gone.incarnation_high, gone.incarnation_low);
   });
   if (is_removed) {
-    return std::nullopt;
+    return std::nullopt;  // A removed incarnation never rejoins.
   }
   if (const raft::Member* member = raft::find_member(current, id)) {
     if (raft::is_awaited(*member)) {
@@ -115,8 +116,8 @@ std::optional<Joiners::Step> Joiners::step_for(const raft::Configuration& curren
     const bool is_it = is_incarnation(incarnation, member->incarnation_high, member->incarnation_low);
     return is_it ? std::nullopt : replace(current, *member, incarnation, is_connected, now);
   }
-  // The files say where it is, and who was a member comes back as what it was. Whoever is neither listed nor was a
-  // member until it lost its disk waits for the operator.
+  // The address comes from the files, and a former member keeps its former role. A server that is neither listed nor a
+  // former member that lost its disk has to be added by the operator.
   const formats::ServerLine* listed = find_line(listed_, id);
   const auto departed = departed_.find(id);
   const auto former =
@@ -132,10 +133,9 @@ std::optional<Joiners::Step> Joiners::step_for(const raft::Configuration& curren
 std::optional<Joiners::Step> Joiners::promote(const raft::Configuration& current,
                                               const std::function<bool(NodeId)>& is_connected) {
   NodeId first{};
-  NodeId next{};  // Behind the last one: who does not catch up must not keep the others from it.
+  NodeId next{};  // Round robin, so that a learner that never catches up does not block the others.
   for (const raft::Member& member : current.members) {
-    // Whom a reconfig named that was refused, and nobody else, is a learner of neither kind: its vote is the
-    // operator's.
+    // A learner that was named only by a refused reconfig is not promoted. The operator has to request that again.
     const bool was_there =
         std::ranges::find(current.removed, member.id, &raft::RemovedMember::id) != current.removed.end();
     const bool is_meant = find_line(listed_, member.id) != nullptr || (was_there && !refused_.contains(member.id));
@@ -155,7 +155,8 @@ std::optional<Joiners::Step> Joiners::promote(const raft::Configuration& current
   return step;
 }
 
-// As the files have it now, in the role that the member has. Who listens everywhere has a better one in the log.
+// Returns the member's line from the files, but with its current role. If the file has a wildcard address, the logged
+// line is kept.
 std::string Joiners::address_of(const raft::Member& member) const {
   const formats::ServerLine* listed = find_line(listed_, member.id);
   const auto former = parse_line(member.id, member.address);
@@ -168,7 +169,8 @@ std::string Joiners::address_of(const raft::Member& member) const {
   return address == formats::canonical_value(*former) ? member.address : address;
 }
 
-// A member may have moved and left its address to somebody else: its files say so, and the log does not.
+// Frees `address` for a joining server. A member that has moved may still have that address in the log, so it gets its
+// new one from the files.
 void Joiners::make_way(std::vector<raft::Member>& members, const std::string& address) const {
   for (raft::Member& member : members) {
     member.address = member.address == address ? address_of(member) : member.address;
@@ -202,7 +204,7 @@ std::vector<raft::Member> Joiners::with_listed_voters(const raft::Configuration&
   return members;
 }
 
-// It was added before it ran.
+// Records the incarnation of a member that was added before it first ran.
 Joiners::Step Joiners::welcome(const raft::Configuration& current, const Joiner& joiner) {
   Step step{.target = current.members,
             .words = "server " + std::to_string(raw(joiner.seat.id)) +
@@ -244,7 +246,8 @@ std::optional<Joiners::Step> Joiners::replace(const raft::Configuration& current
   const MonoTime asking_since = unseen_since_.try_emplace(former.id, now).first->second;
   const auto home = at_home_.find(former.id);
   const bool is_at_home = home != at_home_.end() && home->second == successor;
-  // The time before the successor started counts too if it has taken over the address: a rolling update does not wait.
+  // If the replacement has taken over the address, the time before it started counts too, so that a rolling update is
+  // not delayed.
   const MonoTime since = is_at_home ? unlinked_since_.try_emplace(former.id, now).first->second : asking_since;
   const std::int64_t timeouts = is_at_home ? election_timeouts_replaced : election_timeouts_unseen;
   if (now < after_ms(since, timeouts * election_ms_) ||

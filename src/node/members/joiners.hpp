@@ -1,8 +1,9 @@
 #pragma once
 
-// Who asks to join, and what a leader does about it (R-118; design chapter 5): a server that is listed is taken in; one
-// that lost its disk comes back as another, and its former self goes first. Nothing is remembered of a change under
-// way: as long as the configuration is not as it should be, the next step is asked for again. Pure.
+// Joiners tracks the servers that ask to join, and chooses the leader's next membership change for them (R-118; design
+// chapter 5). A server that the configuration file lists is admitted. A server that lost its disk returns as a new
+// incarnation, after the old one has been removed. A change in progress is not remembered: each call derives the next
+// step from the current configuration.
 
 #include <cstdint>
 #include <functional>
@@ -23,17 +24,19 @@ namespace quorate::node {
 
 class Joiners {
  public:
-  // What this server's files list, ascending by id, and the cluster's election timeout.
+  // `listed` holds the server lines of this server's configuration files, ascending by id. `election_ms` is the
+  // election timeout.
   Joiners(std::span<const formats::ServerLine> listed, std::int64_t election_ms)
       : listed_(listed), election_ms_(election_ms) {}
 
   void set_listed(std::span<const formats::ServerLine> listed) { listed_ = listed; }
 
-  // A server that belongs to no cluster asked this one, whoever leads. `is_twin`: while the member of its id, another
-  // one, was connected here.
+  // Records a join request from a server that belongs to no cluster. Call it on followers too. `is_twin` is set if a
+  // member with the same id, but another incarnation, is connected.
   void asked(const paxos::Seat& seat, bool is_twin, MonoTime now);
 
-  // It asked so for long, and replaces nobody (F-702).
+  // Whether this server has kept asking to join while the member with its id was connected. It is then a duplicate, and
+  // must not replace that member (F-702).
   [[nodiscard]] bool is_twin(const paxos::Seat& seat) const {
     const auto twin = twins_.find(seat.id);
     return twin != twins_.end() && twin->second == seat.incarnation;
@@ -42,33 +45,34 @@ class Joiners {
   // Whether a removed member waits to be admitted again with a new data directory.
   [[nodiscard]] bool has_returning(const raft::Configuration& current) const;
 
-  // Members that went without a client's asking, with their addresses (ChangeDriver::departed).
+  // Sets the members that were removed without a client's request, with their addresses (ChangeDriver::departed).
   void set_departed(std::map<NodeId, std::string> departed) { departed_ = std::move(departed); }
   void set_refused(std::set<NodeId> refused) { refused_ = std::move(refused); }  // From ChangeDriver.
 
-  // Where the member of this id should be, this one answers: as a proof that the member is not there any more.
+  // Records that `seat` answers at the address of the member with its id, which proves that the member has left it.
   void found_at_home(const paxos::Seat& seat) { at_home_[seat.id] = seat.incarnation; }
 
   struct Step {
     std::vector<raft::Member> target;  // For Core::change_members().
-    std::string words;                 // What it does, for the log.
+    std::string words;                 // A description of the step, to be logged.
     bool is_warning = false;
   };
-  // The leader's, several times a second. `is_connected`: a link with the member of this id stands. nullopt: nobody
-  // waits, or has to wait longer.
+  // Returns the next step, or nothing if none is due yet. The leader calls it several times a second. `is_connected`
+  // tells whether a link to the member with that id is up.
   [[nodiscard]] std::optional<Step> next(const raft::Configuration& current,
                                          const std::function<bool(NodeId)>& is_connected, MonoTime now);
-  // Where clients move no members (reconfigEnabled, reconfigMovesServers) the files say where everybody is: what it
-  // takes for /zookeeper/config to say so too.
+  // Returns the step that updates /zookeeper/config to the addresses in the files, if they differ. It is used when
+  // clients cannot change addresses (reconfigEnabled, reconfigMovesServers).
   [[nodiscard]] std::optional<Step> follow_files(const raft::Configuration& current) const;
-  // For a cluster that is forming (Node::is_forming()): the members with every listed participant as a voter. Those
-  // that have not joined are awaited.
+  // Returns the members with every listed participant as a voter, for a cluster that is forming (Node::is_forming()).
+  // Servers that have not joined yet get a placeholder incarnation.
   [[nodiscard]] std::vector<raft::Member> with_listed_voters(const raft::Configuration& current) const;
-  // While it is forming, next() promotes nobody: two voters of five would be a majority.
+  // While the cluster is forming, next() promotes no learner. Otherwise two of five listed voters could form a quorum.
   void set_forming(bool is_forming) { is_forming_ = is_forming; }
-  // The core did not take the last step: another one is next, so that who cannot be admitted holds up nobody.
+  // Call when the core has refused the last step. next() then tries a different step first, so that a server that
+  // cannot be admitted does not block the others.
   void put_off();
-  // Another server leads: what was seen of links counts no more when this one leads again.
+  // Call when the leadership changes. Forgets the observed state of the links, which will be stale in a later term.
   void pause() {
     unseen_since_.clear();
     unlinked_since_.clear();
@@ -79,7 +83,8 @@ class Joiners {
   struct Joiner {
     paxos::Seat seat;
     MonoTime asked{};
-    std::optional<MonoTime> twin_since = {};  // Asked beside the member without a break.
+    // Since when all its requests came while the member with its id was connected.
+    std::optional<MonoTime> twin_since = {};
   };
   [[nodiscard]] std::optional<Step> step_for(const raft::Configuration& current, const Joiner& joiner,
                                              const std::function<bool(NodeId)>& is_connected, MonoTime now);
@@ -97,19 +102,20 @@ class Joiners {
   std::span<const formats::ServerLine> listed_;
   std::int64_t election_ms_;
   std::map<NodeId, Joiner> joiners_;
-  std::map<NodeId, std::string> departed_;  // Listed nowhere if a client had admitted them (reconfig).
+  std::map<NodeId, std::string> departed_;  // No file lists those that a reconfig had added.
   std::set<NodeId> refused_;
   bool is_forming_ = false;
-  bool was_promotion_ = false;      // The last step that was told.
-  bool is_promotion_next_ = false;  // Before the joiners.
-  NodeId last_{};                   // Whose step was told last.
-  NodeId begin_behind_{};           // Whom the next look begins behind.
+  bool was_promotion_ = false;      // The last returned step was a promotion.
+  bool is_promotion_next_ = false;  // Try a promotion before the join requests.
+  NodeId last_{};                   // The joining server whose step was returned last.
+  NodeId begin_behind_{};           // The next search starts after this id.
   NodeId promoted_before_{};
-  NodeId promoted_{};  // Who was to get its vote last.
+  NodeId promoted_{};  // The learner that was last chosen for promotion.
   std::map<NodeId, paxos::Incarnation> at_home_;
-  std::map<NodeId, paxos::Incarnation> twins_;  // F-702: of members that were there all the same.
-  std::map<NodeId, MonoTime> unseen_since_;     // Members whose successors wait: since when no link with them stands.
-  std::map<NodeId, MonoTime> unlinked_since_;   // The same for every member, whether or not a successor waits.
+  std::map<NodeId, paxos::Incarnation> twins_;  // Joining servers that duplicate the id of a live member (F-702).
+  // Since when each member has been disconnected while its replacement asks to join.
+  std::map<NodeId, MonoTime> unseen_since_;
+  std::map<NodeId, MonoTime> unlinked_since_;  // Since when each member has been disconnected.
 };
 
 }  // namespace quorate::node

@@ -59,7 +59,7 @@ void Listings::observe(const raft::Configuration& current, const std::function<M
       const auto known = before.find(member.id);
       const MonoTime since = known == before.end() ? now : known->second;
       unlinked_since_[member.id] = since;
-      // It may be restarting with a file that lists more.
+      // The member may be restarting with a file that lists more servers.
       is_anyone_unknown = is_anyone_unknown || now < after_ms(since, unreachable_after_ms);
     } else if (report.listed == nullptr) {
       is_anyone_unknown = true;

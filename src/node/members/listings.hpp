@@ -33,16 +33,16 @@ inline constexpr std::int64_t unreachable_after_ms = 1000;
 // What the leader knows about another member at this moment.
 struct MemberReport {
   bool is_linked = false;
-  bool has_acknowledged = false;  // An entry from this leader, in the current term.
+  bool has_acknowledged = false;  // It has acknowledged an entry from this leader in the current term.
   bool has_caught_up = false;     // It answers, and lacks at most entries that are in the leader's memory.
-  // The file of the linked process. Null: it has not reported it, because it is an older release, has reconfig enabled,
-  // or has only just connected.
+  // The servers that the member's file lists. Null if the member has not reported them, because it runs an older
+  // release, has reconfig enabled, or has only just connected.
   const formats::ListedServers* listed = nullptr;
 };
 
 class Listings {
  public:
-  // `own`: the server lines of this server's file. They outlive this object.
+  // `own` holds the server lines of this server's file, and must outlive this object.
   Listings(NodeId self, std::span<const formats::ServerLine> own) : self_(self), own_(own) {}
 
   // Replaces `own`. Call observe() before the next query.
@@ -62,13 +62,13 @@ class Listings {
   // seven voters. Unreachable voters go first, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> change_role(const raft::Configuration& current) const;
 
-  // Of `departed` (ChangeDriver::departed), the servers that a reachable member still lists, and that may therefore
-  // return. Where this server's file has their line, it replaces the former address and role.
+  // Returns the servers in `departed` (ChangeDriver::departed) that a reachable member still lists, and that may
+  // therefore return. If this server's file has a line for one, that line replaces its former address and role.
   [[nodiscard]] std::map<NodeId, std::string> still_listed(const std::map<NodeId, std::string>& departed) const;
 
-  // The removed data directories whose servers this server's file lists again. They are told to set their data aside
-  // and rejoin. `committed` must be committed, because that step cannot be undone. If the id has a newer member, the
-  // old directory is recalled only if it is in `at_address`: it answers where that member should be.
+  // Returns the removed incarnations whose ids this server's file lists again. They are told to set their data aside
+  // and rejoin. That cannot be undone, so pass only a committed configuration. If a newer member has the same id, the
+  // old incarnation is returned only if it answers at that member's address, as `at_address` reports.
   [[nodiscard]] paxos::Seats recalled(const raft::Configuration& committed, const paxos::Seats& at_address) const;
 
  private:
@@ -77,14 +77,15 @@ class Listings {
   NodeId self_;
   std::span<const formats::ServerLine> own_;
   std::map<NodeId, MonoTime> unlinked_since_;
-  std::set<NodeId> listed_;    // By this server or by a linked member.
-  std::set<NodeId> disputed_;  // A linked member does not list them in the role that this server does.
+  std::set<NodeId> listed_;    // The ids that this server or a connected member lists.
+  std::set<NodeId> disputed_;  // The ids that a connected member omits, or lists in another role than this server does.
   std::set<NodeId> caught_up_;
   bool is_complete_ = false;  // Every member has reported or is unreachable, and the reports include a majority.
 };
 
-// The lines that a running server uses after its file has changed from `before` to `file`, both ascending by id. Lines
-// come and go, but an edited line stays as it was, because a new address needs a restart.
+// Returns the lines that a running server uses after its file has changed from `before` to `file`, both ascending by
+// id. Added and deleted lines take effect. An edited line keeps its old value, because a new address needs a restart
+//
 [[nodiscard]] std::vector<formats::ServerLine> reloaded_lines(std::span<const formats::ServerLine> before,
                                                               std::span<const formats::ServerLine> file);
 

@@ -1,4 +1,4 @@
-// When a leader retires a member that the configuration files no longer list.
+// Tests when a leader retires a member that the configuration files no longer list.
 
 #include "node/members/listings.hpp"
 
@@ -176,7 +176,7 @@ TEST_F(ListingsOfFive, a_removed_directory_is_recalled_when_its_server_is_listed
 // Server 1 leads, and every member is linked, has caught up, and has the same file.
 class RolesInFiles : public ::testing::Test {
  protected:
-  // One letter for each server: v votes, and o observes.
+  // Both strings have one letter per server: v for a voter, o for an observer.
   void start(std::string_view logged, std::string_view listed) {
     lines = lines_of(listed);
     file = report_of_lines(lines);

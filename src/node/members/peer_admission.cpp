@@ -11,9 +11,9 @@ Verdict judge_identity(const Acquaintance& known, const formats::PeerIdentity& o
                        formats::Lane lane) {
   if (lane == formats::Lane::founding) {
     if (feature_level < formats::extended_ids_level && known.feature_level >= formats::extended_ids_level) {
-      return Verdict::feature_level;  // It might not even decode the ids in the answer.
+      return Verdict::feature_level;  // The peer might be unable to decode the ids in the answer.
     }
-    return Verdict::welcome;  // Founding judges by itself who belongs to what, and has to hear everybody for that.
+    return Verdict::welcome;  // The bootstrap protocol checks membership itself, and must hear every server to do so.
   }
   constexpr paxos::ClusterId none;
   if (known.self.cluster == none || other.cluster == none) {

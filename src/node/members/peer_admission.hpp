@@ -1,11 +1,11 @@
 #pragma once
 
-// Who may talk to whom, and about what (R-801, R-805, S-304). Pure: the same rules for who connects and for who is
-// connected to.
+// Decides which peers are accepted, and which messages they may send (R-801, R-805, S-304). The same rules apply to
+// inbound and outbound connections.
 //
-// Whoever belongs to the cluster is let in, unless its data directory was removed. But only one whose incarnation the
-// present configuration names is a member here; another one is a guest. A server that was down while its peers were
-// replaced knows the new ones no other way: it has to hear them to learn who they are.
+// Any server of this cluster is accepted, unless its incarnation was removed. It counts as a member only if the current
+// configuration names its incarnation, and is a guest otherwise. Guests are needed because a server that was down while
+// its peers were replaced can learn the new configuration only from those unknown peers.
 
 #include <cstdint>
 #include <span>
@@ -17,28 +17,29 @@
 
 namespace quorate::node {
 
-// What this server knows when it judges another one.
+// The local knowledge against which a peer's identity is checked.
 struct Acquaintance {
   formats::PeerIdentity self;
-  std::uint32_t feature_level = 0;       // In force in this server's cluster.
-  paxos::Incarnation incarnation;        // Of the member by that id; 0, 0: there is none.
-  std::uint64_t start = 0;               // The latest start of that incarnation that was heard of.
-  bool is_here = false;                  // A link with that incarnation stands.
-  std::span<const paxos::Seat> removed;  // Whom the cluster has removed.
-  bool is_wanted = false;                // A change of the members that is under way asks for it.
+  std::uint32_t feature_level = 0;       // The level in force in this server's cluster.
+  paxos::Incarnation incarnation;        // The incarnation of the member with the peer's id; zero if there is none.
+  std::uint64_t start = 0;               // The highest start counter seen from that incarnation.
+  bool is_here = false;                  // A link to that incarnation is up.
+  std::span<const paxos::Seat> removed;  // The incarnations that the cluster has removed.
+  bool is_wanted = false;                // A membership change in progress adds the peer.
 };
 
-// The other side's identity, for a member's lane or a founding one.
+// Checks the peer's identity, on a connection between members or on a bootstrap connection.
 [[nodiscard]] formats::Verdict judge_identity(const Acquaintance& known, const formats::PeerIdentity& other,
                                               std::uint32_t feature_level, formats::Lane lane);
-// Of who connects.
+// Checks the greeting of a server that has dialed this one.
 [[nodiscard]] formats::Verdict judge_hello(const Acquaintance& known, const formats::Hello& hello);
-// Of who was connected to, as `receiver`: its own verdict counts first.
+// Checks the answer of the server that this one dialed as `receiver`. If the answer is a rejection, returns its
+// verdict.
 [[nodiscard]] formats::Verdict judge_answer(const Acquaintance& known, const formats::HelloAnswer& answer,
                                             NodeId receiver, formats::Lane lane);
 
-// Whether a guest is listened to: only where nothing is counted on its word. Its answers might complete a quorum under
-// the name of another incarnation.
+// Whether this message is accepted from a guest. Messages that count toward a quorum are not, because they would be
+// credited to another incarnation with the same id.
 [[nodiscard]] bool may_come_from_guest(const formats::PeerMessage& message);
 
 }  // namespace quorate::node

@@ -12,7 +12,7 @@ void set_address(Peer& peer, const formats::ServerLine& line) {
   peer.port = line.addresses.front().quorum_port;
 }
 
-// The own list comes first: an operator who moves a server changes files, not the log.
+// The local server line takes precedence, because an operator who moves a server edits the files and not the log.
 void locate(Peer& peer, const std::string& address, const formats::ServerLine* line) {
   if (line != nullptr) {
     set_address(peer, *line);
@@ -27,7 +27,7 @@ void add_peer(std::vector<Peer>& peers, Peer peer) {
   }
 }
 
-// Whether it is the removed one that is still served.
+// Whether this removed incarnation must stay connected for now.
 bool is_served(const raft::RemovedMember& gone, const raft::Configuration& configuration, const Served& served) {
   if (raft::find_member(configuration, gone.id) != nullptr ||
       (gone.id != served.leader &&
@@ -94,7 +94,7 @@ void add_wanted(std::vector<Peer>& peers, const std::vector<formats::ServerLine>
 
 namespace {
 
-// A wildcard says nothing about the host, but its ports count.
+// A wildcard matches any host, but the ports must still be equal.
 bool is_same_place(const formats::ServerLine& logged, const formats::ServerLine& listed, AddressMatcher& matcher) {
   const formats::ServerAddress& one = logged.addresses.front();
   const formats::ServerAddress& other = listed.addresses.front();

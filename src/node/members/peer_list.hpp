@@ -1,7 +1,7 @@
 #pragma once
 
-// Whom the peer port knows: the members of the configuration, which the log decides, and the servers that are listed,
-// which only says where they are (R-805; design chapter 5). Pure.
+// Builds the list of servers that the peer port knows. The log decides which servers are members, and the server lines
+// only supply addresses (R-805; design chapter 5).
 
 #include <span>
 #include <string>
@@ -19,43 +19,44 @@ namespace quorate::node {
 // Another server, as this one knows it now.
 struct Peer {
   NodeId id{};
-  // Of the member by the present configuration, or of who is being admitted. 0, 0: no member, this side opens founding
-  // lanes only.
+  // The incarnation of the current member, or of the server that is being admitted. It is zero for a non-member, to
+  // which this server opens only bootstrap connections.
   paxos::Incarnation incarnation;
-  std::string host;  // Empty: unknown; it may connect to this server all the same.
+  std::string host;  // Empty if unknown. The peer can still dial this server.
   std::uint16_t port = 0;
 
   friend bool operator==(const Peer&, const Peer&) = default;
 };
 
-// All that are listed but `self`, as strangers.
+// Returns all listed servers except `self`, as non-members.
 [[nodiscard]] std::vector<Peer> listed_peers(ServerLines listed, NodeId self);
 
 struct PeerList {
   std::vector<Peer> peers;
-  paxos::Seats removed;  // Incarnations that are never let in again.
+  paxos::Seats removed;  // Incarnations that are never accepted again.
 };
-// Who is served though it is a member no more.
+// Identifies the removed members that must stay connected for now.
 struct Served {
-  std::span<const raft::Progress> peers = {};  // Who was removed lately has to learn of it from the leader.
-  // It may be removed and lead until that is committed, for which it needs the answers, and then names its successor
-  //
+  // The leader's followers. A recently removed one still has to learn of its removal.
+  std::span<const raft::Progress> peers = {};
+  // A removed leader keeps leading until its removal is committed. It needs its followers' responses for that, and then
+  // transfers its leadership.
   NodeId leader = {};
-  // By id, the data directory that was a member last: of several removed ones that is who is served.
+  // For each id, the incarnation that was a member last. If several were removed, only this one stays connected.
   std::span<const paxos::Seat> seats = {};
-  // Members that are looked for where the log has them, whatever the server lines say.
+  // Members that are dialed at their address in the log, regardless of the server lines.
   std::span<const NodeId> elsewhere = {};
 };
 [[nodiscard]] PeerList peers_of(const raft::Configuration& configuration, const Served& served, ServerLines listed,
                                 NodeId self);
 
-// Adds who is to be a member and is not known yet, as strangers; `self` may be one of them.
+// Adds the servers in `wanted` that are not in `peers` yet, as non-members. Skips `self`.
 void add_wanted(std::vector<Peer>& peers, const std::vector<formats::ServerLine>& wanted, NodeId self);
 
-// How the server lines differ from the members that the log names; empty: they do not (design chapter 5).
+// Describes how the server lines differ from the members in the log, or returns an empty string (design chapter 5).
 [[nodiscard]] std::string difference_between(ServerLines listed, const raft::Configuration& configuration,
                                              const HostLookup& lookup = {});
-// What ends such a difference in a cluster with this setting, in whole sentences.
+// Returns advice for the operator on resolving what difference_between() reports, in whole sentences.
 [[nodiscard]] std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled);
 
 }  // namespace quorate::node

@@ -1,4 +1,4 @@
-// Whom the peer port knows, and where.
+// Tests which servers the peer port knows, and at which addresses.
 
 #include "node/members/peer_list.hpp"
 
@@ -53,7 +53,7 @@ TEST(PeerList, who_was_removed_is_served_for_a_while_and_never_let_in_again) {
   EXPECT_EQ(after.removed, (paxos::Seats{{.id = NodeId{2}, .incarnation = {12, 2}}}));
 }
 
-// one that lost its disk before has two tombstones when it is removed.
+// a server that once lost its disk has two tombstones after it is removed.
 TEST(PeerList, of_several_removed_data_directories_the_last_one_is_served) {
   const raft::Configuration configuration{.members = {member(1, "")},
                                           .removed = {{.id = NodeId{2}, .incarnation_high = 12, .incarnation_low = 2},
@@ -82,7 +82,7 @@ TEST(PeerList, server_lines_that_differ_from_the_members_are_named) {
             "server 2 is listed but is not a member, server 3 is a member but is not listed");
 }
 
-// ZooKeeper takes them from the files, this server from the log.
+// ZooKeeper takes roles and addresses from the files, whereas Quorate takes them from the log.
 TEST(PeerList, votes_and_addresses_that_differ_are_named_too) {
   const raft::Member same = member(1, "listed:101:1:participant");
   EXPECT_EQ(difference_between(listed({1, 2}), {.members = {same, member(2, "listed:102:1:observer")}}),

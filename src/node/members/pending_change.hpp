@@ -1,7 +1,7 @@
 #pragma once
 
-// When a pending change of members ends without being carried out. Every application that offers such changes follows
-// these rules while it executes an entry.
+// The rules for aborting a pending membership change. Every application that offers membership changes applies them
+// while it executes an entry.
 
 #include "base/bytes.hpp"
 #include "node/common/server_list.hpp"
@@ -17,7 +17,8 @@ namespace quorate::node {
 [[nodiscard]] bool adds_unlisted_server(const raft::Configuration& former, const raft::Configuration& current,
                                         ByteView pending);
 
-// Whether a leader's refusal, which is the entry being applied, counts.
+// Whether the refusal that is being applied ends the pending change. It must name that change, and must have been
+// decided in its entry's term.
 [[nodiscard]] bool ends_pending_change(const formats::ChangeRefusal& refusal, const AppliedState& state);
 
 }  // namespace quorate::node

@@ -42,7 +42,8 @@ bool is_relocated(ServerLines listed, const raft::Configuration& current, const 
   const std::uint64_t own_listed = listed_address(listed, self);
   const std::uint64_t own_logged = logged_address(current, self);
   const bool are_both_known = own_listed != 0 && own_logged != 0;
-  // Another spelling is not proof enough: on a cloned machine, the original's name often resolves to the clone.
+  // Resolving to the same address does not rule out a move. On a cloned machine, the original's name often resolves to
+  // the clone.
   if (are_both_known && (own_listed == own_logged || !is_listed_as_logged(listed, current, self, matcher))) {
     return own_listed != own_logged;
   }
@@ -60,8 +61,8 @@ bool is_relocated(ServerLines listed, const raft::Configuration& current, const 
   return one_differs;
 }
 
-// A server that joins a restored cluster is logged at its real address, so it is not relocated, while the others'
-// logged addresses are still those of the original.
+// is_relocated() alone is not enough. It is false for a server that has joined a restored cluster, although the other
+// members' logged addresses still lead to the original cluster.
 bool may_be_at_logged_address(ServerLines listed, const raft::Configuration& current,
                               const raft::Configuration& initial, NodeId id, std::uint64_t announced) {
   const std::uint64_t logged = logged_address(current, id);
@@ -111,7 +112,8 @@ std::optional<std::vector<raft::Member>> members_after_move(ServerLines listed, 
                       return logged_address(current, other.id) == peer_address_digest(line);
                     });
     line.observer = logged->observer;
-    if (!line.has_client) {  // A reconfig has added it, and clients that follow /zookeeper/config need it.
+    // Keep a client port that a reconfig has added. Clients that follow /zookeeper/config need it.
+    if (!line.has_client) {
       line.has_client = logged->has_client;
       line.client_port = logged->client_port;
     }

@@ -1,4 +1,4 @@
-// Which addresses a server may dial (F-706).
+// Tests which addresses a server may dial (F-706).
 
 #include "node/members/relocation.hpp"
 
@@ -10,7 +10,7 @@
 namespace quorate::node::relocation_test {
 namespace {
 
-using Hosts = std::vector<std::string>;  // Of servers 1, 2, and so on.
+using Hosts = std::vector<std::string>;  // The hosts of servers 1, 2, and so on.
 
 ServerList file(const Hosts& hosts) {
   ServerList listed;

@@ -23,8 +23,8 @@ formats::Verdict RestartCheck::judge(std::uint64_t start, const formats::Origin&
     return formats::Verdict::welcome;  // Another connection of a process that was admitted.
   }
   const bool are_addresses_known = origin.address != 0 && incumbent.address != 0;
-  // A volume snapshot carries no mark. At a new address it differs from a moved member by the entries that it lacks. At
-  // the old address a crash explains those as well.
+  // A volume snapshot is not marked as a copy. At a new address, its missing entries distinguish it from a member that
+  // has moved. At the old address, a crash could also explain missing entries.
   const bool is_old_snapshot = are_addresses_known && origin.address != incumbent.address && !origin.has_had_leader &&
                                origin.last_index < incumbent.held;
   if ((origin.is_copy || is_old_snapshot) && incumbent.is_dispensable) {
@@ -46,8 +46,8 @@ formats::Verdict RestartCheck::judge(std::uint64_t start, const formats::Origin&
   if (answers_ >= proof_answers && *incumbent.heard >= after_ms(since_, proof_ms)) {
     return formats::Verdict::copy;
   }
-  // Two processes cannot bind one address, so a short silence is enough. Any other newcomer waits until the links time
-  // out.
+  // Two processes cannot bind the same address. So if the newcomer has bound the incumbent's address, a short silence
+  // proves the incumbent dead. Any other newcomer waits until the links time out.
   const bool is_in_its_place =
       are_addresses_known && origin.address == incumbent.address && origin.is_bound && !origin.is_copy;
   return is_in_its_place && now >= after_ms(pinged_, same_address_wait_ms) ? formats::Verdict::welcome

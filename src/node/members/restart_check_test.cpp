@@ -1,4 +1,4 @@
-// A member's restart, and copies of its data directory (F-706).
+// Tests that a member's restart is distinguished from a copy of its data directory (F-706).
 
 #include "node/members/restart_check.hpp"
 

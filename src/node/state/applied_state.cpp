@@ -29,7 +29,7 @@ formats::SnapshotHeader AppliedState::snapshot_header() const {
           .pending_change = pending_change_};
 }
 
-// A configuration, the start of a term, or a raise of the feature level.
+// Applies a configuration, the no-op that starts a term, or a raise of the feature level.
 [[gnu::noinline]] void AppliedState::advance_by_control_entry(const raft::Entry& entry) {
   if (entry.kind != raft::EntryKind::configuration) {
     const Result<formats::EntryFacts> facts = formats::check_entry(*format_, entry);

@@ -21,11 +21,12 @@ namespace quorate::node {
 // A committed entry on its way to the application. The views are valid as long as the entry.
 struct Committed {
   const raft::Entry* entry = nullptr;
-  formats::CommandHeader command;  // This and the following describe a command.
+  formats::CommandHeader command;  // This field and those below are set only for a command entry.
   ByteView body;
-  // It is a duplicate, follows a gap, or comes from a former member or an earlier start. It must have no effect.
+  // The command must have no effect. It is a duplicate, follows a gap in its server's write numbers, or comes from a
+  // former member or an earlier process.
   bool is_void = false;
-  bool is_own = false;  // This process has submitted it, and sees it for the first time. It may be void all the same.
+  bool is_own = false;  // This process submitted the command, and sees it for the first time. It may still be void.
 };
 
 class AppliedState {
@@ -34,7 +35,7 @@ class AppliedState {
     load(header);
   }
 
-  // Takes the entry that follows applied(). It must have passed formats::check_entry().
+  // Advances to the entry that follows applied(), and fills `into`. The entry must have passed formats::check_entry().
   void advance(const raft::Entry& entry, Committed& into) {
     ensure(entry.index == next(applied_.index), "entries are applied in order, each once (R-312)");
     applied_ = raft::LogId{.term = entry.term, .index = entry.index};
@@ -53,9 +54,9 @@ class AppliedState {
       advance_by_control_entry(entry);
     }
   }
-  // Takes the place of all entries up to the snapshot's point.
+  // Replaces this state with the one in a snapshot's header.
   void load(const formats::SnapshotHeader& header);
-  // Without the application's fields.
+  // Returns a snapshot header for this state, without the application's fields.
   [[nodiscard]] formats::SnapshotHeader snapshot_header() const;
 
   // An application whose clients may change the members calls these while it executes an entry. Each leader tries to
@@ -77,9 +78,9 @@ class AppliedState {
   [[nodiscard]] const raft::Configuration& configuration() const { return configuration_; }
   // The entry that configuration() came from. Its index is 0 while the bootstrap configuration is in force.
   [[nodiscard]] raft::LogId configuration_entry() const { return configuration_entry_; }
-  // The one that the last applied configuration entry has replaced.
+  // The configuration that was in force before configuration().
   [[nodiscard]] const raft::Configuration& former_configuration() const { return former_; }
-  // It never decreases.
+  // The feature level never decreases.
   [[nodiscard]] std::uint32_t feature_level() const { return feature_level_; }
   [[nodiscard]] const formats::ContentFormat& format() const { return *format_; }
 

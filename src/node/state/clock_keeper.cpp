@@ -23,7 +23,7 @@ std::int64_t ClockKeeper::tick(MonoTime now, WallTime wall) {
   const std::int64_t interval_us = clock_.advance(now, std::exchange(is_slowed_, false));
   const WallTime previous = std::exchange(wall_, valid_time(wall));
   if (std::abs(raw(wall_) - raw(previous) - interval_us / 1000) >= clock_tolerance_ms) {
-    report_soon();  // The others must not go on counting the old reading.
+    report_soon();  // The clock has stepped, so the peers must stop using the old reading.
   }
   clocks_.note(core_.self(), wall_, now);
   take_readings();
@@ -47,8 +47,9 @@ void ClockKeeper::take_readings() {
   received_.clear();
 }
 
-// Entries show a step before the leader's reading does. A leader of an older release sends no readings at all.
-// Only a tick may call this. After a pause, the next tick would add the pause to entries that already include it.
+// Advances the log time to that of the newest entry. Entries reveal a clock step before the leader's reading does, and
+// a leader of an older release sends no readings at all. Only tick() may call this. Otherwise a pause could be counted
+// twice: in the entries' times and by the next tick.
 void ClockKeeper::follow_log() {
   if (is_known_) {
     clock_.skip_to(core_.newest_time());
@@ -64,7 +65,7 @@ void ClockKeeper::on_new_leader() {
   report_soon();
 }
 
-// This server's own clock is exact, and the readings of the others are not. So it counts if they confirm it.
+// Prefers this server's own clock if the majority confirms it, because the peers' readings are less exact.
 std::optional<VoterClocks::Majority> ClockKeeper::read_clocks(std::int64_t age_ms_max) const {
   std::optional<VoterClocks::Majority> clocks = clocks_.majority(core_.configuration(), now(), age_ms_max);
   if (clocks && std::abs(raw(wall_) - raw(clocks->time)) <= clock_tolerance_ms / 2) {
@@ -109,8 +110,9 @@ void ClockKeeper::check_as_leader(bool may_skip) {
   }
 }
 
-// The difference is the time for which the log was idle, so it counts toward TTLs. If entries have been stamped
-// meanwhile, it must not count toward theirs.
+// Sets the log time from the clocks for the first time. The gap is the time for which the log was idle, so it normally
+// counts toward TTLs. If entries may already have been stamped with the old time, it is recorded as a skip, which does
+// not count.
 void ClockKeeper::learn_time(const VoterClocks::Majority& clocks) {
   const std::int64_t lead = lead_ms(clocks);
   if (has_given_up_waiting_) {
@@ -123,9 +125,9 @@ void ClockKeeper::learn_time(const VoterClocks::Majority& clocks) {
   report_soon();
 }
 
-// Whether the clocks, which are ahead, have been so for long enough to be believed.
+// Whether the clocks have been ahead of the log time for long enough to be trusted.
 bool ClockKeeper::has_lasted(const VoterClocks::Majority& clocks) {
-  // A small lead must not use up the patience that a later step needs.
+  // A small lead does not start the timer, so that a later clock step still has to wait the full time.
   if (lead_ms(clocks) < clock_tolerance_ms / 4) {
     ahead_since_.reset();
     return false;
@@ -136,7 +138,7 @@ bool ClockKeeper::has_lasted(const VoterClocks::Majority& clocks) {
   if (now() < after_ms(*ahead_since_, patience_ms)) {
     return false;
   }
-  // A voter that has fallen silent may have been repaired since.
+  // Require fresh readings, because the clock of a voter that has fallen silent may have been corrected since.
   const std::optional<VoterClocks::Majority> fresh = read_clocks(majority_patience_ms - reading_interval_ms / 2);
   return fresh && fresh->time == clocks.time;
 }

@@ -24,7 +24,8 @@ namespace quorate::node {
 class ClockKeeper {
  public:
   static constexpr std::int64_t reading_interval_ms = 1000;
-  // How long the clocks must be ahead before the time follows them: a majority's, and a sole voter's.
+  // How long the wall clocks must stay ahead before the log time jumps to them. The first applies to a majority of
+  // several voters, the second to a sole voter.
   static constexpr std::int64_t majority_patience_ms = 2000;
   static constexpr std::int64_t alone_patience_ms = 600'000;
 
@@ -34,15 +35,16 @@ class ClockKeeper {
   // Takes the system's two clocks, and returns the microseconds since the previous call. `now` must be read after
   // `wall`, and after every message that the node has received.
   std::int64_t tick(MonoTime now, WallTime wall);
-  // Compares the log time with the clocks. Only a leader that has applied an entry of its term may call it, because
-  // the comparison needs every earlier correction. Without `may_skip`, the time is not moved over a step.
+  // Compares the log time with the clocks. Only a leader that has applied an entry of its term may call it, because the
+  // comparison needs every earlier correction. Unless `may_skip` is set, the log time does not jump to follow a clock
+  // step.
   void check_as_leader(bool may_skip);
   // Call it whenever the term or the leader has changed.
   void on_new_leader();
   // Whether a leader's proposals must wait, because it does not know the time yet.
   [[nodiscard]] bool blocks_proposals() const { return !is_known_ && !has_given_up_waiting_; }
 
-  // A reading counts from the next tick, because the monotonic time of the last one may be long ago.
+  // Stores a peer's reading until the next tick, because the monotonic time of the previous tick may be stale.
   void receive(NodeId from, formats::ClockReading reading);
   void note_unreadable(NodeId server) { clocks_.note_unreadable(server); }
   // Makes the next report() send a reading.
@@ -52,14 +54,16 @@ class ClockKeeper {
 
   [[nodiscard]] const LogClock& log_clock() const { return clock_; }
   [[nodiscard]] MonoTime now() const { return clock_.now(); }
-  // It is too early rather than too late while the time is not known, so it suits decisions to delete something.
+  // While the time is not known, the log time errs on the early side. It is therefore safe for deciding what has
+  // expired.
   [[nodiscard]] WallTime log_time() const { return clock_.log_time(); }
   [[nodiscard]] bool knows_time() const { return is_known_; }
   // The best estimate of the time that clients would see on a new entry.
   [[nodiscard]] WallTime cluster_time() const;
-  // What a majority of the voters' clocks shows; empty if no majority can be read, or none agrees.
+  // The time that a majority of the voters' clocks shows. Empty if too few clocks can be read, or if they disagree.
   [[nodiscard]] std::optional<WallTime> agreed_time() const;
-  // How far the cluster time is ahead of that, or behind it if negative. It is 0 within the tolerance.
+  // How far the cluster time is ahead of agreed_time(); negative if it is behind. A difference within the tolerance is
+  // reported as 0.
   [[nodiscard]] std::optional<std::int64_t> error_ms() const;
 
  private:
@@ -74,15 +78,15 @@ class ClockKeeper {
   std::function<std::int64_t()> shift_ms_;
   LogClock clock_;
   VoterClocks clocks_;
-  WallTime wall_{};                                                 // This server's, as of the last tick.
-  std::vector<std::pair<NodeId, formats::ClockReading>> received_;  // Since the last tick; one for each peer.
+  WallTime wall_{};                                                 // This server's wall clock at the last tick.
+  std::vector<std::pair<NodeId, formats::ClockReading>> received_;  // Each peer's latest reading since the last tick.
   MonoTime next_report_{};
   bool is_known_ = false;
-  std::optional<MonoTime> waiting_since_;  // As a leader that does not know the time.
+  std::optional<MonoTime> waiting_since_;  // Since when this server has led without knowing the time.
   bool has_given_up_waiting_ = false;      // Entries may have got a time that is too early.
   bool started_behind_ = false;            // The clocks were behind the log at the start, and have not reached it.
   bool is_slowed_ = false;
-  std::optional<MonoTime> ahead_since_;  // The clocks have been ahead of the log time without a break.
+  std::optional<MonoTime> ahead_since_;  // Since when the clocks have stayed ahead of the log time.
 };
 
 }  // namespace quorate::node

@@ -21,7 +21,7 @@ void LeaderContact::update(DiskSpace disk_space) {
     return;
   }
   removed_at_.reset();
-  // With the marks, a server that lags but makes progress has a contact that is only as old as its lag.
+  // The marks let the contact time advance on a server that lags but makes progress. It then trails by the lag.
   const Mark current{.commit = known_commit(), .heard = core_.contact()};
   const bool is_due = marks_.empty() || elapsed_us(marks_.back().heard, current.heard) > contact_mark_interval_us;
   if (state_.applied() >= current.commit || (is_due && marks_.size() < contact_marks_max)) {
@@ -44,7 +44,7 @@ void LeaderContact::update_while_flushing(DiskSpace disk_space) {
   const Index commit = core_.commit_index();
   const Index applied = state_.applied();
   const bool waits_only_for_flush = applied < commit && applied >= core_.durable_index() && leader_commit_ <= commit;
-  // An ordinary flush is over before it is worth decoding the entries.
+  // Decode the entries only if the flush takes unusually long.
   if (!waits_only_for_flush || elapsed_us(contact_, core_.contact()) <= contact_mark_interval_us) {
     return;
   }
@@ -60,7 +60,8 @@ void LeaderContact::update_while_flushing(DiskSpace disk_space) {
   }
 }
 
-// A configuration counts, because it may remove this server.
+// Whether the entry may take something away from a client. A configuration entry may, because it can remove this
+// server.
 bool LeaderContact::may_revoke(const raft::Entry& entry) const {
   if (entry.kind != raft::EntryKind::command) {
     return entry.kind == raft::EntryKind::configuration;
@@ -69,7 +70,7 @@ bool LeaderContact::may_revoke(const raft::Entry& entry) const {
   return !state_.format().check_command(entry.command.view(), facts) || facts.revokes;
 }
 
-// A leader that replaces another within one turn counts as an election that took no time.
+// A direct change from one leader to another counts as an election that took no time.
 void LeaderContact::on_new_leader(NodeId previous, NodeStats& stats) {
   const MonoTime since = leaderless_since_.value_or(clock_.now());
   if (core_.leader() == NodeId{}) {

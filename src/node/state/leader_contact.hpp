@@ -1,7 +1,7 @@
 #pragma once
 
-// LeaderContact decides when this server was last up to date with a leader. An application disconnects its clients
-// when that is too long ago, so that they can move to another server before they lose what they hold.
+// LeaderContact decides when this server was last up to date with a leader. An application disconnects its clients when
+// that is too long ago, so that they can move to another server before their sessions expire.
 //
 // Hearing the leader is not enough: a contact counts only once everything that was committed at that time is applied
 // here. A full or stalled disk, or a network that drops large messages, therefore ends the contact, and so does the
@@ -38,9 +38,9 @@ class LeaderContact {
 
   // When this server last heard from a leader or, as the leader, from a quorum.
   [[nodiscard]] MonoTime last_contact() const { return contact_; }
-  // When it last heard a leader while it lagged only because of its own log flush, and none of the entries that waited
-  // for that flush revoked anything. Idle clients can stay that long. It is zero once the flush exceeds
-  // Timing::stall_us.
+  // A more lenient last_contact(), for idle clients. It also advances while this server lags only because of its own
+  // log flush, provided that no waiting entry revokes anything from a client, such as a session. It is zero once the
+  // flush takes longer than Timing::stall_us.
   [[nodiscard]] MonoTime contact_while_flushing() const { return flushing_contact_; }
   // The newest entry that this server knows to be committed, whether or not it has received it.
   [[nodiscard]] Index known_commit() const { return std::max(core_.commit_index(), leader_commit_); }
@@ -62,7 +62,7 @@ class LeaderContact {
   const AppliedState& state_;
   const LogClock& clock_;
   MonoTime contact_{};
-  Ring<Mark> marks_;  // Each becomes the contact when its index is applied.
+  Ring<Mark> marks_;  // A mark's time becomes `contact_` once its commit index is applied.
   Index leader_commit_{};
   MonoTime flushing_contact_{};
   Index harmless_through_{};  // No unapplied entry up to this one revokes anything.

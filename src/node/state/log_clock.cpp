@@ -12,7 +12,7 @@ std::int64_t LogClock::advance(MonoTime now, bool is_slowed) {
   ensure(!has_started_ || now >= now_, "monotonic time does not go back");
   const std::int64_t interval_us = elapsed_us(std::exchange(now_, now), now);
   if (std::exchange(has_started_, true)) {
-    // The first second is enough to slow down: after a long pause the time must not end up behind.
+    // Slow down only the first second of an interval, so that a long pause does not leave the log time behind.
     fraction_us_ += interval_us - (is_slowed ? std::min<std::int64_t>(interval_us, 1'000'000) / 10 : 0);
     log_time_ = WallTime{raw(log_time_) + fraction_us_ / 1000};
     fraction_us_ %= 1000;
@@ -35,7 +35,7 @@ void LogClock::skip_to(WallTime time) {
   }
   skips_.push_back(skip);
   if (skips_.size() > formats::ClockReading::skips_max) {
-    // The shortest one joins its successor. That can only make a TTL end later.
+    // Merge the shortest skip into the next one. That can only make a TTL end later.
     const auto shortest = std::ranges::min_element(skips_.begin(), skips_.end() - 1, {}, &TimeSkip::length_ms);
     shortest[1].from = WallTime{raw(shortest[1].from) - shortest->length_ms()};
     skips_.erase(shortest);

@@ -16,17 +16,17 @@ namespace quorate::node {
 
 class LogClock {
  public:
-  // A shorter move is rounding or the delay of a message, and is not remembered.
+  // A shorter jump is due to rounding or message delay, and is not recorded as a skip.
   static constexpr std::int64_t skip_ms_min = 10;
 
   // `newest` is the time of the newest entry in the restored state or log.
   explicit LogClock(WallTime newest) : log_time_(newest) {}
 
-  // Returns the microseconds since the previous call. If `is_slowed`, the log time advances by a tenth less.
+  // Returns the microseconds since the previous call. If `is_slowed`, the log time advances at 90 % speed.
   std::int64_t advance(MonoTime now, bool is_slowed = false);
   // Moves the log time forwards over time that has really passed, such as while the servers were down.
   void catch_up(WallTime time);
-  // Moves it forwards over time that may not have passed.
+  // Moves the log time forwards over time that may not really have passed, and records the skip.
   void skip_to(WallTime time);
   // Takes over another server's log time, which may be earlier, and its skips. Only a follower may do that.
   void adopt(WallTime time, std::span<const TimeSkip> skips);
@@ -41,7 +41,7 @@ class LogClock {
   MonoTime now_{};
   bool has_started_ = false;
   WallTime log_time_;
-  std::int64_t fraction_us_ = 0;  // Of the next millisecond.
+  std::int64_t fraction_us_ = 0;  // Elapsed time that does not add up to a millisecond yet.
   std::vector<TimeSkip> skips_;
 };
 

@@ -10,15 +10,15 @@ namespace {
 
 constexpr std::int64_t snapshot_retry_ms = 10000;
 constexpr std::uint64_t whole_share = 1024;
-constexpr std::uint64_t small_log_bytes = 256U << 20;    // A smaller log does not cause a snapshot by its size,
-constexpr std::uint64_t smallest_log_bytes = 16U << 20;  // unless memory is short. Then this is the lower bound.
+constexpr std::uint64_t small_log_bytes = 256U << 20;    // Below this, the log's size triggers no snapshot.
+constexpr std::uint64_t smallest_log_bytes = 16U << 20;  // The lower bound instead, if memory is short.
 
 }  // namespace
 
 SnapshotPolicy::SnapshotPolicy(const NodeConfig& config, std::function<StateSize()> size, Prng prng)
     : config_(config), size_(std::move(size)), prng_(prng) {
-  ensure(config.snapshot_entries > 0, "a snapshot after no entry would never end");
-  ensure(config.snapshot_log_bytes > 0, "a snapshot after no byte would never end");
+  ensure(config.snapshot_entries > 0, "the entry threshold for snapshots is positive");
+  ensure(config.snapshot_log_bytes > 0, "the byte threshold for snapshots is positive");
   draw_thresholds();
 }
 

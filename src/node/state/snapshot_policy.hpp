@@ -17,7 +17,7 @@ namespace quorate::node {
 
 class SnapshotPolicy {
  public:
-  // Of NodeConfig::memory_bytes: the process without its state, with requests in flight.
+  // The part of NodeConfig::memory_bytes that the process needs besides its state, including requests in flight.
   static constexpr std::uint64_t base_process_bytes = 128U << 20;
 
   SnapshotPolicy(const NodeConfig& config, std::function<StateSize()> size, Prng prng);
@@ -27,8 +27,8 @@ class SnapshotPolicy {
     bytes_ += sizeof(raft::Entry) + entry.command.size();
   }
   [[nodiscard]] bool is_due(MonoTime now) const;
-  // The same question for the `bytes` that the applied entries since the newest snapshot take on disk. A small write
-  // that is flushed alone takes a whole block there, and a restart has to read them all.
+  // Like is_due(), but for the `bytes` that the entries applied since the newest snapshot occupy on disk. A small write
+  // that is flushed alone occupies a whole block, and a restart has to read all those blocks.
   [[nodiscard]] bool is_due_on_disk(std::uint64_t bytes, MonoTime now) const;
 
   // A snapshot that has begun either becomes durable or fails. After a failure, the next one is due in ten seconds.
@@ -40,9 +40,9 @@ class SnapshotPolicy {
 
   // Whether a restart would lack the memory for the log after the newest durable snapshot.
   [[nodiscard]] bool log_exceeds_memory() const { return uncovered_bytes_ + bytes_ > log_bytes_max(); }
-  // Whether proposals must wait until the snapshot in progress has shortened such a log.
+  // Whether proposals must wait for the snapshot in progress, because the log is too large for memory.
   [[nodiscard]] bool blocks_proposals() const { return is_in_progress_ && log_exceeds_memory(); }
-  // Whether such a log will stay, because snapshots fail.
+  // Whether the log is too large for memory and cannot shrink, because snapshots fail.
   [[nodiscard]] bool is_stuck() const { return has_failed_ && log_exceeds_memory(); }
 
  private:
@@ -52,9 +52,9 @@ class SnapshotPolicy {
   const NodeConfig& config_;
   std::function<StateSize()> size_;
   Prng prng_;
-  std::uint64_t entries_ = 0;          // Applied since the last snapshot began.
+  std::uint64_t entries_ = 0;          // The entries applied since the last snapshot began.
   std::uint64_t bytes_ = 0;            // The size of those entries.
-  std::uint64_t uncovered_bytes_ = 0;  // Applied before it began, and in no durable snapshot yet.
+  std::uint64_t uncovered_bytes_ = 0;  // The size of earlier entries that no durable snapshot covers yet.
   std::uint64_t entries_threshold_ = 0;
   std::uint64_t bytes_threshold_ = 0;
   std::uint64_t state_share_ = 0;  // Scales the thresholds that follow the state's size, in 1024ths.

@@ -27,7 +27,7 @@ std::optional<std::uint64_t> StateDigests::of(NodeId server, Index index) const 
 StateDigests::Verdict StateDigests::judge(Index index, const raft::Electorate& voters) const {
   const std::optional<std::uint64_t> own = of(self_, index);
   if (!own || voters.incoming().size() == 0) {
-    return Verdict::open;  // Who joins does not know the voters before the log has told it.
+    return Verdict::open;  // A joining server does not know the voters until it has received a configuration.
   }
   const auto heard = [this, index](const raft::VoterSet& set) {
     return std::ranges::all_of(set.ids(), [this, index](NodeId voter) { return of(voter, index).has_value(); });

@@ -1,8 +1,9 @@
 #pragma once
 
-// Whether this server's state is that of the others: digests at the same indexes, one every few entries,
-// and what a majority of the voters says. Remembers the newest of each server, so that one who lags is compared too.
-// What a digest is made of changes with the feature level only: servers of two versions compare theirs.
+// StateDigests checks whether this server's state equals that of a majority of the voters. All servers
+// compute digests at the same log indexes. The recent digests of each server are kept, so that a lagging server can be
+// compared too. Servers of different releases compare digests, so the computation may change only with the feature
+// level.
 
 #include <array>
 #include <cstddef>
@@ -23,23 +24,24 @@ class StateDigests {
   explicit StateDigests(NodeId self) : self_(self) {}
 
   [[nodiscard]] static bool is_due(Index index) { return raw(index) % interval == 0; }
-  // A server's digest; what is not due at its index is ignored.
+  // Records a server's digest. It is ignored unless is_due() holds for its index.
   void note(NodeId server, const formats::StateDigest& state);
 
   enum class Verdict : std::uint8_t {
-    open,      // Too few were heard, or this server is not there yet.
-    agrees,    // This server is with the majority.
-    diverged,  // It is not.
+    open,      // Too few digests have arrived, or this server has not reached the index.
+    agrees,    // This server has the majority's digest.
+    diverged,  // The majority has a different digest.
     disputed,  // Every voter was heard, and there is no majority.
   };
-  // About the state behind `index`, among these voters.
+  // Compares this server's state after entry `index` with that of the voters.
   [[nodiscard]] Verdict judge(Index index, const raft::Electorate& voters) const;
 
  private:
   static constexpr std::size_t remembered = 64;
   struct Server {
     NodeId id{};
-    std::array<formats::StateDigest, remembered> newest{};  // By index; index 0: none.
+    // A ring, addressed by log index. Unused slots have index 0.
+    std::array<formats::StateDigest, remembered> newest{};
   };
 
   [[nodiscard]] std::optional<std::uint64_t> of(NodeId server, Index index) const;

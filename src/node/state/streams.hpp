@@ -1,6 +1,7 @@
 #pragma once
 
-// Exactly once: how far each member's stream of writes was executed. Part of the replicated state.
+// Each member numbers its writes consecutively, which forms its stream. StreamTable records how far each stream has
+// been executed, so that every write is executed exactly once. It is part of the replicated state.
 
 #include <cstdint>
 #include <vector>
@@ -11,10 +12,10 @@
 namespace quorate::node {
 
 enum class StreamVerdict : std::uint8_t {
-  execute,      // The next number: executed, and counted as such.
-  repeated,     // Executed before: skipped.
-  gap,          // A number before it is missing: void.
-  older_start,  // From an earlier start of that server: void.
+  execute,      // The write has the next number. It is executed, and the stream advances.
+  repeated,     // The write was executed before, and is skipped.
+  gap,          // An earlier number is missing, so the write has no effect.
+  older_start,  // The write comes from an earlier process of that server, and has no effect.
 };
 
 class StreamTable {
@@ -22,21 +23,21 @@ class StreamTable {
   StreamTable() = default;
   explicit StreamTable(std::vector<formats::StreamPosition> positions);
 
-  // Judges the write and, if it is to be executed, moves its stream on. A later start of a server begins at 1 again; so
-  // does another incarnation, which only a membership change can bring (design chapter 5).
+  // Classifies the write, and advances its stream if it is to be executed. Numbering restarts at 1 when a server
+  // restarts, and when a membership change brings a new incarnation (design chapter 5).
   StreamVerdict judge(const formats::StreamId& stream, std::uint64_t number);
-  // The number that would be executed; 0: none, the stream is an earlier start's.
+  // Returns the number that would be executed next, or 0 if the stream belongs to an earlier process of its server.
   [[nodiscard]] std::uint64_t next(const formats::StreamId& stream) const;
-  // Drops the positions of who is no member: their writes are void from there on (see is_of_member).
+  // Drops the positions of non-members, whose writes have no effect from now on (see is_of_member).
   void keep_members(const raft::Configuration& configuration);
 
   // Equal tables have equal digests.
   [[nodiscard]] std::uint64_t digest() const;
-  // One for each member, ascending by server.
+  // One position per member, ascending by server id.
   [[nodiscard]] const std::vector<formats::StreamPosition>& positions() const { return positions_; }
 
  private:
-  // For a stream that has no position.
+  // The part of judge() for a stream that has no position yet.
   StreamVerdict judge_new(const formats::StreamId& stream, std::uint64_t number);
 
   [[nodiscard]] const formats::StreamPosition* find(NodeId server) const;
@@ -44,8 +45,8 @@ class StreamTable {
   std::vector<formats::StreamPosition> positions_;
 };
 
-// Whether the stream is that of a member, with the incarnation under which it was admitted. Writes of anybody
-// else have no effect: so a removed member's position can go, and no write of it is executed again.
+// Whether the stream belongs to a member, with the incarnation under which it was admitted. All other writes
+// have no effect. A removed member's position can therefore be dropped without any write being executed twice.
 [[nodiscard]] bool is_of_member(const raft::Configuration& configuration, const formats::StreamId& stream);
 
 }  // namespace quorate::node

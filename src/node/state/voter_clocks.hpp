@@ -19,9 +19,9 @@ inline constexpr std::int64_t clock_tolerance_ms = 1000;
 class VoterClocks {
  public:
   struct Majority {
-    // A majority of the clocks has reached this time. No minority can make it later than a clock that is right.
+    // A majority of the clocks has reached this time. A minority of fast clocks cannot push it past the correct time.
     WallTime time{};
-    bool is_agreed = false;  // A majority is also within the tolerance of it.
+    bool is_agreed = false;  // A majority of the clocks is also within the tolerance of `time`.
     bool is_alone = false;   // Only one voter has a clock that can be read.
   };
 
@@ -29,7 +29,7 @@ class VoterClocks {
   void note(NodeId server, WallTime wall, MonoTime at) { readings_[server] = {.wall = wall, .at = at}; }
   // The server's release cannot report its clock, so it is left out until it sends a reading.
   void note_unreadable(NodeId server) { readings_[server] = {}; }
-  // Drops the readings of servers that are no members, except that of `self`.
+  // Drops the readings of non-members, except that of `self`.
   void keep_members(const raft::Configuration& configuration, NodeId self);
 
   // Empty unless a majority of the voters has a reading that is at most `age_ms_max` old.

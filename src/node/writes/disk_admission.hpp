@@ -1,6 +1,6 @@
 #pragma once
 
-// DiskAdmission decides which of the leader's entries this server writes, and what a leader does that lacks disk space.
+// DiskAdmission decides which of the leader's entries this server writes, and how a leader reacts to a full disk.
 //
 // The cluster must stay able to recover. With the disk nearly full, essential commands are still written, space
 // is reserved for votes, and a leader tries to transfer its leadership to a server that has space.
@@ -19,7 +19,7 @@ class DiskAdmission {
  public:
   DiskAdmission(raft::Core& core, const formats::ContentFormat& format) : core_(core), format_(format) {}
 
-  // `free_bytes` is what the log can still take. It matters only if `space` is not enough.
+  // `free_bytes` is the space left for the log. It is ignored if `space` is DiskSpace::enough.
   void set_disk_space(DiskSpace space, std::uint64_t free_bytes = 0) {
     disk_space_ = space;
     free_bytes_ = free_bytes;
@@ -32,10 +32,11 @@ class DiskAdmission {
   // Cuts the leader's entries off at the first one that the disk has no space for. Returns whether any were cut.
   [[nodiscard]] bool trim(raft::AppendRequest& append);
 
-  // A leader that lacks disk space offers its leadership to the next member in turn. Call it after a refusal.
+  // If this server leads and lacks disk space, offers its leadership to the next member in rotation. Call it after
+  // refusing a write.
   void transfer_if_full(MonoTime now);
-  // It offers it to a follower that has forwarded `commands`, if these show that the follower has space. If
-  // another voter has a higher priority, the members get their turns instead.
+  // Like the above, but offers the leadership to the follower that forwarded `commands`, if a non-essential one shows
+  // that it has space. If another voter has a higher priority, the rotation is used instead.
   void transfer_if_full(MonoTime now, NodeId follower, std::span<const Blob> commands);
 
  private:

@@ -25,16 +25,20 @@ void OwnStream::close_batch() {
   closed_end_ += bytes;
   closed_last_ += commands;
   ensure(closed_last_ == last_number_, "every number is in a batch");
-  open_.reserve(std::min(bytes, reserve_max));  // The next turn is likely like this one.
+  open_.reserve(std::min(bytes, reserve_max));  // The next batch is likely to have a similar size.
 }
 
 std::size_t OwnStream::batch_of(std::uint64_t number) const {
-  ensure(!batches_.empty() && number >= batches_[0].first && number <= closed_last_, "the number is kept here");
+  ensure(!batches_.empty() && number >= batches_[0].first && number <= closed_last_, "the number is in a closed batch");
   std::size_t low = 0;
   std::size_t high = batches_.size();
   while (high - low > 1) {
     const std::size_t middle = low + (high - low) / 2;
-    (batches_[middle].first <= number ? low : high) = middle;
+    if (batches_[middle].first <= number) {
+      low = middle;
+    } else {
+      high = middle;
+    }
   }
   return low;
 }
@@ -43,7 +47,7 @@ bool OwnStream::expect(std::uint64_t number) {
   if (number > closed_last_ + 1) {
     return false;
   }
-  next_ = std::max(number, first_unresolved_);  // What is applied here is in every leader's log.
+  next_ = std::max(number, first_unresolved_);  // Applied commands are in every leader's log.
   if (next_ > closed_last_) {
     next_offset_ = closed_end_;
     return true;
@@ -65,7 +69,7 @@ void OwnStream::withdraw(Caller caller) {
 }
 
 [[gnu::flatten]] void OwnStream::resolve() {
-  ensure(first_unresolved_ <= closed_last_, "only what was handed out comes back");
+  ensure(first_unresolved_ <= closed_last_, "only a command of a closed batch is applied");
   const Batch& oldest = batches_[0];
   const std::size_t position = first_unresolved_ - oldest.first;
   resolved_offset_ = oldest.offset + oldest.ends[position];
@@ -78,7 +82,7 @@ void OwnStream::withdraw(Caller caller) {
     withdrawn_.clear();
   }
   if (next_ < first_unresolved_) {
-    rewind();  // It was in the log after all.
+    rewind();  // The command waited to be resent, but was already in the log.
   }
   callers_.pop_front();
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// The writes of this server's clients, numbered without gaps in the stream of this start. They are kept until
-// they are applied here: whoever leads next may have to get them again (design chapter 6).
+// OwnStream holds the writes of this server's clients, which each process numbers consecutively. They are kept
+// until they are applied here, because they may have to be resent to the next leader (design chapter 6).
 
 #include <compare>
 #include <cstddef>
@@ -16,12 +16,12 @@
 
 namespace quorate::node {
 
-// What a server has handed to a leader elsewhere and not seen applied is bounded by this, but for one command that is
-// larger by itself.
+// The limit on the bytes that a server has forwarded to the leader and not yet applied. A single larger command may
+// exceed it.
 inline constexpr std::size_t stream_window_bytes = 8U << 20;
 
-// Who waits for a write: a connection of one of the application's threads, in the application's own numbers. Nobody
-// waits for what the server decides by itself.
+// The connection that waits for a write, identified by the application's own thread and connection numbers. A command
+// that the server issues by itself has `thread == nobody`.
 struct Caller {
   static constexpr std::uint32_t nobody = UINT32_MAX;
   std::uint32_t thread = nobody;
@@ -43,20 +43,20 @@ class OwnStream {
     callers_.push_back(caller);
     return last_number_;
   }
-  // What was added since the last call shares one block of bytes from now on, and can be taken.
+  // Moves the commands added since the last call into one shared buffer, and makes them available to take().
   void close_batch();
 
-  // ---- The cursor: what the leader does not have yet, as far as is known.
+  // ---- The cursor, which points at the first command that has not been passed to the leader.
 
   [[nodiscard]] std::uint64_t next() const { return next_; }
-  // From the cursor on: their number, those of the open batch included, and their bytes.
+  // The count and the size of the commands from the cursor on, including the open batch.
   [[nodiscard]] std::size_t waiting() const { return last_number_ + 1 - next_; }
   [[nodiscard]] std::size_t waiting_bytes() const { return closed_end_ + open_.size() - next_offset_; }
-  // Handed out and not resolved.
+  // The size of the commands that have been taken but not yet applied.
   [[nodiscard]] std::size_t under_way_bytes() const { return next_offset_ - resolved_offset_; }
 
-  // Appends to `into` the commands from the cursor on, as far as batches are closed and `admit(bytes)` is true for
-  // each, and moves the cursor behind them.
+  // Appends commands from the cursor on to `into`, and advances the cursor. Stops at the open batch, or at the first
+  // command for which `admit(bytes)` returns false.
   template <class Admit>
   void take(std::vector<Blob>& into, Admit& admit) {
     if (next_ > closed_last_) {
@@ -77,40 +77,41 @@ class OwnStream {
     }
   }
 
-  // The leader's log has everything below `number`, and nothing from there on. Numbers that were never given are
-  // refused: false.
+  // Moves the cursor to `number`, the first command that the leader's log lacks. Returns false if the leader claims to
+  // have a command that was never issued.
   bool expect(std::uint64_t number);
-  // Nobody is known to have anything that is not applied here.
+  // Moves the cursor back to the oldest unapplied command, so that everything is sent again.
   void rewind() { expect(first_unresolved_); }
 
-  // A leader's own decisions (Caller::nobody) fall with its term: from now on those that were made before are taken as
-  // commands without effect, which keep their number (R-716, K-18).
+  // Call when this server stops leading. The commands that it issued by itself (Caller::nobody) are valid only in that
+  // term, so take() replaces them by no-ops with the same numbers (R-716, K-18).
   void give_up_decisions() { given_up_before_ = last_number_ + 1; }
-  // Made before that, by a client or by this server.
+  // Whether the command was added before the last give_up_decisions(), by a client or by this server.
   [[nodiscard]] bool is_of_earlier_term(std::uint64_t number) const { return number < given_up_before_; }
 
-  // Nobody waits any more for what this connection has asked for: whoever leads next gets commands without effect in
-  // its place. What a log has already stays as it is.
+  // Call when a connection no longer waits for its writes. take() replaces them by no-ops from now on. Writes that are
+  // already in a log are not affected.
   void withdraw(Caller caller);
 
-  // ---- The end.
+  // ---- Completion. A command is resolved once it has been applied here.
 
   [[nodiscard]] std::uint64_t first_unresolved() const { return first_unresolved_; }
   [[nodiscard]] bool has_unresolved() const { return !callers_.empty(); }
   [[nodiscard]] std::size_t unresolved() const { return callers_.size(); }
-  // The oldest one is applied.
+  // Drops the oldest command, which has been applied.
   void resolve();
 
  private:
-  // What one turn added.
+  // The commands that were added in one loop iteration.
   struct Batch {
     std::uint64_t first = 0;  // Number of its first command.
-    std::size_t offset = 0;   // Bytes of the stream before it.
+    std::size_t offset = 0;   // The total size of all earlier batches.
     Blob bytes;
-    std::vector<std::size_t> ends = {};  // Where in them each command ends.
+    std::vector<std::size_t> ends = {};  // The end offset of each command in `bytes`.
   };
 
-  [[nodiscard]] std::size_t batch_of(std::uint64_t number) const;  // Its position; the number is in a closed one.
+  // Returns the index in `batches_` of the closed batch that holds `number`.
+  [[nodiscard]] std::size_t batch_of(std::uint64_t number) const;
   [[nodiscard]] bool is_given_up(std::uint64_t number) const {
     const Caller& caller = callers_[number - first_unresolved_];
     return (is_of_earlier_term(number) && caller.thread == Caller::nobody) ||
@@ -121,7 +122,7 @@ class OwnStream {
   formats::StreamId id_;
   std::string open_;
   std::vector<std::size_t> open_ends_;
-  std::vector<std::size_t> spare_ends_;  // A resolved batch's, to be used again.
+  std::vector<std::size_t> spare_ends_;  // The vector of a resolved batch, kept for reuse.
   Ring<Batch> batches_;
   std::size_t closed_end_ = 0;  // Bytes of the stream in closed batches, resolved ones included.
   std::uint64_t closed_last_ = 0;
@@ -133,7 +134,7 @@ class OwnStream {
   std::size_t resolved_offset_ = 0;
   Ring<Caller> callers_;
   std::set<Caller> withdrawn_;
-  std::uint64_t withdrawn_through_ = 0;  // None of them has a later number.
+  std::uint64_t withdrawn_through_ = 0;  // No withdrawn command has a higher number.
 };
 
 }  // namespace quorate::node

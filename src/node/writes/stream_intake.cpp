@@ -9,15 +9,15 @@
 namespace quorate::node {
 namespace {
 
-// More than any sender has under way at once.
+// This is more than any sender can have in flight.
 constexpr std::size_t queue_bytes_max = stream_window_bytes + limits::batch_bytes_max;
 
 }  // namespace
 
-// What one server may put into a proposal.
+// One server's share of a proposal.
 struct StreamIntake::Share {
   raft::ProposalRoom& room;
-  std::size_t bytes = 0;  // It ends with the command that reaches this.
+  std::size_t bytes = 0;  // The size of the share. The last command may exceed it.
   std::size_t taken = 0;
   bool has_room = true;
 
@@ -41,7 +41,7 @@ StreamIntake::Queue& StreamIntake::queue_of(NodeId server) {
 }
 
 std::optional<std::uint64_t> StreamIntake::offer(formats::StreamWrites&& writes) {
-  ensure(in_log_.has_value(), "a leader knows its log before it takes anything behind it (R-318)");
+  ensure(in_log_.has_value(), "learn_log() is called before the first offer() (R-318)");
   Queue& queue = queue_of(writes.stream.server);
   std::uint64_t number = writes.first;
   for (Blob& command : writes.commands) {
@@ -95,7 +95,7 @@ void StreamIntake::gather(OwnStream& own, raft::ProposalRoom room, std::vector<B
       }
     }
     if (!share.has_room) {
-      turn_ = server;  // It comes first when there is room again.
+      turn_ = server;  // This server's writes go first when there is space again.
       return;
     }
   }

@@ -1,7 +1,8 @@
 #pragma once
 
-// A leader's half of the streams (R-318; design chapter 6): it knows how far each member's stream is in its log, takes
-// what follows and nothing else, and keeps it until the core has room. Lasts for one term.
+// StreamIntake receives forwarded writes on the leader (R-318; design chapter 6). It tracks the last write number of
+// each member in the log, accepts only the writes that follow it, and queues them until the core has capacity.
+// One object serves one term.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,17 +22,17 @@ namespace quorate::node {
 
 class StreamIntake {
  public:
-  // How far the streams are when the whole log is applied. Needed before the first offer(): a leader that nobody
-  // forwards to never looks.
+  // learn_log() sets the position that each stream will have once the whole log is applied. It is needed only before
+  // the first offer(), so a leader that gets no forwarded writes never scans its log.
   [[nodiscard]] bool knows_log() const { return in_log_.has_value(); }
   void learn_log(StreamTable streams) { in_log_ = std::move(streams); }
 
-  // Takes the writes that follow their stream in the log, and skips those that are there. The number that has to come
-  // first, if they leave a gap. Beyond the bound on what waits they are as good as lost: their sender tries again.
+  // Queues the writes that continue their stream, and skips duplicates. If they leave a gap, returns the first missing
+  // number. Writes that exceed the queue's limit are dropped, and their sender resends them.
   std::optional<std::uint64_t> offer(formats::StreamWrites&& writes);
 
-  // Appends the next proposal to `into`: of this server's own writes and of what was offered, as much as there is room
-  // for. When that is scarce each server gets its share, and nobody overtakes a write that waits for more.
+  // Appends to `into` as many local and forwarded writes as fit into `room`. If not all fit, each server gets an equal
+  // share, and no write overtakes one that is waiting for space.
   void gather(OwnStream& own, raft::ProposalRoom room, std::vector<Blob>& into);
 
   // The other servers whose writes the last gather() took.
@@ -40,7 +41,7 @@ class StreamIntake {
   [[nodiscard]] bool has_waiting() const;
 
  private:
-  // Of one server's stream.
+  // The writes from one server that wait to be proposed.
   struct Queue {
     NodeId server{};
     Ring<Blob> commands;
@@ -50,10 +51,10 @@ class StreamIntake {
 
   Queue& queue_of(NodeId server);
 
-  std::optional<StreamTable> in_log_;  // What waits here included.
+  std::optional<StreamTable> in_log_;  // The positions of the streams, counting the queued writes too.
   std::vector<Queue> queues_;
   std::vector<NodeId> gathered_from_;
-  std::size_t turn_ = 0;  // Who comes first: 0 is this server, then the queues.
+  std::size_t turn_ = 0;  // The source that gather() serves first: 0 is this server, and n is queues_[n - 1].
 };
 
 }  // namespace quorate::node

@@ -8,10 +8,11 @@
 namespace quorate::node {
 
 // Tells a leader when a follower has been synchronized from the log alone, without a snapshot. ZooKeeper calls that a
-// DIFF. One object serves one leadership.
+// DIFF. One object serves one term.
 class SyncCounter {
  public:
-  // Called for each follower once a turn. Returns whether replication to it has just begun without a snapshot.
+  // Call it for each follower in each loop iteration. Returns whether replication to the follower has just begun
+  // without a snapshot.
   [[nodiscard]] bool observe(const raft::Progress& follower) {
     using enum raft::ProgressState;
     raft::ProgressState& known = states_.try_emplace(follower.id(), probe).first->second;

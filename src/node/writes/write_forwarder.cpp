@@ -11,7 +11,7 @@
 namespace quorate::node {
 namespace {
 
-constexpr std::size_t command_overhead_bytes = 64;       // At most, for the ids and numbers around a request.
+constexpr std::size_t command_overhead_bytes = 64;       // An upper bound for a command's header.
 constexpr std::size_t forward_message_bytes = 1U << 20;  // A message ends with the write that reaches this size.
 constexpr std::int64_t resend_timeout_us_max = 30'000'000;
 constexpr std::int64_t slow_link_bytes_per_us = 10;  // A working link is assumed to be at least this fast.
@@ -37,7 +37,8 @@ void WriteForwarder::raise_level(std::uint32_t level) {
   queued_level_ = std::max(queued_level_, level);
 }
 
-// An empty command takes the number of the raise. The write that needed the level then fails on every server alike.
+// Replaces each refused raise of the feature level by a no-op with the same number. The write that needed the level
+// then fails on every server alike.
 void WriteForwarder::abandon_refused_raises() {
   formats::EntryFacts facts;
   for (Blob& bytes : proposal_) {
@@ -94,7 +95,7 @@ StreamTable WriteForwarder::streams_in_log() {
       } else if (entry.kind == raft::EntryKind::command) {
         formats::CommandHeader command;
         ensure(formats::decode_command(entry.command.view(), command).has_value(),
-               "a command in the log is of this program's making (R-121)");
+               "a command in the log has been checked (R-121)");
         if (!has_members || is_of_member(members, command.stream)) {
           table.judge(command.stream, command.number);
         }
@@ -114,7 +115,7 @@ void WriteForwarder::propose(bool must_wait) {
   }
   if (!proposal_.empty()) {
     ensure(core_.propose(proposal_, clock_.log_time()).has_value(),
-           "a leader's log takes what it has room for (R-317)");
+           "the core accepts a proposal that fits its reported capacity (R-317)");
     for (const NodeId server : intake_.gathered_from()) {
       core_.await_commit(server);
     }
@@ -173,7 +174,7 @@ void WriteForwarder::forward(NodeId leader, Term term, std::vector<formats::Peer
       return is_admitted;
     };
     own_.take(writes.commands, admit);
-    ensure(!writes.commands.empty(), "what waits can be taken once its batch is closed");
+    ensure(!writes.commands.empty(), "the waiting writes are in closed batches");
     out.emplace_back(leader, std::move(writes));
   }
 }
@@ -187,7 +188,7 @@ void WriteForwarder::resend_all() {
 }
 
 Result<void> WriteForwarder::resend_from(const formats::StreamExpected& expected) {
-  // The leader reports a gap once for each message that follows it.
+  // Ignore repeats. The leader reports the same gap for every message that follows the gap.
   if (expected.stream != own_.id() || expected.number == last_expected_) {
     return {};
   }

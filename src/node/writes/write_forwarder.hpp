@@ -28,14 +28,14 @@ class WriteForwarder {
                  NodeStats& stats)
       : core_(core), state_(state), clock_(clock), stats_(stats), own_(stream) {}
 
-  // Whether the queue takes another command with this many bytes behind its header. An empty queue does.
+  // Whether the queue has space for a command with a body of this size. An empty queue always has.
   [[nodiscard]] bool has_room(std::size_t bytes) const;
-  // Queues a command, which `encode` appends as OwnStream::add() says. Returns its number.
+  // Queues a command and returns its number. See OwnStream::add() for `encode`.
   template <class Encode>
   std::uint64_t enqueue(Caller caller, Encode encode) {
     return own_.add(caller, encode);
   }
-  // The same for a command without flags.
+  // Queues a command without flags, and returns its number.
   std::uint64_t enqueue(Caller caller, std::uint8_t kind, ByteView body);
   // Queues a raise of the feature level.
   void raise_level(std::uint32_t level);
@@ -46,13 +46,13 @@ class WriteForwarder {
   // Whether any write, local or forwarded, waits to be proposed.
   [[nodiscard]] bool has_waiting() const { return own_.waiting() > 0 || intake_.has_waiting(); }
 
-  // Whether `command` is this server's oldest unapplied write. A second copy of it in the log is not.
+  // Whether `command` is this server's oldest unapplied write. Returns false for a later duplicate in the log.
   [[nodiscard]] bool is_next(const formats::CommandHeader& command) const {
     return command.stream == own_.id() && command.number == own_.first_unresolved();
   }
-  // Forgets that write once it has been applied.
+  // Drops the oldest write, which has just been applied.
   void resolve() { own_.resolve(); }
-  // The number of the oldest one that is not.
+  // The number of the oldest unapplied write.
   [[nodiscard]] std::uint64_t first_unapplied() const { return own_.first_unresolved(); }
   // Whether this server queued its write `number` before it last stopped leading.
   [[nodiscard]] bool is_of_earlier_term(std::uint64_t number) const { return own_.is_of_earlier_term(number); }
@@ -61,9 +61,9 @@ class WriteForwarder {
   // Call it whenever the term or the leader has changed.
   void on_new_leader(bool was_leader);
 
-  // Ends the turn's batch. A leader then proposes as much as its log has room for, unless `must_wait`.
+  // Closes the current batch. A leader then proposes as much as its log accepts, unless `must_wait` is set.
   void propose(bool must_wait);
-  // propose() asks this about each raise of the feature level, and abandons the raise if it says no.
+  // Sets the check that propose() runs on each raise of the feature level. A raise that fails it is abandoned.
   void check_raises_with(std::function<bool(std::uint32_t level)> may_raise) { may_raise_ = std::move(may_raise); }
   // Validates forwarded writes, so that nothing enters the log that a server could not apply (S-301).
   Result<void> check(NodeId from, const formats::StreamWrites& writes);
@@ -74,7 +74,8 @@ class WriteForwarder {
   void forward(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out);
   // The next forward() starts again at the oldest unapplied write.
   void resend_all();
-  // It starts at the write that the leader asks for. Fails with ErrorCode::invalid if that one was never sent.
+  // Makes the next forward() start at the write that the leader asks for. Fails with ErrorCode::invalid if that write
+  // was never sent.
   Result<void> resend_from(const formats::StreamExpected& expected);
   // Call it on each tick of a follower. Resends if no write has been applied for too long.
   void resend_if_stalled();
@@ -90,13 +91,14 @@ class WriteForwarder {
   OwnStream own_;
   StreamIntake intake_;
   SyncCounter syncs_;
-  std::uint64_t oldest_unapplied_ = 0;  // As of `progress_at_`.
+  std::uint64_t oldest_unapplied_ = 0;  // The number of the oldest unapplied write at `progress_at_`.
   MonoTime progress_at_{};
   std::int64_t resend_timeout_us_ = 0;
-  std::uint64_t last_expected_ = 0;  // What the leader last asked for, or 0 after resend_all().
+  std::uint64_t last_expected_ = 0;  // The write number that the leader last asked for, or 0 after resend_all().
   std::function<bool(std::uint32_t)> may_raise_;
-  std::uint32_t queued_level_ = 0;  // No queued raise is higher. It spares propose() from decoding every write.
-  std::vector<Blob> proposal_;      // Kept to reuse its memory.
+  // An upper bound on the feature level of queued raises. It spares propose() from decoding every write.
+  std::uint32_t queued_level_ = 0;
+  std::vector<Blob> proposal_;  // Kept to reuse its memory.
 };
 
 }  // namespace quorate::node
