@@ -20,11 +20,13 @@ namespace quorate::replica {
 
 namespace {
 
-// A recursive delete that fails leaves its subtree for the next one, so a few small entries can take seconds.
+// Limits the znodes that deletes visit in one apply(). A failed recursive delete leaves its subtree in place, so a few
+// small entries could otherwise traverse it repeatedly and take seconds.
 constexpr std::int64_t removal_work_max = 4096;
 
 ReplicaConfig with_restored_settings(ReplicaConfig config, const Restored& restored) {
-  config.term_start.feature_level = restored.header.feature_level;  // Applying it never lowers a level raised since.
+  // This may become stale, which is harmless: applying a no-op never lowers the level.
+  config.term_start.feature_level = restored.header.feature_level;
   config.raft.has_leases = restored.tree.switches().leases;
   return config;
 }
@@ -40,8 +42,8 @@ Blob encode_noop(const wire::TermStart& start) {
   return Blob::adopt(std::move(bytes));
 }
 
-// With a fixed count, the share of a snapshot that each write pays would grow with the tree. The count that follows
-// from its bytes is capped, because a restart replays that many entries.
+// The snapshot interval grows with the tree, so that the snapshot cost per write stays constant. The part that depends
+// on the data size is capped, because a restart replays that many entries.
 std::uint64_t entries_worth_a_snapshot(const tree::Tree& tree) {
   constexpr std::uint64_t data_bytes_per_entry = 32;
   constexpr std::uint64_t entries_by_bytes_max = 500'000;
@@ -49,7 +51,7 @@ std::uint64_t entries_worth_a_snapshot(const tree::Tree& tree) {
   return std::max<std::uint64_t>(tree.znode_count() / 2, std::min(by_bytes, entries_by_bytes_max));
 }
 
-// A snapshot from the leader that is checked, and not loaded beside the present tree.
+// Validates a snapshot from the leader without loading it, for when two trees do not fit in memory.
 class CheckedTree final : public node::DetachedState {
  public:
   [[nodiscard]] formats::SnapshotSink sink() override { return wire::sink_of(checker_); }
@@ -145,7 +147,7 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
   return true;
 }
 
-// It travels as an ordinary closeSession, which any leader accepts from any server.
+// The command is an ordinary closeSession, which any leader accepts from any server.
 bool Replica::close_for_operator(SessionId session, tree::CredentialsView credentials) {
   const tree::Session* found = tree().sessions().find(session);
   std::vector<tree::Identity> marked(credentials.begin(), credentials.end());
@@ -177,7 +179,8 @@ bool Replica::propose_erasure(std::int64_t before_ms) {
   return propose_correction(wire::CommandKind::erase_history, request);
 }
 
-// An operator's command of feature level 8. Without a leader it would wait, and take effect at some later time.
+// Proposes an operator command that needs feature level 8. It is refused without a leader, because it would stay queued
+// and take effect at an unexpected time.
 bool Replica::propose_correction(wire::CommandKind kind, ByteView request) {
   if (node_.leader() == NodeId{} || !takes_operators_write(request.size()) ||
       !node_.levels().require_level(formats::corrections_level)) {
@@ -213,8 +216,8 @@ bool Replica::apply(std::size_t entries) {
   if (completeness_->update(node_)) {
     router_->publish_completeness(true);
   }
-  router_->publish_demand(node_.writes().first_unapplied(),
-                          node_.clock().now());  // Mailboxes change only under the lock.
+  // Done here because mailboxes change only under the tree's lock.
+  router_->publish_demand(node_.writes().first_unapplied(), node_.clock().now());
   return has_more || (tree().has_leftovers() && !node_.has_diverged());
 }
 
@@ -222,7 +225,7 @@ bool Replica::can_apply() {
   return node_.can_apply() || completeness_->is_due(node_) || (tree().has_leftovers() && !node_.has_diverged());
 }
 
-// ---- The node's calls.
+// ---- The node::Application interface.
 
 bool Replica::execute(const node::Committed& committed) {
   const bool is_own = committed.is_own;
@@ -301,8 +304,8 @@ bool Replica::is_intact() const {
 }
 
 std::unique_ptr<node::DetachedState> Replica::load() const {
-  // The leader's tree may have grown up to the limit, or without one to any size. The default limit leaves room for
-  // two.
+  // The leader's tree may be as large as the tree's memory limit, or of any size if there is no limit. The default
+  // limit leaves enough memory for two trees.
   const std::uint64_t present = tree().live_bytes() + tree().idle_bytes();
   const std::uint64_t limit = config_.tree_bytes_max != 0 ? config_.tree_bytes_max : config_.memory_bytes;
   const std::uint64_t both = present + std::max(present, limit);
@@ -312,7 +315,7 @@ std::unique_ptr<node::DetachedState> Replica::load() const {
   return std::make_unique<DetachedTree>();
 }
 
-// Every client connection closes.
+// Installing a snapshot closes every client connection.
 void Replica::install(const formats::SnapshotHeader& header, node::DetachedState& state) {
   tree::Tree& loaded = static_cast<DetachedTree&>(state).tree;
   loaded = machine_->install(header, std::move(loaded));
@@ -341,7 +344,7 @@ void Replica::on_event(Event event) {
       expirer_->repeat_touches();
       break;
     case Event::leading:
-    case Event::formed:  // No client could be heard until now.
+    case Event::formed:  // Clients could not keep their sessions alive until now.
       expirer_->restart_timeouts();
       break;
   }
@@ -364,7 +367,7 @@ Result<void> Replica::on_report(ByteView bytes, bool is_obsolete) {
   return {};
 }
 
-// ---- What can be seen.
+// ---- Accessors.
 
 bool Replica::is_complete() const {
   return completeness_->is_complete() || completeness_->is_due(node_);

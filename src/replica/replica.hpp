@@ -4,8 +4,8 @@
 // connects it to the state machine and to the parts that admit writes, route replies and expire sessions. The parts
 // make those decisions.
 //
-// Fronts bring their clients' writes here. Peers, the disk and time go to node(), whose caller applies entries through
-// apply() below.
+// Each Front (the client protocol layer of one event loop) submits its clients' writes here. Peer messages, disk events
+// and the time go directly to node(). Committed entries must be applied through apply() below.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,7 +33,7 @@ class StateMachine;
 class WriteAdmission;
 class WriteQueue;
 
-// A tree that is being loaded from the leader's snapshot, or the one that it has replaced.
+// A tree that is being loaded from the leader's snapshot. After the snapshot is installed, it holds the old tree.
 struct DetachedTree final : node::DetachedState {
   explicit DetachedTree(tree::Tree from = tree::Tree::for_loading()) : tree(std::move(from)) {}
   [[nodiscard]] formats::SnapshotSink sink() override;
@@ -51,41 +51,46 @@ class Replica final : private node::Application {
   [[nodiscard]] const raft::Core& core() const { return node_.core(); }
   [[nodiscard]] Index applied() const { return node_.applied(); }
   [[nodiscard]] ServiceState service() const { return {node_, migration()}; }
-  // False while the tree may lack what this server once had. No port may show it or its history then.
+  // Returns false while the tree may lack data that this server once had. Neither the tree nor its history may be
+  // served then, on any port.
   [[nodiscard]] bool is_complete() const;
 
   // ---- Clients.
   // Registers a Front; they are numbered from 0. Its replies and events go to `mailbox`, and applying entries triggers
   // its `watches`. Both must outlive the replica's use of them.
   void attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& watches);
-  // Takes the touches and the writes of a front's output, as the three functions below do. Refusals go to `news`.
+  // Passes the session activity in a front's output to touch(), and its writes to submit(). Adds refused writes to
+  // `news`.
   void take(std::uint32_t front, const FrontOutput& output, FrontNews& news);
-  // Gives the write a number in this server's stream. Returns false if it is refused: too many writes are in flight,
-  // the disk or the tree's memory is full, or the server is not serving yet. The front then replies with an error.
+  // Queues the write for the log. Returns false if it is refused because too many writes are in flight, the disk or the
+  // tree's memory is full, or the server is not serving yet. The front then replies with an error.
   [[nodiscard]] bool submit(std::uint32_t front, const Submission& submission);
   // Why submit() last returned false.
   [[nodiscard]] Refusal last_refusal() const;
-  // Reports must reach the replica within SessionExpiry::report_lag_ms of `at`, and before a tick of the same turn.
+  // Records that the session was active at `at`. Call it within SessionExpiry::report_lag_ms of `at`, and before the
+  // tick of the same loop iteration.
   void touch(SessionId session, MonoTime at);
 
-  // ---- Operators. Nobody is told the outcome of these proposals, and they may be lost with a leader's term. False:
-  // this server takes no writes now, or a member is not known to support the feature level.
-  // Closes a session for the operator with these credentials, unless it is resumed first. False also if there is none.
+  // ---- Operator commands. Their outcome is not reported, and they may be lost when the leader changes. They return
+  // false if this server accepts no writes now, or if some member is not known to support the required feature level.
+  // Closes a session on behalf of the operator with these credentials, unless it is resumed first. Also returns false
+  // if the session does not exist.
   [[nodiscard]] bool close_for_operator(SessionId session, tree::CredentialsView credentials);
   // Sets the cluster time. See wire::TimeSetting.
   [[nodiscard]] bool correct_time(WallTime time, WallTime since);
-  // Has every member erase its history before this time on the log's clock (H-311).
+  // Makes every member erase its history before the log time `before_ms` (H-311).
   [[nodiscard]] bool propose_erasure(std::int64_t before_ms);
-  // A log time before which lies everything that was written before `time`, which is from a right clock. While the
-  // cluster time is wrong it may cover more, because erasing too much is the lesser evil.
+  // Converts `time`, read from a correct clock, to a log time that is later than everything written before `time`.
+  // While the cluster time is wrong, the result may be too late, because erasing too much is safer than too little.
   [[nodiscard]] std::int64_t log_time_for_erasure(std::int64_t time) const;
   // The part through which a live migration proposes its steps (docs/internals/spec/live-migration.md).
   [[nodiscard]] MigrationProposer& migration_steps() { return *migration_steps_; }
 
   // ---- The state machine.
-  // Applies up to `entries` committed entries, posts their replies and events, and returns whether more are waiting.
-  // It stops early, after at least one, when a mailbox is full. The caller holds the writer lock, if there is one.
-  // Each call also does one slice of what the end of a large session has left (S-213), which counts as waiting.
+  // Applies up to `entries` committed entries, posts their replies and events, and returns whether more work is
+  // waiting. It stops early, after at least one entry, when a mailbox is full. The caller holds the tree's write lock,
+  // if there is one. Each call also does part of the deferred cleanup of a closed session with many ephemerals (S-213).
+  // Unfinished cleanup counts as waiting work.
   bool apply(std::size_t entries);
   // Whether apply() would do anything.
   [[nodiscard]] bool can_apply();
@@ -98,11 +103,12 @@ class Replica final : private node::Application {
   [[nodiscard]] const tree::Tree& tree() const;
   [[nodiscard]] Zxid zxid_of(Index index) const;
   [[nodiscard]] const wire::MigrationState& migration() const;
-  // What the applied entries have erased of the history.
+  // The part of the history that the applied entries have erased.
   [[nodiscard]] const wire::Erasure& erasure() const;
-  // For `hash` (operations 2.10): digests of the tree at zxids that are multiples of 128, oldest first, of this start.
+  // Visits the tree digests that this process has recorded at zxids that are multiples of 128, oldest first. The `hash`
+  // command shows them (operations 2.10).
   void for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const;
-  // The part that expires sessions and deletes containers. A ready leader's loop wakes up for its deadline.
+  // The part that expires sessions and deletes containers. The leader's event loop must wake up at its next_deadline().
   [[nodiscard]] const SessionExpirer& expirer() const { return *expirer_; }
   [[nodiscard]] const ReplicaStats& stats() const { return stats_; }
 
@@ -128,8 +134,8 @@ class Replica final : private node::Application {
   [[nodiscard]] bool takes_operators_write(std::size_t bytes) const;
   [[nodiscard]] bool propose_correction(wire::CommandKind kind, ByteView request);
 
-  // A part refers only to those above it. They are on the heap so that the users of this class do not include their
-  // headers.
+  // Each part refers only to the parts that are declared above it. They are on the heap so that the users of this class
+  // need not include their headers.
   const ReplicaConfig config_;
   ReplicaStats stats_;
   std::unique_ptr<Completeness> completeness_;
@@ -141,7 +147,7 @@ class Replica final : private node::Application {
   std::unique_ptr<SessionExpirer> expirer_;
   std::unique_ptr<ReconfigDriver> reconfig_;
   std::unique_ptr<MigrationProposer> migration_steps_;
-  std::int64_t removal_work_ = 0;  // Of the current call of apply().
+  std::int64_t removal_work_ = 0;  // The znodes that deletes may have visited during the current apply().
 };
 
 }  // namespace quorate::replica

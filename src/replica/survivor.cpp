@@ -34,8 +34,8 @@ Survivor::Survivor(Restored restored, Prng prng)
     : replica_(survivor_config(prng), for_rescuer(std::move(restored)), prng) {
   replica_.attach(0, mail_, watches_);
   node::replay_alone(replica_.node(), [this] { return apply_some(); });
-  ensure(replica_.node().is_serving(), "who votes alone leads");
-  // A copy of ZooKeeper's tree becomes an ordinary one, on which writes can be tried (M-207).
+  ensure(replica_.node().is_serving(), "the only voter becomes the leader");
+  // End a live migration, so that the copy of ZooKeeper's tree accepts writes (M-207).
   if (!replica_.service().owns_tree()) {
     was_migrating_ = true;
     is_partial_copy_ = replica_.migration().phase == wire::MigrationPhase::copying;
@@ -85,14 +85,14 @@ Result<std::size_t> Survivor::end_sessions() {
                                 .opcode = wire::Opcode::close_session,
                                 .request = {}};
     if (!replica_.submit(0, submission)) {
-      settle();  // As many as may be under way are.
+      settle();  // The write queue is full, so drain it and retry.
       if (!replica_.submit(0, submission)) {
         return failure(ErrorCode::refused, "cannot close the sessions");
       }
     }
   }
   settle();
-  ensure(replica_.tree().sessions().size() == 0, "every session was asked to end");
+  ensure(replica_.tree().sessions().size() == 0, "all sessions have been closed");
   return sessions.size();
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// Survivor is the state that one server's data holds once its whole log is applied. A rescue, a restore and an accepted
-// loss start a new cluster from it, and an export writes it for ZooKeeper. See node/rescue.hpp.
+// Survivor is the state that results from applying one server's whole log. A rescue, a restore and an accepted data
+// loss start a new cluster from it, and an export writes it in ZooKeeper's format. See node/rescue.hpp.
 
 #include <cstddef>
 #include <vector>
@@ -15,19 +15,20 @@ namespace quorate::replica {
 
 class Survivor {
  public:
-  // Applies all that the log holds.
+  // Applies the whole log.
   Survivor(Restored restored, Prng prng);
 
-  // Errors: refused if the state is a migration's unfinished copy.
+  // Fails with ErrorCode::refused if the state is the unfinished copy of a live migration.
   [[nodiscard]] Result<void> check_complete() const;
-  // Errors: refused if the log ends during a live migration, so that ZooKeeper may still serve the same znodes.
+  // Fails with ErrorCode::refused if the log ends during a live migration, because ZooKeeper may still serve the same
+  // znodes.
   [[nodiscard]] Result<void> check_owned() const;
-  // Ends every session with its ephemeral znodes, because the lost entries may have granted locks. Returns their
-  // number.
+  // Closes every session and deletes its ephemeral znodes, because the lost entries may have granted locks. Returns the
+  // number of sessions.
   Result<std::size_t> end_sessions();
-  // For a snapshot of node().
+  // Returns the header with which a snapshot of node() becomes the first snapshot of `cluster`.
   [[nodiscard]] formats::SnapshotHeader first_header(const node::NewCluster& cluster) const;
-  // The state as the items of a snapshot. They view the tree, so they are valid until it changes.
+  // Returns the state as snapshot items. They point into the tree, and are valid until it changes.
   [[nodiscard]] std::vector<tree::SnapshotItem> items();
 
   [[nodiscard]] node::Node& node() { return replica_.node(); }
@@ -44,7 +45,8 @@ class Survivor {
   bool is_partial_copy_ = false;
 };
 
-// The replica's part in going on after an accepted loss. Errors: those of check_owned() and of `write`.
+// Closes all sessions and writes the first snapshot of a new cluster, after an operator has accepted a data loss
+// . Fails if check_owned() or `write` fails.
 Result<void> rescue_after_loss(Restored restored, Prng prng, const node::NewCluster& cluster,
                                const node::WriteFirstSnapshot& write);
 

@@ -29,7 +29,7 @@ std::string audited_acl(tree::AclView acl) {
   return text;
 }
 
-// `Operations` is a single request or an element of a multi. Whatever changes nothing yields no event.
+// `Operations` is a single request or an element of a multi. Reads, checks and no-ops yield no event.
 template <class Operations>
 void audit_operation(const AuditSink& sink, AuditEvent event, const Operations& operation,
                      const tree::OperationResult& result) {

@@ -12,7 +12,7 @@
 
 namespace quorate::replica {
 
-// One line of the audit log. Empty fields are left out. The texts are the client's: whoever writes them escapes them.
+// One line of the audit log. Empty fields are left out. The strings come from clients, so the sink must escape them.
 struct AuditEvent {
   SessionId session{};
   std::string user = {};  // All identities of the connection, comma separated, without password hashes.

@@ -12,7 +12,7 @@ ClientNames client_names(tree::CredentialsView credentials) {
       names.ip = id;
     } else if (scheme == "digest" || scheme == "sasl" || scheme == "x509") {
       std::string name(id.substr(0, scheme == "digest" ? id.find(':') : id.size()));
-      std::ranges::replace(name, '\n', ' ');  // Or one identity could pose as two.
+      std::ranges::replace(name, '\n', ' ');  // A newline would make one identity look like two.
       names.identities.append(names.identities.empty() ? "" : "\n").append(scheme).append(":").append(name);
     }
   }

@@ -7,12 +7,12 @@
 
 namespace quorate::replica {
 
-// Who a client is, in a form that may be shown to an operator. It never contains a password hash.
+// A client's address and identities, in a form that may be shown to an operator. It never contains a password hash.
 struct ClientNames {
   static constexpr std::size_t identities_bytes_max = 200;
 
   std::string ip = {};
-  std::string identities = {};  // One "scheme:name" a line, cut off at the limit. Empty for an anonymous client.
+  std::string identities = {};  // One "scheme:name" per line, truncated at the limit. Empty for an anonymous client.
 };
 
 [[nodiscard]] ClientNames client_names(tree::CredentialsView credentials);

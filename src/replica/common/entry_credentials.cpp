@@ -12,12 +12,13 @@ tree::CredentialsView with_scheme_permits(const Submission& write, std::span<con
   }
   storage.assign(write.credentials.begin(), write.credentials.end());
   if (feature_level < formats::acl_schemes_level) {
-    // An older member lets this user pass every sasl entry, and would apply a write that the others refuse.
+    // An older release lets the user "super" match every sasl ACL entry, and would apply a write that the other members
+    // refuse.
     std::erase(storage, tree::Identity{.scheme = "sasl", .id = "super"});
     return storage;
   }
   for (const std::string& scheme : schemes) {
-    // A request that names the scheme contains its name; a needless permit costs a few bytes and nothing else.
+    // A substring search is enough. A false match only adds a needless permit, which costs a few bytes.
     if (write.opcode != wire::Opcode::set_data && write.request.contains(scheme)) {
       storage.push_back(tree::scheme_permit(scheme));
     }

@@ -1,7 +1,8 @@
 #pragma once
 
-// The credentials that a client's write carries into the log. Every replica and every replay must decide a write alike,
-// whatever its own configuration and version, so what the client's server allows travels in the entry as a permit.
+// The credentials that a client's write carries into the log. A write must have the same result on every replica and in
+// every replay, regardless of local settings and version. So the client's server records what its settings allow in the
+// entry, as special credentials called permits.
 
 #include <cstdint>
 #include <span>
@@ -13,8 +14,8 @@
 
 namespace quorate::replica {
 
-// The write's credentials for a server that enables `schemes` ("sasl", "x509") in a cluster at `feature_level`. The
-// result views the submission, `schemes` and `storage`.
+// Returns the write's credentials, plus permits for the ACL `schemes` ("sasl", "x509") that this server enables, if
+// `feature_level` supports them. The result points into `write`, `schemes` and `storage`.
 [[nodiscard]] tree::CredentialsView with_scheme_permits(const Submission& write, std::span<const std::string> schemes,
                                                         std::uint32_t feature_level,
                                                         std::vector<tree::Identity>& storage);

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the replica tells a front: replies, events and fates of sessions, in order. A front drains its mailbox before it
-// answers reads (design chapter 4). Plain data, so that it can be handed to another loop by a swap.
+// A Mailbox is the ordered queue of replies, watch events and session notices from the replica to one Front. The front
+// drains it before it answers reads (design chapter 4). It is plain data, so it can be swapped to another event loop.
 
 #include <algorithm>
 #include <cstddef>
@@ -14,7 +14,8 @@
 
 namespace quorate::replica {
 
-// A front's connection: a slot and how often the slot was used, so that a late reply never reaches a successor.
+// Identifies a connection by its slot and by how often that slot has been used, so that a late reply never reaches a
+// later connection in the same slot.
 struct ConnectionRef {
   std::uint32_t slot = 0;
   std::uint32_t life = 0;
@@ -25,47 +26,51 @@ struct ConnectionRef {
 struct MailItem {
   enum class Kind : std::uint8_t {
     reply,             // The frames in `bytes` answer the connection's oldest unanswered write.
-    reply_then_close,  // closeSession: reply, then FIN.
-    close,             // No reply: the write was void (session moved, R-714).
-    event,             // A watch event, for the next `watchers` of Mailbox::watchers.
-    connected,         // A session was created or resumed: `session`, `generation`, `timeout_ms`; bytes is the reply.
-    refused,           // The resume was refused; bytes is the reply; then close.
-    session_gone,      // `session` was closed or expired: connections that hold it close.
-    session_moved,     // `session` has a new `generation`: connections with an older one close.
-    state_replaced,    // By a peer's snapshot: changes were skipped, so every client's connection closes.
+    reply_then_close,  // The reply to a closeSession, after which the connection closes.
+    close,             // Close without a reply. The write had no effect, because the session has moved.
+    event,             // A watch event. Its recipients are the next `watchers` elements of Mailbox::watchers.
+    // A session was created or resumed. `session`, `generation` and `timeout_ms` are set, and the bytes are the reply.
+    connected,
+    refused,        // A resume was refused. Send the bytes as the reply, then close.
+    session_gone,   // `session` was closed or has expired, so its connections close.
+    session_moved,  // `session` has a new `generation`, so its older connections close.
+    // A snapshot has replaced the tree without firing watches, so every client connection closes.
+    state_replaced,
   };
   Kind kind{};
   ConnectionRef connection{};
   SessionId session{};
   std::uint32_t generation = 0;
   std::int32_t timeout_ms = 0;
-  Zxid zxid{};             // Of the reply's or event's header.
-  std::size_t offset = 0;  // Into Mailbox::bytes; several events may share what they say.
+  Zxid zxid{};             // The zxid in the header of the reply or event.
+  std::size_t offset = 0;  // The item's position in Mailbox::bytes. Several events may share the same bytes.
   std::size_t length = 0;
   std::size_t watchers = 0;
 };
 
 struct Mailbox {
   std::vector<MailItem> items;
-  std::vector<std::uint32_t> watchers;  // Connections by their slots: one act may bring millions of events.
+  // The recipients of events, as connection slots. This is compact because one entry may fire millions of events.
+  std::vector<std::uint32_t> watchers;
   std::string bytes;
-  std::uint32_t feature_level = 0;  // In force as of the applied entry. clear() keeps it.
-  bool serves_reads_only = false;   // Likewise. See ServiceState::owns_tree().
-  bool is_tree_complete = true;     // Likewise. See Completeness.
-  bool has_light_writer = false;    // See WriterCensus. clear() keeps it too.
-  // See WindowBudget. Both are multiples of the write window's floor, and clear() keeps them.
-  double window_share = 1;  // What the front may have in flight.
-  double window_load = 0;   // What it has; the front sets this one.
-  // The largest reply to a read that goes with a write. The front sets it to the limit of a multiRead.
+  std::uint32_t feature_level = 0;  // The level as of the last applied entry. clear() keeps it.
+  bool serves_reads_only = false;   // See ServiceState::owns_tree(). clear() keeps it.
+  bool is_tree_complete = true;     // See Completeness. clear() keeps it.
+  bool has_light_writer = false;    // See WriterCensus. clear() keeps it.
+  // The next two are multiples of the minimum write window (see WindowBudget). clear() keeps them.
+  double window_share = 1;  // How much the front may have in flight.
+  double window_load = 0;   // How much the front has in flight. The front sets it.
+  // The size limit for the reply to a read that is attached to a write. The front sets it to the limit for a multiRead.
   std::size_t reply_bytes_max = bytes_max;
-  // For each slot, the last life whose watches the front has dropped, or has begun to. clear() keeps it too.
+  // For each slot, the highest ConnectionRef::life whose watches the front has begun to drop. clear() keeps it.
   std::vector<std::uint32_t> gone;
 
   void note_gone(ConnectionRef connection) {
     gone.resize(std::max<std::size_t>(gone.size(), connection.slot + std::size_t{1}));
     gone[connection.slot] = connection.life;
   }
-  // A watch that is set for such a connection would go to the next one in its slot.
+  // Whether the connection has closed. No watch may be set for it then, because the next connection in its slot would
+  // inherit the watch.
   [[nodiscard]] bool is_gone(ConnectionRef connection) const {
     return connection.slot < gone.size() && connection.life <= gone[connection.slot];
   }
@@ -75,10 +80,10 @@ struct Mailbox {
     clear_scratch(bytes);
   }
   [[nodiscard]] bool empty() const { return items.empty(); }
-  // How much work it is to deliver.
+  // A measure of the work needed to deliver the contents.
   [[nodiscard]] std::size_t size() const { return items.size() + watchers.size(); }
-  // Nothing more is applied until some of it has been delivered: one entry may have a hundred thousand watchers, or
-  // reads behind it.
+  // Back-pressure: applying pauses while a mailbox is full. A single entry may notify a hundred thousand watchers, or
+  // have many reads attached.
   [[nodiscard]] bool is_full() const { return size() > items_max || bytes.size() > bytes_max; }
 
   static constexpr std::size_t items_max = 1U << 15;

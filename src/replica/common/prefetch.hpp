@@ -1,6 +1,6 @@
 #pragma once
 
-// Finds the paths of the reads that come next, for tree::PathPrefetch. Nothing here changes a result.
+// Finds the paths of upcoming reads, for tree::PathPrefetch. This only affects speed.
 
 #include <cstddef>
 
@@ -9,10 +9,10 @@
 
 namespace quorate::replica {
 
-// Adds the paths of the reads with which a connection's unserved `input` begins, at most `reads_max` of them.
+// Adds the paths of up to `reads_max` reads from the start of a connection's `input`.
 void add_reads(tree::PathPrefetch& prefetch, ByteView input, std::size_t reads_max);
 
-// Starts loading the znodes of the reads with which `frames` begins.
+// Prefetches the znodes of the reads at the start of `frames`.
 void prefetch_reads(const tree::Tree& tree, ByteView frames);
 
 }  // namespace quorate::replica

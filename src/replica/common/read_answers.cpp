@@ -33,7 +33,7 @@ tree::Status answer_exists(const ReadingClient& client, const tree::Tree& tree, 
     return tree::Status::bad_arguments;
   }
   const tree::Status status = read_access(tree, client.credentials, znode);
-  // Unlike getData, it also leaves a watch on a missing znode (gotcha 9).
+  // Unlike getData, exists also sets a watch on a missing znode (gotcha 9).
   if (wanted.watch && status != tree::Status::no_auth &&
       !client.watches.add(client.watcher, path, tree::WatchKind::data)) {
     return too_many_watches;
@@ -119,7 +119,7 @@ tree::Status answer_simple_read(const ReadingClient& client, const tree::Tree& t
       wire::encode_header_only(client.out, {.xid = wire::ping_xid, .zxid = header.zxid});
       return tree::Status::ok;
     default:
-      fail("the table of operations names every read");
+      fail("the opcode is that of a simple read");
   }
 }
 

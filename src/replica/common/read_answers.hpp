@@ -1,7 +1,7 @@
 #pragma once
 
-// The reads that need nothing but the tree and a watch table. A front answers them, or the replica does when they have
-// come with a write.
+// Answers the reads that need only the tree and a watch table. It is used by Front, and by the replica for reads that
+// are attached to a write.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,10 +19,10 @@
 
 namespace quorate::replica {
 
-inline constexpr std::size_t length_bytes = 4;          // Before each frame (protocol 1.1).
-inline constexpr std::size_t small_reply_bytes = 4096;  // Such a reply costs no more work than any request.
+inline constexpr std::size_t length_bytes = 4;          // The length prefix of each frame (protocol 1.1).
+inline constexpr std::size_t small_reply_bytes = 4096;  // A reply up to this size does not count as expensive work.
 
-// The empty path is another name of the root in these requests (protocol 3.3).
+// In read requests, the empty path means the root (protocol 3.3).
 [[nodiscard]] constexpr std::string_view named(std::string_view path) {
   return path.empty() ? std::string_view("/") : path;
 }
@@ -35,7 +35,7 @@ struct ReadingClient {
   tree::WatcherId watcher{};
 };
 
-// ok, no_node or no_auth.
+// Checks that the znode exists and is readable. Returns ok, no_node or no_auth.
 [[nodiscard]] tree::Status read_access(const tree::Tree& tree, tree::CredentialsView credentials,
                                        const std::optional<tree::ZnodeView>& znode);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a Replica has counted since its start. The table in admin/metrics.cpp says which of it is shown.
+// The counters of a Replica since its start. The table in admin/metrics.cpp selects those that are exported.
 
 #include <cstdint>
 
@@ -15,13 +15,14 @@ struct ReplicaStats {
   Histogram deleted_watches;
   Histogram changed_watches;
   Histogram children_watches;
-  std::uint64_t refused = 0;             // Submissions refused before they had a number.
-  std::uint64_t refused_for_memory = 0;  // Those of them that the tree's budget has no room for.
-  std::uint64_t refused_for_log = 0;     // Those for which snapshots would have to shorten the log first, and fail.
-  Index newest_foreign_write{};          // Applied here, and asked for at another server.
-  std::uint64_t void_entries = 0;        // Entries without effect: another generation, a gap, a repetition.
+  std::uint64_t refused = 0;             // Writes that were refused before they were queued.
+  std::uint64_t refused_for_memory = 0;  // Writes refused because of the tree's memory limit.
+  std::uint64_t refused_for_log = 0;     // Writes refused because the log is too large and snapshots fail.
+  Index newest_foreign_write{};          // The newest applied write that was submitted at another server.
+  // Entries without effect: from an old session generation, after a gap, or duplicates.
+  std::uint64_t void_entries = 0;
   std::uint64_t sessions_expired = 0;
-  SessionId last_expired{};  // The newest of them ...
+  SessionId last_expired{};  // The session that expired last.
   std::int32_t last_expired_timeout_ms = 0;
   std::uint64_t containers_deleted = 0;
 };

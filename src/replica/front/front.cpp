@@ -22,12 +22,12 @@
 namespace quorate::replica {
 namespace {
 
-// One connection gets a slice of this many requests, or of this much ReadExecutor::cost(), before the next one's turn.
+// Connections are served in slices. A slice ends after this many requests, or this much ReadExecutor::cost().
 constexpr std::size_t slice_requests = 64;
 constexpr std::size_t slice_cost_bytes = 256U << 10;
 constexpr std::size_t cost_bytes_a_request = 256;
 constexpr std::size_t prefetched_requests = 16;
-constexpr std::size_t watches_dropped_a_call = 4096;  // One connection can leave a hundred thousand.
+constexpr std::size_t watches_dropped_a_call = 4096;  // A closed connection can leave a hundred thousand watches.
 
 }  // namespace
 
@@ -101,17 +101,18 @@ void Front::tick(MonoTime now) {
   replies_->sample().tick(clock_->now());
 }
 
-// No read may run while events wait, but a client gives up on a server that leaves its ping unanswered.
+// Answers pings while watch events are still undelivered. Reads must wait for those events, but a client would
+// give up on a server that does not answer its ping.
 void Front::answer_pings(Zxid undelivered) {
   for (std::size_t count = std::min(table_->ready().size(), slice_requests); count > 0; --count) {
-    // A client that has some of the events of one change gets the others first (I-207).
+    // A client that has received only some of a change's events must get the rest before any reply (I-207).
     if (Connection* client = table_->rotate_ready(); client != nullptr && client->last_zxid != undelivered) {
       reader_->answer_first_ping(*client);
     }
   }
 }
 
-// The ready connections come first, so that the writes among them have their place in the window before it is filled.
+// The ready connections are served first, so that their writes are queued for the write window before it is refilled.
 void Front::serve_ready() {
   std::size_t served = 0;
   std::size_t prefetched = 0;
@@ -122,11 +123,12 @@ void Front::serve_ready() {
       served += serve_turn(*connection);
     }
   }
-  // These have budgets of their own, so that a flood of ordinary requests cannot starve them.
+  // The next two loops have their own budgets, so that a flood of ordinary requests cannot starve them.
   for (served = 0; served < config_->requests_a_call && window_->has_turn();) {
     Connection* connection = window_->next_turn();
     if (connection != nullptr) {
-      table_->touch(*connection);  // As in ZooKeeper. kazoo does not ping while the replies to its backlog arrive.
+      // This counts as activity, as in ZooKeeper. kazoo does not ping while it receives replies to its backlog.
+      table_->touch(*connection);
     }
     served += connection == nullptr ? 1 : serve_turn(*connection);
     window_->end_turn();
@@ -140,10 +142,10 @@ void Front::serve_ready() {
   }
 }
 
-// Returns the work that it did, counted in requests.
+// Serves one slice of the connection's requests. Returns the work done, in units of one ordinary request.
 std::size_t Front::serve_turn(Connection& connection) {
   if (!connection.writes.refused_reads.empty()) [[unlikely]] {
-    delivery_->answer_refused_writes(connection);  // Their barrier may have passed.
+    delivery_->answer_refused_writes(connection);  // The barrier that their attached reads wait for may have passed.
   }
   const std::size_t served = serve_slice(connection);
   const std::size_t cost = reads_->take_cost();
@@ -172,7 +174,7 @@ std::size_t Front::prefetch_ready() const {
   return covered;
 }
 
-// Returns the number of requests.
+// Returns the number of requests served.
 std::size_t Front::serve_slice(Connection& connection) {
   std::size_t served = 0;
   while (dispatcher_->may_serve(connection)) {
@@ -228,7 +230,7 @@ void Front::take_output(FrontOutput& into, FrontOutput::Wanted wanted) {
   }
 }
 
-// Frees what the writes of the last output viewed, unless newer ones may view it too.
+// Frees the buffers that the writes of the last output pointed into, unless newer writes may point into them too.
 void Front::free_taken_writes() {
   if (submissions_->empty()) {
     writes_->on_submissions_cleared();
@@ -242,7 +244,11 @@ void Front::take_news(FrontNews& news) {
     refused(each.write, each.refusal);
   }
   for (const FrontNews::EndedBarrier& barrier : news.barriers) {
-    barrier.has_passed ? barriers_->on_passed(barrier.id) : barriers_->on_refused(barrier.id);
+    if (barrier.has_passed) {
+      barriers_->on_passed(barrier.id);
+    } else {
+      barriers_->on_refused(barrier.id);
+    }
   }
   news.refused.clear();
   news.barriers.clear();
@@ -270,7 +276,7 @@ ConnectionRef Front::open(std::string_view peer_ip, std::uint16_t peer_port, Mon
 }
 
 void Front::receive(ConnectionRef ref, ByteView bytes, MonoTime now) {
-  ensure(submissions_->empty(), "submissions are handed over before what they view is moved");
+  ensure(submissions_->empty(), "submissions are taken before the input buffer that they point into moves");
   clock_->advance(now);
   if (Connection* connection = table_->find(ref)) {
     reader_->receive(*connection, bytes);

@@ -70,36 +70,40 @@ class Front {
   ConnectionRef open(std::string_view peer_ip, std::uint16_t peer_port, MonoTime now);
   // Copies the bytes. The writes of the last serve() must have been taken, because they point into the input.
   void receive(ConnectionRef connection, ByteView bytes, MonoTime now);
-  // Bytes have arrived, perhaps a ping, and stay in the socket because wants_input() is false.
+  // Bytes, perhaps a ping, have arrived but stay in the socket because wants_input() is false. Keeps the session alive.
   void heard(ConnectionRef connection, MonoTime now);
-  // The client has half-closed the connection. The shell calls closed() once is_through(), or when the client stops
-  // reading. Requests that have not begun by then are dropped: they could undo the work of the client's next session.
+  // The client has half-closed the connection. The shell calls closed() once is_through() is true, or when the client
+  // stops reading. Requests that have not begun by then are dropped, because they could undo the work of the client's
+  // next session.
   void finished(ConnectionRef connection);
-  // The client has just taken some of its output.
+  // The client has just read some of its pending output.
   void listens(ConnectionRef connection, MonoTime now);
   // Whether nothing is left to execute or to send.
   [[nodiscard]] bool is_through(ConnectionRef connection) const;
   void closed(ConnectionRef connection);                   // The socket is gone.
   void sent(ConnectionRef connection, std::size_t bytes);  // That much of outgoing() has been sent.
 
-  // Drains and clears the mailbox, then serves the ready connections in slices. Returns true if work is left; call it
-  // again after the turn's other work. Any call may leave writes, because they may have waited for a reply.
+  // Drains and clears the mailbox, then serves a limited number of requests from each ready connection. Returns true if
+  // work is left, in which case call it again after the loop's other work. Any call may produce writes, even without
+  // new input, because a write may have waited for a reply.
   bool serve(Mailbox& mail, MonoTime now);
   // Enforces deadlines. Call it at least once a second.
   void tick(MonoTime now);
 
-  // Replaces `into` with what has come up since the last call. Call it after serve(), and at least every
-  // touch_report_ms. Its writes view the front's buffers, until the next call of any function that is not const.
+  // Replaces `into` with the output since the last call. Call it after serve(), and at least every touch_report_ms. The
+  // writes point into the front's buffers, and are valid until the next call of a non-const function.
   void take_output(FrontOutput& into, FrontOutput::Wanted wanted = {});
-  // Touches are reported at most that often, so that a busy connection does not cost a report in every turn.
+  // Session activity is reported at most this often, so that a busy connection does not cause a report in every loop
+  // iteration.
   static constexpr std::int64_t touch_report_ms = 50;
-  // Takes the replica's refusals and the ends of barriers, and clears `news`. Call it before the serve() that drains
-  // later mail. The requests behind a barrier that has passed are answered then, and the others join the next barrier.
+  // Takes the refused writes and the finished read barriers, and clears `news`. Call it before serve() drains any newer
+  // mailbox items. serve() then answers the requests whose barrier has passed. Requests whose barrier was refused join
+  // the next one.
   void take_news(FrontNews& news);
 
-  // When this server was last in contact with a leader. Without a call, clients wait indefinitely.
-  // `while_flushing` is node::LeaderContact::contact_while_flushing(), which counts for clients that are not waiting
-  // for a write.
+  // Sets when this server was last in contact with a leader. If this is never called, clients wait for a leader
+  // indefinitely. `while_flushing` is node::LeaderContact::contact_while_flushing(), which applies to clients that are
+  // not waiting for a write.
   void set_leader_contact(MonoTime at, MonoTime while_flushing = {});
   // Whether there has been no leader for so long that clients can get read-only sessions (serves_read_only).
   [[nodiscard]] bool is_read_only() const;
@@ -114,32 +118,35 @@ class Front {
   [[nodiscard]] std::size_t take_given_up();
   // Whether serve() has requests to look at, for example because sending has made room for their replies.
   [[nodiscard]] bool has_ready() const;
-  // Whether take_output() has held back connections with watch events. Call it again in the next turn.
+  // Whether take_output() has held back connections with watch events. If so, call take_output() again in the next loop
+  // iteration.
   [[nodiscard]] bool has_waiting_events() const;
-  // False while the socket must not be read. An action announces each change.
+  // Returns false while the socket must not be read. Each change is announced by a ConnectionAction.
   [[nodiscard]] bool wants_input(ConnectionRef connection) const;
 
-  // Adds an identity that the shell has verified, before or after the handshake. The writes must have been taken,
-  // and after the handshake it needs the tree's lock as serve() does. False: the connection is gone, or is being closed
-  // because no further identity fits.
+  // Adds an identity that the shell has verified, before or after the handshake. Pending writes must have been taken
+  // with take_output(). After the handshake, the caller must hold the tree's lock, as for serve(). Returns false if the
+  // connection is gone, or is being closed because it has too many credentials.
   bool add_identity(ConnectionRef connection, const VerifiedIdentity& identity);
-  // Each SASL token gets one answer, at any later time. An exchange that lasts longer than handshake_timeout_ms closes
-  // its connection.
+  // Answers a SASL token from the output. Call it once per token, at any later time. An exchange that lasts longer than
+  // handshake_timeout_ms closes its connection.
   void answer_sasl(ConnectionRef connection, const SaslAnswer& answer);
-  // Without a call, digest logins take effect at once. While a login waits for its turn, its session stays alive and
-  // only pings are answered.
+  // Sets the rate limit for digest logins, which by default take effect at once. While a login is delayed, its session
+  // stays alive and only pings are answered.
   void limit_digest_logins(DigestLimit limit);
-  // When serve() has to be called for a client that waits for a certain time, or `latest` if that is earlier.
+  // Returns the next time at which a timer requires a call of serve(), or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_turn(MonoTime latest) const;
-  // Makes the caps draw on `budgets`, which all fronts of a server share (S-216). Without a call it has its own.
+  // Makes the caps use the token buckets in `budgets`, which all fronts of a server share (S-216). By default a front
+  // has its own.
   void share_cap_budgets(CapBudgets& budgets);
 
-  // Each getChanges gets one answer, which the next serve() sends.
+  // Answers a getChanges request from the output. Call it once per request. The next serve() sends the reply.
   void answer_history(ConnectionRef connection, HistoryAnswer answer);
 
   // The four-letter words that are recognized (operations 2.2). The shell decides whether one is allowed.
   [[nodiscard]] static std::span<const std::string_view> admin_words();
-  // Whether its four-letter word is still to be answered. The answer closes the connection.
+  // Whether the connection waits for the answer to a four-letter word. answer_admin() sends it and closes the
+  // connection.
   [[nodiscard]] bool awaits_word(ConnectionRef ref) const;
   void answer_admin(ConnectionRef connection, std::string_view text);
 
@@ -151,7 +158,7 @@ class Front {
   void reset_stats() { stats_->since_reset = {}; }  // srst
   void reset_connection_stats();                    // crst
   void for_each_connection(const std::function<void(const ConnectionInfo&)>& visit) const;
-  // The open connections of `sessions`, which is ascending, followed by those that have ended recently.
+  // Returns the open connections of `sessions`, followed by their recently closed ones. `sessions` must be sorted.
   [[nodiscard]] std::vector<SessionClient> clients_of(std::span<const SessionId> sessions) const;
   [[nodiscard]] const TrafficSample& traffic_sample() const;
 
@@ -164,7 +171,8 @@ class Front {
   std::size_t serve_turn(Connection& connection);
   std::size_t serve_slice(Connection& connection);
 
-  // The parts refer to each other, so they are on the heap, where a move leaves them. Each uses only earlier ones.
+  // The parts refer to each other, so they are on the heap, where they keep their addresses when the Front is moved.
+  // Each uses only those declared above it.
   const tree::Tree* tree_;
   std::unique_ptr<const FrontConfig> config_;
   std::unique_ptr<FrontStats> stats_;

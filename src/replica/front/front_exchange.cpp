@@ -25,12 +25,12 @@ FrontOutput FrontOutput::detach() {
       bytes += identity.scheme.size() + identity.id.size();
     }
   }
-  // Once, so that nothing moves any more. An empty view needs an address too.
+  // Reserve everything up front, so that the views stay valid. The extra byte gives empty views a non-null address.
   copy.bytes_.reserve(bytes + 1);
   copy.identities_.reserve(identities);
   const auto keep = [&copy](std::string_view view) {
     if (view.data() == nullptr) {
-      return view;  // Null is not empty.
+      return view;  // A null view must stay distinct from an empty one.
     }
     const std::size_t offset = copy.bytes_.size();
     copy.bytes_.insert(copy.bytes_.end(), view.begin(), view.end());
@@ -45,7 +45,7 @@ FrontOutput FrontOutput::detach() {
     each.request = keep(each.request);
     each.reads = keep(each.reads);
   }
-  ensure(copy.bytes_.size() == bytes && copy.identities_.size() == identities, "what was counted was copied");
+  ensure(copy.bytes_.size() == bytes && copy.identities_.size() == identities, "the copies have the precomputed size");
   return copy;
 }
 

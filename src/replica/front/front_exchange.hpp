@@ -1,6 +1,7 @@
 #pragma once
 
-// What passes between a front and its shell, besides the bytes of its connections and its mailbox.
+// The data that a Front exchanges with the I/O code that drives it (its shell), apart from socket bytes and the
+// mailbox.
 
 #include <cstdint>
 #include <optional>
@@ -15,44 +16,45 @@
 
 namespace quorate::replica {
 
-// All that a front asks of its shell.
+// The work that a Front passes to the code that drives it.
 class FrontOutput {
  public:
-  // What is not wanted stays in the front, for a later output.
+  // Selects the optional parts of the output. A part that is not selected stays in the front until a later call.
   struct Wanted {
     bool barrier = true;
     bool touches = true;
     bool socket_work = true;  // SASL tokens and actions.
   };
 
-  // For the replica's loop.
-  std::vector<Submission> writes;  // In order.
+  // These fields are handled by the replica's event loop.
+  std::vector<Submission> writes;  // In submission order.
   std::vector<SessionTouch> touches;
   std::optional<ReadBarrier> barrier;  // For node::Node::read_index(). All waiting requests share it.
   std::vector<FourLetterWord> words;
   std::vector<HistoryRequest> history_requests;
-  std::optional<NodeId> wanted_leader;  // An authorized client has asked to transfer leadership to it.
-  // For the front's own loop.
+  std::optional<NodeId> wanted_leader;  // The server to which an authorized client wants the leadership transferred.
+  // These fields are handled by the front's own event loop.
   std::vector<SaslToken> sasl_tokens;
-  std::vector<ConnectionAction> actions;  // Each connection at most once.
+  std::vector<ConnectionAction> actions;  // At most one per connection.
 
   [[nodiscard]] bool concerns_replica() const {
     return !writes.empty() || !touches.empty() || barrier || !words.empty() || !history_requests.empty() ||
            wanted_leader;
   }
-  // Moves the part for the replica's loop into an output whose writes view its own copies, so that the front can go on.
+  // Moves the fields for the replica's loop into a new output. That output owns copies of the writes' bytes, so the
+  // front can reuse its buffers.
   [[nodiscard]] FrontOutput detach();
 
  private:
-  // They are vectors, whose elements a move leaves where they are.
+  // The storage for detached writes. Vectors keep their elements' addresses when the output is moved.
   std::vector<char> bytes_;
   std::vector<tree::Identity> identities_;
 };
 
-// The replica's answers to a front's output that do not come from the log.
+// The replica's answers that bypass the log: refused writes and finished read barriers.
 struct FrontNews {
   struct RefusedWrite {
-    Submission write;  // Without its views.
+    Submission write;  // Its views are not valid.
     std::string reads;
     Refusal refusal = Refusal::busy;
   };
@@ -61,9 +63,9 @@ struct FrontNews {
     bool has_passed = false;
   };
 
-  // The client gets status_of(refusal).
+  // Records a refused write. Its client will get status_of(refusal).
   void refuse(const Submission& write, Refusal refusal);
-  // Moves all to the end of `other`.
+  // Moves the contents to the end of `other`.
   void move_to(FrontNews& other);
   [[nodiscard]] bool empty() const { return refused.empty() && barriers.empty(); }
 

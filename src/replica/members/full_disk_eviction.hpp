@@ -12,16 +12,16 @@ namespace quorate::replica {
 
 class FullDiskEviction {
  public:
-  // Call regularly; returns whether clients must be disconnected now. `is_full`: the server serves clients but has no
-  // space for their writes. `last` is the last index of its log, and `foreign_write` the newest applied write that was
-  // submitted at another server.
+  // Call regularly. Returns whether clients must be disconnected now. `is_full` says that the server serves clients but
+  // has no space for their writes. `last` is its last log index, and `foreign_write` is the newest applied write that
+  // was submitted at another server.
   [[nodiscard]] bool update(bool is_full, Index last, Index foreign_write, MonoTime now);
 
  private:
   MonoTime had_space_{};
-  Index seen_{};                        // Writes up to here are no news.
-  MonoTime first_write_{};              // Of the current series of other servers' writes,
-  std::optional<MonoTime> last_write_;  // which ends with a long pause.
+  Index seen_{};                        // Writes up to this index have been accounted for.
+  MonoTime first_write_{};              // The start of the current series of writes from other servers.
+  std::optional<MonoTime> last_write_;  // The latest write of that series. A long pause ends a series.
 };
 
 }  // namespace quorate::replica

@@ -15,14 +15,14 @@ void ReconfigDriver::submit(wire::Command command, Origin&& origin) {
     command.credentials = with_permit;
   }
   if (needs_higher_level(command)) {
-    node_.writes().raise_level(
-        formats::local_addresses_level);  // It precedes the reconfig in the stream, so it is applied first.
+    // The raise is queued before the reconfig, so it is applied first.
+    node_.writes().raise_level(formats::local_addresses_level);
   }
   queue_.enqueue(command, std::move(origin));
 }
 
-// A raise rules out a downgrade to the previous release. Only a request that is valid at the higher level, and invalid
-// without it, causes one, and only if the members support it.
+// Raising the feature level rules out a downgrade to the previous release. So it is done only for a request that is
+// valid at the higher level and invalid without it, and only if the members support that level.
 bool ReconfigDriver::needs_higher_level(const wire::Command& command) const {
   if (node_.state().feature_level() >= formats::local_addresses_level ||
       machine_.check_reconfig(command, AddressRule::strict).status != tree::Status::bad_arguments) {
@@ -39,7 +39,8 @@ bool ReconfigDriver::needs_higher_level(const wire::Command& command) const {
 }
 
 bool ReconfigDriver::require_levels_for(const Submission& write) {
-  // Below its level the permit has no effect, and the write is judged by the client's other credentials.
+  // The permit for any SASL user needs corrections_level, so try to raise it. If that fails, the write proceeds with
+  // the client's other credentials.
   if (node_.state().feature_level() < formats::corrections_level &&
       std::ranges::any_of(write.credentials, tree::is_any_sasl_user_permit) &&
       write.kind == wire::CommandKind::client_request && write.opcode != wire::Opcode::close_session &&

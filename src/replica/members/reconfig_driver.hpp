@@ -22,10 +22,10 @@ class ReconfigDriver {
 
   // Queues a client's reconfig, after a raise of the feature level if it needs one.
   void submit(wire::Command command, Origin&& origin);
-  // Queues a raise to the levels that a client's write has a use for. False: it cannot do without one of them, and a
-  // member is not known to support that.
+  // Queues a raise of the feature level if the client's write needs one or benefits from one. Returns false if the
+  // write requires a level that some member is not known to support.
   [[nodiscard]] bool require_levels_for(const Submission& write);
-  // Follows an applied entry, and answers the client if the entry ends its change.
+  // Call for each applied entry. Answers the waiting client if the entry ends its reconfig.
   void on_applied(const Outcome& outcome, const Origin& origin);
   void on_installed() { caller_.reset(); }
 

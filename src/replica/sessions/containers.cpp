@@ -14,7 +14,7 @@ constexpr std::int64_t minute_us = 60'000'000;
 
 ContainerCleaner::ContainerCleaner(std::int64_t check_interval_ms, std::size_t per_minute_max)
     : interval_us_(check_interval_ms * 1000), per_minute_max_(per_minute_max) {
-  ensure(check_interval_ms > 0, "the cleaner rests between its passes");
+  ensure(check_interval_ms > 0, "the container check interval is positive");
 }
 
 std::size_t ContainerCleaner::allowance(MonoTime now) {
@@ -27,7 +27,7 @@ std::size_t ContainerCleaner::allowance(MonoTime now) {
     minute_start_ = now;
     used_in_minute_ = 0;
   }
-  // Candidates under deletion would be found again; so the next look waits until those are gone.
+  // Wait for the deletions in flight, because another scan would find the same znodes again.
   if (in_flight_ > 0) {
     return 0;
   }
@@ -51,7 +51,7 @@ std::optional<MonoTime> ContainerCleaner::next_look() const {
 }
 
 void ContainerCleaner::proposed(std::size_t count, std::size_t looked, std::size_t listed) {
-  ensure(count <= batch_max, "no more is deleted than was allowed");
+  ensure(count <= batch_max, "the proposed deletions do not exceed one batch");
   used_in_minute_ += count;
   in_flight_ += count;
   if (std::exchange(pass_is_new_, false)) {
@@ -62,7 +62,7 @@ void ContainerCleaner::proposed(std::size_t count, std::size_t looked, std::size
 }
 
 void ContainerCleaner::settled() {
-  ensure(in_flight_ > 0, "what settles was under way");
+  ensure(in_flight_ > 0, "a completed deletion was in flight");
   --in_flight_;
 }
 

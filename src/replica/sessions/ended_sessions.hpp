@@ -14,8 +14,8 @@
 
 namespace quorate::replica {
 
-// Among the credentials of a closeSession entry, this says that an operator has ended the session. It changes no
-// result, so every release applies such an entry alike. No client can authenticate with this scheme.
+// This credential marks a closeSession entry as issued by an operator. It does not affect the result, so every release
+// applies such an entry alike. No client can authenticate with this scheme.
 inline constexpr tree::Identity operator_mark{.scheme = "quorate", .id = "operator"};
 
 struct EndedSession {
@@ -23,7 +23,7 @@ struct EndedSession {
 
   SessionId id{};
   Cause cause = Cause::closed;
-  WallTime time{};  // Of the entry that ended it.
+  WallTime time{};  // The time of the entry that ended the session.
   Zxid zxid{};
   NodeId owner{};     // The server that its client was last connected to.
   NodeId ended_on{};  // The server that proposed the entry.
@@ -31,14 +31,14 @@ struct EndedSession {
   std::optional<WallTime> last_heard = {};  // Known only to the leader that expired it.
   ClientNames closer = {};                  // The client or the operator that closed it.
   std::size_t ephemerals = 0;
-  std::vector<std::string> ephemeral_paths = {};  // A few of them, unless its client closed it.
+  std::vector<std::string> ephemeral_paths = {};  // A few examples. Empty if the client closed the session itself.
 };
 
 // The sessions that ended most recently, and why. It is not replicated state: a server knows of the entries that it has
 // applied since it started. Orderly closes have a ring of their own, so that they cannot displace the other causes.
 class EndedSessions {
  public:
-  static constexpr std::size_t records_max = 1024;  // In each ring.
+  static constexpr std::size_t records_max = 1024;  // The limit for each of the two rings.
   static constexpr std::size_t paths_max = 3;
   static constexpr std::size_t path_bytes_max = 256;
 
@@ -47,7 +47,7 @@ class EndedSessions {
 
   // Pointers are valid until the next record().
   [[nodiscard]] const EndedSession* find(SessionId id) const;
-  // Newest first.
+  // Returns up to `count` records, newest first.
   [[nodiscard]] std::vector<const EndedSession*> newest(std::size_t count, bool with_closed) const;
 
  private:

@@ -15,7 +15,7 @@ class SessionEnds : public ::testing::Test {
     const wire::Command command{.kind = kind, .stream = {}, .session = id, .credentials = credentials, .request = {}};
     ended_.record(tree_, command);
     tree_.close_session(context, id);
-    ended_.record(tree_, command);  // A repetition ends nothing.
+    ended_.record(tree_, command);  // A repeated close adds no record.
     return id;
   }
 

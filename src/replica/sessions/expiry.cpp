@@ -8,10 +8,10 @@
 namespace quorate::replica {
 
 SessionExpiry::SessionExpiry(std::int32_t tick_ms) : tick_us_(std::int64_t{tick_ms} * 1000) {
-  ensure(tick_ms > 0, "a tick takes time");
+  ensure(tick_ms > 0, "the tick time is positive");
 }
 
-// Rounded up to the next multiple of a tick strictly greater than touch + timeout (protocol 8.2).
+// Returns the first tick that is strictly after the last activity plus the timeout (protocol 8.2).
 std::int64_t SessionExpiry::bucket_of(const Lease& lease) const {
   return raw(after_ms(lease.touched, lease.timeout_ms)) / tick_us_ + 1;
 }
@@ -60,9 +60,9 @@ void SessionExpiry::list_again(MonoTime now, std::vector<SessionId>& into) {
   into.clear();
   for (auto& [session, lease] : sessions_) {
     if (raw(lease.listed) != 0 && elapsed_us(lease.listed, now) < std::int64_t{lease.timeout_ms} * 1000) {
-      into.push_back(session);  // Told again, but not heard again: `listed` stays.
+      into.push_back(session);  // Repeating a report is not new activity, so `listed` is unchanged.
     } else {
-      lease.listed = MonoTime{};  // It is in no list now: when it is heard again, that is news.
+      lease.listed = MonoTime{};  // Make sure that its next activity is reported.
     }
   }
   std::ranges::sort(into);
@@ -93,7 +93,7 @@ void SessionExpiry::leave_out(MonoTime from, MonoTime until) {
       continue;
     }
     const MonoTime heard = std::min(lease.touched, until);
-    // It keeps its place in the buckets: when that one is due, it turns out to be too early.
+    // The session stays in its bucket, and is rescheduled when that bucket is due.
     lease.touched = std::max(lease.touched, after_us(heard, elapsed_us(std::max(heard, from), until)));
   }
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// When sessions expire (protocol 8.2, R-716): by the monotonic clock of the server that leads, in buckets of a tick.
-// Not replicated: a new leader starts every session with its full timeout.
+// Tracks when sessions expire (protocol 8.2, R-716). Deadlines use the leader's monotonic clock, and are grouped in
+// buckets of one tickTime. They are not replicated, so a new leader gives every session its full timeout.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,56 +17,61 @@ namespace quorate::replica {
 
 class SessionExpiry {
  public:
-  // A longer pause of the loop, or of the log, counts for no session. Loops sleep less than that, so it is no idleness.
+  // A longer stall of the event loop or the log does not count toward session timeouts. An idle loop always wakes up
+  // sooner than this.
   static constexpr std::int64_t pause_ms = 1000;
-  // Fronts report touches in batches; a session is only silent when no report can be on its way any more.
+  // Fronts report session activity in batches. Expiry is delayed by this much, so that no report can still be in
+  // transit.
   static constexpr std::int64_t report_lag_ms = 100;
 
   explicit SessionExpiry(std::int32_t tick_ms);
 
-  // A session begins, or goes on with another timeout (resume): heard of at `at`.
+  // Adds a new session, or sets the timeout of a resumed one. It counts as active at `at`.
   void set(SessionId session, std::int32_t timeout_ms, MonoTime at);
   void remove(SessionId session);
-  // O(1). Unknown sessions and times before the newest are ignored.
+  // Records activity in O(1). Ignores unknown sessions, and times before the last recorded activity.
   void touch(SessionId session, MonoTime at);
-  // For who reports touches instead of judging by them: whether the session is to be listed at `now`, and not there
-  // since the last report.
+  // Used on followers, which report activity to the leader. Marks the session as active at `now`, and returns true if
+  // it has not been marked since `last_report`.
   [[nodiscard]] bool is_new_in_report(SessionId session, MonoTime last_report, MonoTime now);
-  // Reports may have been lost: the sessions that were listed within their timeout, by id. Walks all sessions.
+  // Replaces `into` with the sessions that were reported within their timeout, sorted by id. Use it when reports may
+  // have been lost. It visits all sessions.
   void list_again(MonoTime now, std::vector<SessionId>& into);
-  // A session that take_expired() named goes on with its full timeout.
+  // Gives a session that take_expired() has returned its full timeout again.
   void renew(SessionId session, MonoTime at);
   // Every session gets its full timeout from `at` on (a new leader, R-716).
   void restart(MonoTime at);
 
-  // Between these times nobody could be heard, for reasons that are the server's own: the time counts for no session,
-  // but only once for one that is not heard in between. Else whoever is gone would live as long as a server that is
-  // slow again and again. Walks all sessions.
+  // Excludes a period in which the server was stalled from all session timeouts. A session gets this extension only
+  // once until it is active again. Otherwise a dead client's session would never expire on a server that stalls
+  // repeatedly. It visits all sessions.
   void leave_out(MonoTime from, MonoTime until);
 
-  // Appends the sessions that were silent for their timeout, and marks them closing: they are not named again.
-  // Looks at `looks_max` of those that are due at most, so that no call is long; the next call goes on.
+  // Appends the sessions that have timed out, and marks them as closing, so that they are not returned again. To keep
+  // the call short, it examines at most `looks_max` sessions, and the next call continues.
   void take_expired(MonoTime now, std::vector<SessionId>& into, std::size_t looks_max = SIZE_MAX);
-  // From when take_expired() has a session to look at. nullopt: there is none.
+  // Returns when take_expired() next has a session to examine, or nothing if there is none.
   [[nodiscard]] std::optional<MonoTime> next_due() const;
-  // The proposal to expire it came to nothing (refused, or void because the session moved).
+  // Clears the closing mark, because the expiry was refused, or had no effect since the session had moved.
   void not_closing(SessionId session);
 
-  // From when its timeout counts, which is no earlier than it was last heard.
+  // Returns the time from which the session's timeout runs. That is no earlier than its last activity.
   [[nodiscard]] std::optional<MonoTime> heard(SessionId session) const;
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
-  // For `dump`: buckets ascending by time, sessions ascending by id in each. Of at most that many sessions, whichever.
+  // Visits the buckets in time order, each with its sessions sorted by id, for the `dump` command. It covers at most
+  // `sessions_max` arbitrary sessions.
   void for_each_bucket(const std::function<void(MonoTime expires, const std::vector<SessionId>&)>& visit,
                        std::size_t sessions_max = SIZE_MAX) const;
 
  private:
   struct Lease {
     MonoTime touched{};
-    MonoTime listed{};  // In a report.
+    MonoTime listed{};  // When the session was last marked for a report to the leader.
     std::int32_t timeout_ms = 0;
-    std::int64_t bucket = 0;  // Where it is looked at next; a mention in any other bucket is stale.
+    // The bucket in which the session is checked next. Its entries in other buckets are stale.
+    std::int64_t bucket = 0;
     bool closing = false;
-    bool is_excused = false;  // Since it was heard, time was left out for it.
+    bool is_excused = false;  // leave_out() has extended the timeout since the last activity.
   };
 
   [[nodiscard]] std::int64_t bucket_of(const Lease& lease) const;
@@ -76,7 +81,8 @@ class SessionExpiry {
   std::int64_t tick_us_;
   // Looked up by id only; no decision depends on its order.
   std::unordered_map<SessionId, Lease> sessions_;
-  // A touch does not move a session; its bucket does when it is due. So a touch costs one lookup.
+  // touch() does not move a session to another bucket, so it costs one lookup. The session is moved when its old bucket
+  // is due.
   std::map<std::int64_t, std::vector<SessionId>> buckets_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t sessions_per_tick_max = 4096;     // Checking more would hold up the loop.
 constexpr std::size_t unapplied_expiries_max = 256;     // See propose_expiries().
-constexpr std::size_t sessions_per_message_max = 4096;  // Heartbeats wait behind a report.
+constexpr std::size_t sessions_per_message_max = 4096;  // A larger report would delay the heartbeats behind it.
 constexpr std::int64_t report_interval_us_max = 250'000;
 
 }  // namespace
@@ -67,7 +67,8 @@ void SessionExpirer::on_new_leader() {
     return;
   }
   cleaner_ = ContainerCleaner(config_.container_check_ms, config_.containers_per_minute_max);
-  // Every timeout restarts, so the queued touches are obsolete. Those that follow this term count as new.
+  // Every timeout restarts, so the unreported activity is obsolete. Any activity after this term will be reported
+  // afresh.
   touched_.clear();
   reported_at_ = clock_.now();
 }
@@ -78,7 +79,7 @@ void SessionExpirer::queue_touch(SessionId session) {
   }
 }
 
-// At most a quarter of the shortest session timeout, which is two ticks.
+// The interval is at most a quarter of the shortest session timeout of two ticks.
 std::int64_t SessionExpirer::report_interval_us() const {
   return std::min(std::int64_t{config_.tick_ms} * 1000 / 2, report_interval_us_max);
 }
@@ -95,7 +96,8 @@ void SessionExpirer::report_touches(NodeId leader, Term term, std::vector<format
   touched_.clear();
 }
 
-// After a slow flush or a stopped process, requests wait unread in the sockets. They get one turn to be read.
+// After a slow flush or a process pause, requests wait unread in the sockets. Expiry is deferred by one tick, so that
+// they can be read first.
 void SessionExpirer::begin_tick(std::int64_t interval_us) {
   is_deferred_ = interval_us > SessionExpiry::report_lag_ms * 1000 && !is_deferred_;
 }
@@ -113,7 +115,8 @@ void SessionExpirer::tick_as_leader(bool may_expire) {
   }
 }
 
-// A session that is silent here may be active on another server, so a follower only keeps its queue from growing.
+// A follower expires nothing, because a session that is silent here may be active on another server. It only drains the
+// due buckets, so that they do not accumulate.
 void SessionExpirer::tick_as_follower() {
   due_.clear();
   expiry_.take_expired(clock_.now(), due_, sessions_per_tick_max);
@@ -138,7 +141,7 @@ void SessionExpirer::discount_pauses() {
     has_discounted_ = false;
     return;
   }
-  // Never on two ticks in a row: a server that is always slow must still expire sessions.
+  // Never exclude a pause on two ticks in a row, because a server that is always slow must still expire sessions.
   has_discounted_ = is_pause && !has_discounted_;
   if (has_discounted_) {
     expiry_.leave_out(responsive_at_, now);
@@ -171,8 +174,9 @@ MonoTime SessionExpirer::next_deadline(MonoTime latest) const {
   return std::min(latest, std::max(next, after_ms(clock_.now(), 1)));
 }
 
-// An expiry is a small entry that may fire thousands of watches. If a crowd of them were committed at once, every
-// server would lag for seconds, and would have to disconnect the clients that are left.
+// Proposes one limited batch of expiries at a time. An expiry is a small entry, but may fire thousands of watches. If
+// many were committed at once, every server would lag for seconds, and would have to disconnect its remaining clients
+//
 void SessionExpirer::propose_expiries() {
   if (forwarder_.first_unapplied() < after_last_expiry_) {
     return;
@@ -195,7 +199,8 @@ void SessionExpirer::propose_expiries() {
   }
 }
 
-// Such an entry may renew a TTL znode. Applying a deletion would then take the skip for the znode's age.
+// Whether an entry from before the last jump of the log time may be unapplied. It could renew a TTL znode, and a
+// deletion applied after it would count the jump toward the znode's age.
 bool SessionExpirer::has_unapplied_before_skip() const {
   return !clock_.skips().empty() && tree_.last_time() < clock_.skips().back().to &&
          core_.applied_index() < core_.log().last().index;

@@ -26,7 +26,7 @@ class SessionExpirer {
 
   // Starts over with the sessions of the tree, each with its full timeout. Call it after installing a snapshot.
   void load_sessions();
-  // Follows an applied entry. `is_own` says that this server submitted it.
+  // Call for each applied entry. `is_own` says that this server submitted it.
   void on_applied(const Outcome& outcome, bool is_own);
   // Records and audits a closeSession or an expiry. Call it just before the command takes effect.
   void record_end(const wire::Command& command, bool is_own);
@@ -46,14 +46,14 @@ class SessionExpirer {
 
   // Call begin_tick() on every tick, with the microseconds since the previous one, and then the function for the role.
   void begin_tick(std::int64_t interval_us);
-  // Time in which nothing may expire does not count: all timeouts restart after it.
+  // Nothing expires while `may_expire` is false. All timeouts restart when it becomes true again.
   void tick_as_leader(bool may_expire);
   void tick_as_follower();
   // On the leader: when the next tick has something to expire or to check, or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_deadline(MonoTime latest) const;
 
-  // Whether deletions of containers or TTL znodes are under way. Applying one checks the TTL without the skips, so the
-  // log time must not skip meanwhile.
+  // Whether deletions of containers or TTL znodes are in flight. The log time must not jump meanwhile, because applying
+  // a deletion rechecks the TTL without subtracting such jumps.
   [[nodiscard]] bool is_deleting() const { return cleaner_.in_flight() > 0; }
   [[nodiscard]] const SessionExpiry& expiry() const { return expiry_; }
   [[nodiscard]] const EndedSessions& ended_sessions() const { return ended_; }
@@ -76,15 +76,15 @@ class SessionExpirer {
   SessionExpiry expiry_;
   ContainerCleaner cleaner_;
   EndedSessions ended_;
-  std::vector<SessionId> touched_;  // Not reported yet.
+  std::vector<SessionId> touched_;  // Active sessions that have not been reported to the leader yet.
   MonoTime reported_at_{};
   bool must_restart_ = false;
-  bool is_held_ = false;                 // The previous tick as leader could expire nothing.
+  bool is_held_ = false;                 // `may_expire` was false in the previous tick_as_leader().
   bool is_deferred_ = false;             // No session expires on this tick.
-  bool has_discounted_ = false;          // The previous tick discounted a pause.
+  bool has_discounted_ = false;          // The previous tick excluded a pause from the timeouts.
   MonoTime responsive_at_{};             // The last tick at which clients could be heard and answered.
-  Index previous_commit_{};              // As of the previous tick.
-  std::uint64_t after_last_expiry_ = 0;  // The number that follows it in this server's stream.
+  Index previous_commit_{};              // The commit index at the previous tick.
+  std::uint64_t after_last_expiry_ = 0;  // One more than the write number of the last proposed expiry.
   std::vector<SessionId> due_;           // Kept to reuse its memory.
 };
 

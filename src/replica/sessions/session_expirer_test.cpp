@@ -81,7 +81,8 @@ TEST_F(SessionExpirerTest, a_follower_expires_nothing_and_reports_each_session_o
   EXPECT_EQ(std::get<formats::ApplicationMessage>(out[0].message).bytes, wire::encode_session_touches({&session, 1}));
 }
 
-// Runs the server as its loop does, which sleeps until the deadline. Returns how many milliseconds `path` still lived.
+// Runs the server like the real event loop, sleeping until each deadline. Returns the milliseconds until `path` was
+// deleted.
 std::int64_t lifetime_ms_in_an_idle_loop(testing::Server& server, std::string_view path) {
   const MonoTime begin = server.now;
   for (int turn = 0; turn < 100 && server.replica.tree().find(path); ++turn) {
@@ -111,7 +112,7 @@ TEST(ExpirerDeadline, a_session_expires_at_its_tick) {  // R-726
   testing::Server server;
   testing::Client client = testing::Client::with_session(server, 4000);
   client.create("/owned", "", 1);
-  // The next tick of 2 s after the timeout, and the time for which a report of activity may be on its way.
+  // The timeout is rounded up to the next 2 s tick, plus the allowance for activity reports in transit.
   EXPECT_LE(lifetime_ms_in_an_idle_loop(server, "/owned"), 6000 + SessionExpiry::report_lag_ms + 3);
 }
 

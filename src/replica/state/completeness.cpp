@@ -16,15 +16,16 @@ bool Completeness::update(const node::Node& node) {
 
 bool Completeness::has_caught_up(const node::Node& node) const {
   if (node.is_serving()) {
-    return true;  // It has applied everything that was committed before its start.
+    return true;  // A serving node has applied everything that was committed before it started.
   }
-  // Damage may have taken the commit index too, so any entry of the repaired log may have been applied before.
+  // Damage may have destroyed the commit index too, so any entry of the repaired log may have been applied before.
   const Index needed = had_loss_ ? node.core().log().last().index : committed_at_start_;
   const bool has_entries = !node.core().repair().is_active() && node.applied() >= needed;
   return has_entries && was_admitted(node.state().configuration());
 }
 
-// A data directory is admitted after it was created, so that entry follows all that an earlier directory had applied.
+// Whether the entry that admitted this data directory is applied. That entry is newer than the directory, so it follows
+// everything that this server had applied with an earlier one.
 bool Completeness::was_admitted(const raft::Configuration& applied) const {
   const auto is_self = [this](const raft::RemovedMember& removed) {
     return removed.id == self_.server && removed.incarnation_high == self_.incarnation;

@@ -1,9 +1,10 @@
 #pragma once
 
-// Completeness decides from when on a process may show its tree without asking a leader. A tree may be old, but
-// one that damage or an empty disk has set back would tell readers that znodes are gone which this server once showed.
+// Completeness decides when a process may serve its tree without asking a leader. A stale tree is acceptable.
+// But a tree that was rolled back by damage or an empty disk would lack znodes that this server has already shown to
+// readers.
 //
-// Everything that it looks at is on disk, so a restart does not end the wait for missing entries. Once the tree is
+// The decision depends only on data on disk, so a restart does not end the wait for missing entries. Once the tree is
 // complete, it stays so until the process ends.
 
 #include "node/node.hpp"
@@ -12,7 +13,7 @@ namespace quorate::replica {
 
 class Completeness {
  public:
-  // `self` identifies this server and its data directory, and `log` is what the start has read.
+  // `self` identifies this server and its data directory. `log` is the log that was read at startup.
   Completeness(const formats::StreamId& self, const raft::Recovered& log)
       : self_(self), committed_at_start_(log.commit_hint), had_loss_(log.loss.has_value()) {}
 

@@ -19,13 +19,14 @@ class Lookahead {
   static constexpr std::size_t entries_max = tree::PathPrefetch::paths_max;
 
   struct Prepared {
-    const char* bytes = nullptr;  // Of the entry's command. Null if it was not prepared.
+    const char* bytes = nullptr;  // The address of the entry's command, or null if it was not prepared.
     wire::Command command{};
-    std::vector<tree::Identity> identities{};  // What `command.credentials` views.
+    std::vector<tree::Identity> identities{};  // The storage behind `command.credentials`.
     tree::PathHint hint{};
   };
 
-  // Replaces what was prepared with the first of `entries`, if the tree is large enough for that to pay.
+  // Prepares the first entries_max of `entries`, replacing the previous ones. It prepares nothing if the tree is too
+  // small to benefit.
   void prepare(const tree::Tree& tree, std::span<const raft::Entry> entries);
   // Null unless `entry` was prepared. The result is valid until the next prepare().
   [[nodiscard]] const Prepared* find(const raft::Entry& entry) const {

@@ -18,7 +18,8 @@ void remove_server(node::ServerList& servers, std::uint64_t id) {
   std::erase_if(servers, [id](const formats::ServerLine& line) { return line.id == id; });
 }
 
-// These functions decide logged writes, so they resolve no name, and changing them needs a new feature level.
+// These functions determine the results of log entries. So they must not resolve names, and changing them needs a new
+// feature level.
 bool is_in_any(std::string_view host, std::initializer_list<std::string_view> networks) {
   const std::optional<tree::Address> address = tree::parse_address(host);
   return address && std::ranges::any_of(networks, [&address](std::string_view network) {
@@ -39,7 +40,7 @@ bool is_loopback_host(std::string_view host) {
          is_in_any(host, {"127.0.0.0/8", "::1", "::ffff:7f00:0/104"});
 }
 
-// Peers that dial a loopback address are on one machine, so there it does identify a server.
+// A loopback peer address does identify a server, because peers that dial it are all on one machine.
 bool shares_an_address(const formats::ServerLine& one, const formats::ServerLine& other, AddressRule rule) {
   const bool is_strict = rule == AddressRule::strict;
   const bool client = one.has_client && other.has_client && one.client_port == other.client_port &&
@@ -66,13 +67,13 @@ bool has_clash(const node::ServerList& servers, AddressRule rule) {
   return false;
 }
 
-// Whether the znode's text can say it: a host may hold what separates hosts there.
+// Whether the servers survive a round trip through the znode's text. They may not if a host name contains a separator.
 bool can_be_described(const node::ServerList& servers) {
   node::ServerList read;
   return node::read_members(node::describe(servers), read) && read == servers;
 }
 
-// Ids that are no members change nothing.
+// Removes the servers whose ids are in `text`, ignoring non-members. Returns false if an id is malformed.
 bool remove_leaving(std::string_view text, Reconfiguration& result) {
   return node::for_each_part(text, ",", [&result](std::string_view part) {
     const auto id = parse_number<std::uint64_t>(part);
@@ -84,7 +85,8 @@ bool remove_leaving(std::string_view text, Reconfiguration& result) {
   });
 }
 
-// Clients must be able to find them, so their port for clients has to be there.
+// Adds the servers in `text`. Returns false if a line is malformed or lacks the client port, which clients need to find
+// the server.
 bool add_joining(std::string_view text, node::ServerList& servers) {
   return node::for_each_part(text, ",", [&servers](std::string_view part) {
     std::optional<formats::ServerLine> parsed = node::parse_member(part);

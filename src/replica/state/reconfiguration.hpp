@@ -1,7 +1,7 @@
 #pragma once
 
-// Who is in the cluster, as ZooKeeper's clients see and change it: the text of /zookeeper/config (protocol 12.1) and
-// what a reconfig makes of it (12.2). Functions of their arguments alone: every replica comes to the same.
+// The membership as ZooKeeper's clients see it: the text of /zookeeper/config (protocol 12.1), and how a reconfig
+// changes it (12.2). These functions depend only on their arguments, so every replica gets the same result.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,9 +15,10 @@
 
 namespace quorate::replica {
 
-// The znode's data: the lines, and the zxid that installed them.
+// Returns the data of /zookeeper/config: the server lines, followed by the zxid that installed them.
 [[nodiscard]] std::string with_version(std::string_view servers, Zxid version);
-// Of such data; 0 and everything if there is no version: whoever is super may write anything there.
+// The two parts of the data of /zookeeper/config. The superuser may write anything there. If the version line is
+// missing, `version` is 0 and `servers` is the whole data.
 struct VersionedServers {
   std::string_view servers;
   Zxid version{};
@@ -27,18 +28,20 @@ struct VersionedServers {
 // Whether a cluster can have these members. Ids 0 and above 254 are possible only with `allows_extended`.
 [[nodiscard]] bool has_possible_ids(const node::ServerList& servers, bool allows_extended);
 
-// Which equal addresses of two servers make a reconfig invalid. The cluster's feature level selects the rule.
+// Selects which addresses two servers must not share in a reconfig. The rule depends on the cluster's feature level.
 enum class AddressRule : std::uint8_t {
-  strict,        // All but a wildcard as the client address.
-  machine_only,  // Those that identify a machine: no wildcard, and no loopback as the client address.
+  strict,        // Only a wildcard client address may be shared.
+  machine_only,  // Wildcards and loopback client addresses may be shared, because they do not identify a machine.
 };
 
-// Protocol 12.2, checks 7 and 8: what `request` makes of the members `current`. It must leave `voters_min` voters:
-// two with ZooKeeper's default of standaloneEnabled, otherwise one.
+// The result of reconfigure(), which applies `request` to the members `current` (protocol 12.2, checks 7 and 8). At
+// least `voters_min` voters must remain: two with ZooKeeper's default for standaloneEnabled, otherwise one.
 struct Reconfiguration {
   tree::Status status = tree::Status::ok;
   node::ServerList servers;
-  std::vector<std::uint64_t> leaving;  // Whom the request names so, members or not; with a whole list, other short ids.
+  // The ids that the request removes, members or not. For a non-incremental request, all ids up to short_id_max that it
+  // omits.
+  std::vector<std::uint64_t> leaving;
   bool is_whole = false;
 };
 [[nodiscard]] Reconfiguration reconfigure(const node::ServerList& current, const wire::ReconfigRequest& request,

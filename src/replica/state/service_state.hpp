@@ -18,11 +18,11 @@ class ServiceState {
   [[nodiscard]] bool owns_tree() const { return owns_tree(migration_); }
   [[nodiscard]] static bool owns_tree(const wire::MigrationState& migration) { return !migration.is_mirroring(); }
 
-  // Whether clients' writes may enter the log. Limits may still refuse a single one.
+  // Whether clients' writes may enter the log. Individual writes may still be refused by limits.
   [[nodiscard]] bool takes_writes() const { return node_.is_serving() && owns_tree(); }
 
-  // Whether a ready leader lets sessions, containers and TTL znodes expire. Clients first get the time to arrive after
-  // an import, a restore or a switch (M-308).
+  // Whether a ready leader lets sessions, containers and TTL znodes expire. After an import, a restore or a migration's
+  // switchover, clients first get time to reconnect (M-308).
   [[nodiscard]] bool expires_sessions() const {
     return !node_.is_forming() && owns_tree() && raw(node_.clock().log_time()) >= migration_.timers_from_ms;
   }

@@ -27,8 +27,8 @@ std::int64_t removal_work_of(const tree::Tree& tree, const tree::Delete& operati
              : 0;
 }
 
-// A member of an earlier release ignores this permit, so it counts on no replica until the level rules such members
-// out.
+// Older releases ignore this permit. To get the same results, all replicas drop it until the feature level excludes
+// those releases.
 void drop_any_sasl_user_permit(wire::Command& command, std::vector<tree::Identity>& storage) {
   if (std::ranges::any_of(command.credentials, tree::is_any_sasl_user_permit)) [[unlikely]] {
     std::vector<tree::Identity> others(command.credentials.begin(), command.credentials.end());
@@ -61,8 +61,8 @@ void StateMachine::attach(tree::WatchTable& watches) {
 }
 
 tree::Tree StateMachine::install(const formats::SnapshotHeader& header, tree::Tree tree) {
-  ensure(!tree_.snapshot_running(), "a snapshot of the old state is abandoned before that goes");
-  reclaim_all();  // The history needs them.
+  ensure(!tree_.snapshot_running(), "no snapshot is running when the tree is replaced");
+  reclaim_all();  // The history must record the deferred deletions of ephemerals.
   load(header);
   if (context_.changes != nullptr) {
     context_.changes->skip_to(zxid_of(state_.applied()), tree.last_time());
@@ -112,7 +112,8 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   return replaced;
 }
 
-// The path of a client's write is inlined. The functions for other entries are marked `noinline`.
+// Flattened, so that the hot path of a client's write is inlined. The functions for other entries are marked
+// `noinline`.
 [[gnu::flatten]] const Outcome& StateMachine::apply(const node::Committed& committed) {
   const raft::Entry& entry = *committed.entry;
   outcome_.zxid = context_.zxid = zxid_of(entry.index);
@@ -124,7 +125,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
     return outcome_;
   }
   if (entry.kind == raft::EntryKind::noop) {
-    start_term(entry);  // It may replace the tree, so it precedes advance().
+    start_term(entry);  // This may replace the tree, so it must precede advance().
   }
   tree_.advance(context_.zxid, entry.time);
   if (context_.changes != nullptr) {
@@ -150,11 +151,12 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   return outcome_;
 }
 
-// Only ZooKeeper's transactions move the zxid then (M-204), and the history begins after them.
+// While the tree mirrors ZooKeeper, only ZooKeeper's transactions advance the zxid (M-204), and no history is recorded.
 [[gnu::noinline]] void StateMachine::apply_while_mirroring(const node::Committed& committed) {
   const raft::Entry& entry = *committed.entry;
   tree::ChangeSink* const changes = std::exchange(context_.changes, nullptr);
-  tree::Mirror(tree_).advance_time(entry.time);  // A start from a snapshot takes the log's clock from the tree.
+  // The time must still advance, because a restart from a snapshot takes the log time from the tree.
+  tree::Mirror(tree_).advance_time(entry.time);
   if (entry.kind == raft::EntryKind::noop) {
     start_term(entry);
   } else if (entry.kind == raft::EntryKind::command) {
@@ -172,7 +174,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
 
 [[gnu::noinline]] Outcome::Kind StateMachine::apply_migration(const wire::Command& command) {
   const Result<wire::MigrationStep> step = wire::decode_migration_step(command.request);
-  ensure(step.has_value(), "a migration's step in the log is of this program's making");
+  ensure(step.has_value(), "a migration's step in the log is well-formed");
   if (step->term != state_.applied_term() || state_.feature_level() < formats::migration_level) {
     return skip();
   }
@@ -190,7 +192,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   return effect.new_tree || effect.own_zxid ? Outcome::Kind::state_replaced : Outcome::Kind::none;
 }
 
-// /zookeeper/config has named ZooKeeper's servers until now (M-306).
+// Replaces ZooKeeper's servers in /zookeeper/config by the members of this cluster (M-306).
 void StateMachine::end_mirroring(Zxid zxid) {
   context_.zxid = zxid;
   tree_.advance(zxid, context_.time);
@@ -201,7 +203,7 @@ void StateMachine::end_mirroring(Zxid zxid) {
 
 [[gnu::noinline]] void StateMachine::start_term(const raft::Entry& entry) {
   const Result<wire::TermStart> start = wire::decode_term_start(entry.command.view());
-  ensure(start.has_value(), "a no-op in the log is of this program's making (R-121)");
+  ensure(start.has_value(), "a no-op in the log is well-formed (R-121)");
   outcome_.kind = Outcome::Kind::feature_level;
   // A cluster's first entry carries the key of the path hash. The tree is still empty then.
   if (entry.index == Index{1}) {
@@ -241,7 +243,8 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
   if (committed.is_void) {
     return skip();
   }
-  // At no moment may both systems take writes. A client's command gets here if it was under way at the first reset.
+  // ZooKeeper and this cluster must never both accept writes. A client's command can get here if it was in flight when
+  // the migration began.
   if (migration().is_mirroring() && command.kind != wire::CommandKind::migration &&
       command.kind != wire::CommandKind::raise_level) [[unlikely]] {
     return skip();
@@ -287,12 +290,12 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
   return Outcome::Kind::none;
 }
 
-// The state only notes what is erased. Each server then deletes that from its own journal (H-312).
+// The replicated state only records the erased range. Each server then deletes that range from its own journal (H-312).
 [[gnu::noinline]] Outcome::Kind StateMachine::erase_history(const wire::Command& command) {
   const Result<std::int64_t> before_ms = wire::decode_erasure_time(command.request);
-  ensure(before_ms.has_value(), "an erasure in the log is of this program's making");
+  ensure(before_ms.has_value(), "an erasure in the log is well-formed");
   if (state_.feature_level() < formats::corrections_level) {
-    return skip();  // The raise before it was abandoned with a leader's term.
+    return skip();  // The preceding raise of the feature level was lost in a leader change.
   }
   // A time in the future must not widen a later erasure.
   erasure_ = erasure_.joined_with(
@@ -338,7 +341,8 @@ Outcome::Kind StateMachine::execute_request(const wire::Command& command) {
 }
 
 tree::Status StateMachine::execute_write(const wire::Command& command) {
-  // Keeper's requests are decoded whatever this server's setting is: the client's server has allowed them (KE-602).
+  // Keeper's requests are decoded regardless of this server's setting, because the client's server has allowed them
+  // (KE-602).
   wire::Request& request = outcome_.request;
   const tree::Status decoded =
       wire::decode_request(command.opcode, command.request, decode_scratch_, request, wire::Dialect::keeper);
@@ -346,9 +350,9 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
     return decoded;
   }
   if (state_.feature_level() < wire::level_needed_by(request)) {
-    return tree::Status::operation_timeout;  // The raise before it was abandoned with a leader's term.
+    return tree::Status::operation_timeout;  // The preceding raise of the feature level was lost in a leader change.
   }
-  // Placement lets the tree write these results where they stay.
+  // Placement new lets the tree construct these results in place, without a copy.
   static_assert(std::is_trivially_destructible_v<tree::OperationResult>);
   if (const auto* set_data = std::get_if<tree::SetData>(&request)) {
     new (&outcome_.result) tree::OperationResult(tree_.set_data(context_, *set_data));
@@ -377,7 +381,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
 
 [[gnu::noinline]] Outcome::Kind StateMachine::create_session(const wire::Command& command) {
   const Result<wire::SessionRequest> wanted = wire::decode_session_request(command.request);
-  ensure(wanted.has_value(), "a session request in the log is of this program's making");
+  ensure(wanted.has_value(), "a session request in the log is well-formed");
   const auto id = tree_.create_session(context_, command.stream.server, wanted->timeout_ms, wanted->password);
   outcome_.session = id ? tree_.sessions().find(*id) : nullptr;
   return id ? Outcome::Kind::session_created : Outcome::Kind::session_id_taken;
@@ -385,7 +389,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
 
 [[gnu::noinline]] Outcome::Kind StateMachine::resume_session(const wire::Command& command) {
   const Result<wire::SessionRequest> wanted = wire::decode_session_request(command.request);
-  ensure(wanted.has_value(), "a session request in the log is of this program's making");
+  ensure(wanted.has_value(), "a session request in the log is well-formed");
   const tree::Session* session = tree_.sessions().find(command.session);
   if (session != nullptr && command.generation != 0 && session->generation != command.generation) {
     return skip();  // A later resume overtook this one, and its connection must keep the session.
@@ -399,7 +403,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
 // An expiry counts only in the term that decided it, and only if the session was not resumed since.
 [[gnu::noinline]] Outcome::Kind StateMachine::expire_session(const wire::Command& command) {
   const Result<Term> decided = wire::decode_term(command.request);
-  ensure(decided.has_value(), "an expiry in the log is of this program's making");
+  ensure(decided.has_value(), "an expiry in the log is well-formed");
   const tree::Session* session = tree_.sessions().find(command.session);
   if (session == nullptr) {
     return Outcome::Kind::expiry_skipped;
@@ -434,8 +438,8 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (!tree_.switches().reconfig_enabled) {
     return rejected(tree::Status::reconfig_disabled);
   }
-  // A standalone server has an address as soon as its configuration file names one. Every replay must decide alike, so
-  // it counts as standalone until a configuration entry says otherwise.
+  // A standalone server's address comes from its configuration file, and must not affect the result of a replay. So a
+  // single server counts as standalone until a configuration entry is applied.
   const bool is_standalone = raw(state_.configuration_entry().index) == 0 && state_.configuration().members.size() == 1;
   const node::ServerList current = is_standalone ? node::ServerList{} : node::servers_of(state_.configuration());
   if (current.empty()) {
@@ -469,7 +473,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
 
 [[gnu::noinline]] Outcome::Kind StateMachine::refuse_change(const wire::Command& command) {
   const Result<formats::ChangeRefusal> refusal = formats::decode_change_refusal(command.request);
-  ensure(refusal.has_value(), "a refusal in the log is of this program's making");
+  ensure(refusal.has_value(), "a refusal in the log is well-formed");
   if (!node::ends_pending_change(*refusal, state_)) {
     return skip();
   }
@@ -477,10 +481,10 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   return Outcome::Kind::change_refused;
 }
 
-// The level is missing if the raise before it was abandoned with a leader's term.
+// The command is skipped if the preceding raise of the feature level was lost in a leader change.
 [[gnu::noinline]] Outcome::Kind StateMachine::correct_time(const wire::Command& command) {
   const Result<wire::TimeSetting> setting = wire::decode_time_setting(command.request);
-  ensure(setting.has_value(), "a correction of the time in the log is of this program's making");
+  ensure(setting.has_value(), "a correction of the time in the log is well-formed");
   const bool is_done =
       state_.feature_level() >= formats::corrections_level && tree_.correct_time(setting->time, setting->since);
   return is_done ? Outcome::Kind::none : skip();

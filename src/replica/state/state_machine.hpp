@@ -1,8 +1,8 @@
 #pragma once
 
 // StateMachine is ZooKeeper's replicated state, and decides what each committed entry does to it. The state is the tree
-// with its sessions, a live migration's progress and the erased part of the history. The node's AppliedState has the
-// rest of what a snapshot holds, and has taken each entry before this class gets it.
+// with its sessions, a live migration's progress and the erased part of the history. The node's AppliedState holds the
+// rest of a snapshot's contents, and processes each entry before this class does.
 //
 // The effect of an entry depends only on the entry and the state before it, so all replicas, and every replay of a log,
 // reach the same state. Requests are therefore validated here, and a rejected write is an entry with an error
@@ -26,26 +26,27 @@
 
 namespace quorate::replica {
 
-// What one entry did. Each kind names the fields that it sets. Views are valid until the next entry is applied.
+// The result of applying one entry. The comment on each kind names the fields that it sets. Views are valid until the
+// next entry is applied.
 struct Outcome {
   enum class Kind : std::uint8_t {
-    none,               // Nothing follows from it: it holds its place in its stream, or corrects the time.
-    skipped,            // It was a duplicate, followed a gap, or came from a former member, connection or leader.
-    write,              // `status`; unless the session is gone, also `request` and `result`, or a multi's `results`.
-    session_created,    // `session`.
+    none,             // The caller has nothing to do, as for a placeholder command or a time correction.
+    skipped,          // The entry was a duplicate, followed a gap, or came from a former member, connection or leader.
+    write,            // Sets `status`. If the session exists, also sets `request`, and `result` or a multi's `results`.
+    session_created,  // Sets `session`.
     session_id_taken,   // An imported session has the id that this entry would have assigned.
-    session_resumed,    // `session`.
+    session_resumed,    // Sets `session`.
     resume_rejected,    // The session is unknown, or the password is wrong.
-    session_closed,     // By its client or an operator, perhaps not for the first time.
-    session_expired,    // By the leader.
-    expiry_skipped,     // The session was resumed or closed first, or the deciding term is over.
+    session_closed,     // The client or an operator closed the session, which may already have been closed.
+    session_expired,    // The leader expired the session.
+    expiry_skipped,     // The session was resumed or closed first, or the expiry was decided in an earlier term.
     container_checked,  // A container or TTL node was deleted if it was still due.
     feature_level,      // A term started or a raise was applied, so the level may be higher.
-    reconfig_rejected,  // `status`.
-    reconfig_accepted,  // `change`, which is now pending.
-    change_refused,     // `status`: the leader gave up the pending change.
-    configuration,      // If it has ended the pending change, `status` and `result.stat`.
-    state_replaced,     // A migration has emptied the tree, or has ended. The clients of the copy must go.
+    reconfig_rejected,  // Sets `status`.
+    reconfig_accepted,  // Sets `change`, which is now pending.
+    change_refused,     // The leader gave up the pending change. Sets `status`.
+    configuration,      // Sets `status` and `result.stat` if the entry ended the pending change.
+    state_replaced,     // A migration has emptied the tree, or has ended. All clients must be disconnected.
   };
 
   Kind kind = Kind::none;
@@ -63,7 +64,7 @@ struct Outcome {
 class StateMachine {
  public:
   // Starts from a snapshot, or from an empty tree at index 0. Counts skipped entries, expiries and deleted containers
-  // in `stats`. That and `state` must outlive it.
+  // in `stats`. Both `stats` and `state` must outlive this object.
   StateMachine(node::AppliedState& state, const formats::SnapshotHeader& header, tree::Tree tree, ReplicaStats& stats);
 
   // Fires these watches on every change, also after a snapshot has replaced the tree.
@@ -74,21 +75,22 @@ class StateMachine {
   void before_session_end(std::function<void(const wire::Command&, bool is_own)> hook) {
     before_session_end_ = std::move(hook);
   }
-  // From now on, the end of a session with more ephemerals than this leaves work for reclaim() (S-213).
+  // From now on, closing a session with more than this many ephemerals defers their cleanup to reclaim() (S-213).
   void slice_session_ends(std::size_t ephemerals) { ephemerals_a_slice_ = ephemerals; }
-  // Does one slice of that work, while tree().has_leftovers().
+  // Does one step of the deferred cleanup. Call it while tree().has_leftovers() is true.
   void reclaim() { tree_.reclaim(ephemerals_a_slice_, context_.changes); }
   void reclaim_all();
 
-  // Applies the entry that the AppliedState has just taken.
+  // Applies the entry that has just been passed to AppliedState::advance().
   const Outcome& apply(const node::Committed& committed);
-  // Optional: starts loading what the first Lookahead::entries_max of the next committed `entries` will touch.
+  // Prefetches the znodes for the first Lookahead::entries_max of the upcoming `entries`. Calling it is optional.
   void prepare(std::span<const raft::Entry> entries) { lookahead_.prepare(tree_, entries); }
   // Replaces the whole state with a later one. Returns the old tree, because destroying a large one is slow.
   [[nodiscard]] tree::Tree install(const formats::SnapshotHeader& header, tree::Tree tree);
   // Adds ZooKeeper's fields to the header of a snapshot of the current state.
   void complete_header(formats::SnapshotHeader& header) const;
-  // As in tree::Tree. A running snapshot goes on with its tree if a migration has replaced that meanwhile.
+  // These forward to tree::Tree. If a migration replaces the tree during a snapshot, the snapshot continues on the old
+  // tree.
   bool step_snapshot(std::size_t items);
   void abandon_snapshot();
   [[nodiscard]] bool is_intact() const { return tree_.is_intact() && (!snapshot_tree_ || snapshot_tree_->is_intact()); }
@@ -102,8 +104,8 @@ class StateMachine {
   [[nodiscard]] Zxid zxid_of(Index index) const;
   [[nodiscard]] const wire::MigrationState& migration() const { return copy_.state(); }
   [[nodiscard]] const wire::Erasure& erasure() const { return erasure_; }
-  // Visits the tree's digests at the most recent zxids that are multiples of 128, oldest first (operations 2.10).
-  // Those are left out that were applied while the tree had leftovers.
+  // Visits the tree's digests at the most recent zxids that are multiples of 128, oldest first (operations 2.10). It
+  // omits zxids at which the cleanup of a closed session was unfinished.
   void for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const;
 
  private:
@@ -139,7 +141,7 @@ class StateMachine {
   std::vector<tree::WatchTable*> watch_tables_;
   std::function<void(const wire::Command&, bool is_own)> before_session_end_;
   std::size_t ephemerals_a_slice_ = SIZE_MAX;
-  std::optional<tree::Tree> snapshot_tree_;  // Replaced while its snapshot was running.
+  std::optional<tree::Tree> snapshot_tree_;  // A tree that was replaced while its snapshot was being written.
   Ring<std::pair<Zxid, std::uint64_t>> tree_digests_;
   // These describe the current entry, and are members so that applying a write reuses their memory.
   bool is_own_ = false;

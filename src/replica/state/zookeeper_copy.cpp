@@ -102,7 +102,8 @@ std::optional<tree::Tree> ZooKeeperCopy::reset(const wire::MigrationStep& step, 
   return fresh;
 }
 
-// Their charsets differ only for a path that is not ASCII.
+// Adds the znode to the digest, or subtracts it. There is one sum for each charset that ZooKeeper may use, and only
+// non-ASCII paths hash differently.
 void ZooKeeperCopy::add_to_digest(std::string_view path, bool is_added) {
   const std::optional<tree::StoredZnode> znode = tree::Mirror::find(tree_, path);
   if (!znode) {
@@ -173,7 +174,7 @@ void ZooKeeperCopy::load_items(ByteView items) {
     }
     const tree::StoredStat& stat = item.znode.stat;
     survey(item.path, item.znode.data, item.znode.acl, stat.owner);
-    // ZooKeeper writes /zookeeper/config without a transaction too.
+    // Skip /zookeeper/config, because ZooKeeper also writes it without a transaction.
     if (stat.mzxid > state_.anchor_zxid && item.path != tree::members_path) {
       state_.anchor_zxid = stat.mzxid;
       state_.anchor_time = stat.mtime;
@@ -199,7 +200,7 @@ void ZooKeeperCopy::apply_transaction(ByteView transaction) {
   }
   state_.zxid = state_.anchor_zxid = header->stamp.zxid;
   state_.anchor_time = header->stamp.time;
-  // The tree keeps the log's clock and not ZooKeeper's, because the log could never go back behind that.
+  // The tree keeps the log time. If it adopted a ZooKeeper clock that is ahead, the log time could never go back.
   tree_.advance(Zxid{state_.zxid}, tree_.last_time());
   for (const wire::TransactionChange& change : body->changes) {
     if (const tree::Status status = apply_change(*header, change); status != tree::Status::ok) {
@@ -257,7 +258,7 @@ tree::Status ZooKeeperCopy::open_session(std::int64_t id, std::int32_t timeout_m
                                            .generation = 1});
 }
 
-// The ephemerals are removed one by one, so that the digest follows.
+// The ephemerals are removed one by one, so that each removal updates the digest.
 void ZooKeeperCopy::close_session(std::int64_t id) {
   std::vector<std::string> paths;
   tree_.for_each_ephemeral(SessionId{id}, [&paths](std::string_view path) {
@@ -285,7 +286,8 @@ void ZooKeeperCopy::compare_digest(std::uint64_t expected) {
   digest.charsets = static_cast<std::uint8_t>(matching);
 }
 
-// ZooKeeper may drop the tail when it restarts, so a copy that has some of it must be made again.
+// The tail is the last transactions, which are applied during a switchover. ZooKeeper may drop them when it restarts,
+// so a copy that includes them must start over.
 void ZooKeeperCopy::abort(std::string_view reason) {
   state_.phase = state_.has_tail ? MigrationPhase::copying : MigrationPhase::following;
   state_.abort_reason = bounded_text(reason);

@@ -3,9 +3,9 @@
 // ZooKeeperCopy applies the steps of a live migration for the StateMachine: it builds the tree from ZooKeeper's
 // snapshot, applies ZooKeeper's transactions, keeps ZooKeeper's digest, and decides whether a take-over counts.
 //
-// The payloads come from ZooKeeper and are not trusted. One that does not decode, or does not fit the tree, stops the
-// copy with a fault that names it. Every replica reaches the same state either way. An attempt ends exactly once, so an
-// abort and a take-over exclude each other (M-306, M-307).
+// The payloads come from ZooKeeper and are not trusted. A payload that cannot be decoded or applied stops the copy, and
+// is recorded as its fault. Every replica reaches the same state either way. A switchover attempt ends exactly once,
+// with either an abort or a take-over (M-306, M-307).
 
 #include <cstdint>
 #include <optional>
@@ -22,19 +22,19 @@ class ZooKeeperCopy {
  public:
   // What the StateMachine has to do after a step.
   struct Effect {
-    std::optional<tree::Tree> new_tree = {};  // It takes the place of the present one.
-    std::optional<Zxid> own_zxid = {};        // The tree is the cluster's own from this zxid on.
+    std::optional<tree::Tree> new_tree = {};  // A tree that replaces the current one.
+    std::optional<Zxid> own_zxid = {};        // The mirroring ends, and the cluster continues with this zxid.
     std::int64_t work = 0;                    // How many znodes and sessions the step has changed.
   };
 
   explicit ZooKeeperCopy(tree::Tree& tree) : tree_(tree) {}
 
-  // Whether a first copy may replace this tree.
+  // Whether the tree has no user znodes or sessions, so that a migration may replace it.
   [[nodiscard]] static bool is_unused(const tree::Tree& tree);
 
   void load(const wire::MigrationState& state) { state_ = state; }
   [[nodiscard]] const wire::MigrationState& state() const { return state_; }
-  // `leader` has proposed the step at `time`. A step that does not fit the phase has no effect.
+  // Applies a step that `leader` proposed at `time`. A step that is not valid in the current phase has no effect.
   [[nodiscard]] Effect apply(const wire::MigrationStep& step, NodeId leader, WallTime time);
 
  private:
@@ -56,7 +56,7 @@ class ZooKeeperCopy {
 
   tree::Tree& tree_;
   wire::MigrationState state_;
-  NodeId leader_{};  // This and `work_` are of the current step.
+  NodeId leader_{};  // This and `work_` describe the step that is being applied.
   std::int64_t work_ = 0;
 };
 

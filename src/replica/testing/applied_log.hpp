@@ -62,7 +62,7 @@ inline std::string reconfig_request_bytes(ByteView joining, ByteView leaving) {
   return bytes;
 }
 
-// For the first generation of `session`.
+// Builds a command for the first generation of `session`.
 inline wire::Command command_of(wire::CommandKind kind, ByteView request, SessionId session = {},
                                 wire::Opcode opcode = {}) {
   return {.kind = kind,
@@ -79,7 +79,7 @@ inline formats::SnapshotHeader bootstrap_header(std::uint64_t servers) {
   return {.point = {}, .configuration = voters(servers), .streams = {}};
 }
 
-// It starts with the no-op of term 1 and one session applied.
+// A state machine that has already applied the no-op of term 1 and the creation of one session.
 struct AppliedLog {
   explicit AppliedLog(std::uint64_t servers = 1)
       : state(wire::content_format, bootstrap_header(servers)), machine(state, {}, tree::Tree(0), stats) {

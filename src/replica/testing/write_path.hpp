@@ -13,7 +13,7 @@
 
 namespace quorate::replica::testing {
 
-// Server 1 of `servers`. Alone it leads at once; otherwise it is a follower that has heard no leader.
+// Server 1 in a cluster of `servers`. As the only server it leads at once. Otherwise it is a follower without a leader.
 struct WritePath final : node::Application {
   explicit WritePath(std::uint64_t servers = 1)
       : node(*this, wire::content_format, {.raft = {.self = NodeId{1}}, .stream = first_stream},

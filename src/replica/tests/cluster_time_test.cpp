@@ -1,4 +1,4 @@
-// The time of entries and the life of TTL znodes while wall clocks are wrong.
+// Tests the timestamps of entries and the lifetime of TTL znodes while wall clocks are wrong.
 
 #include <gtest/gtest.h>
 
@@ -102,7 +102,7 @@ TEST(ClusterTime, a_pause_is_not_added_to_the_entries_that_arrived_during_it) { 
   const unsigned first = cluster.settle();
   const unsigned paused = cluster.follower();
   const unsigned second = 6 - first - paused;
-  cluster.machine(paused).is_up = false;  // From now on, what it has read from its clocks is 300 ms old.
+  cluster.machine(paused).is_up = false;  // Pause the server, so that its last clock readings become 300 ms old.
   cluster.run_ms(300);
   cluster.machine(paused).is_up = true;
   std::vector<Packet> waiting;
@@ -114,7 +114,7 @@ TEST(ClusterTime, a_pause_is_not_added_to_the_entries_that_arrived_during_it) { 
   };
   cluster.create("/a");
   cluster.lead(second);
-  // It wakes up, and reads its messages before it looks at its clocks.
+  // The paused server wakes up, and reads its messages before its clocks.
   for (const Packet& packet : waiting) {
     ASSERT_TRUE(cluster.forge(static_cast<unsigned>(raw(packet.from)), paused, packet.message));
   }

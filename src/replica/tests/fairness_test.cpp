@@ -70,7 +70,7 @@ TEST(Fairness, busy_connections_get_equal_shares_in_their_own_order) {  // S-210
     clients[0].create("/a");
     std::vector<std::size_t> sizes;
     for (Client& client : clients) {
-      sizes.push_back(std::size_t{1} << prng.below(16));  // Some exceed the window.
+      sizes.push_back(std::size_t{1} << prng.below(16));  // Some writes are larger than the window.
       post_sets(client, static_cast<int>(3'000'000 / (sizes.back() + 1024)), sizes.back());
     }
     std::vector<std::size_t> costs(clients.size());
@@ -96,7 +96,7 @@ TEST(Fairness, a_stream_of_new_connections_does_not_starve_a_busy_one) {  // S-2
   std::vector<Client> clients = sessions_on(server, 400);
   clients[0].create("/a");
   post_sets(clients[0], 5, 4000);
-  // Eight are waiting at all times, and none writes twice.
+  // Eight new connections are waiting at all times, and each writes only once.
   std::size_t answered = 0;
   for (std::size_t next = 1; next < clients.size(); server.turn()) {
     for (std::size_t at = 1; at < next; ++at) {
@@ -109,7 +109,7 @@ TEST(Fairness, a_stream_of_new_connections_does_not_starve_a_busy_one) {  // S-2
   EXPECT_EQ(clients[0].take_all().size(), 5U);
 }
 
-// A server whose census has found a light writer, which it remembers for at least a quarter of a second.
+// A server whose WriterCensus has found a light writer. That finding lasts for at least a quarter of a second.
 struct BesideALightWriter {
   BesideALightWriter() {
     polite.create("/a");
@@ -262,7 +262,7 @@ TEST(Fairness, existing_and_resuming_sessions_come_before_a_storm_of_new_ones) {
   EXPECT_EQ(server.replica.tree().sessions().size(), 1002U);
 }
 
-// A directory of several slices, and a listing of it that has begun.
+// A directory that takes several slices to list, with a listing in progress.
 struct LargeListing {
   static constexpr std::size_t children = 8 * SlicedListing::slice_names;
 

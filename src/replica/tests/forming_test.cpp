@@ -13,7 +13,8 @@
 namespace quorate::replica::testing {
 namespace {
 
-// Five listed voters. Server 1 is the only voter so far, and has a session of 4 s whose client is away.
+// Five listed voters. Server 1 is the only voter so far, and has a session with a 4 s timeout whose client is
+// disconnected.
 class FormingCluster : public ::testing::Test {
  protected:
   FormingCluster() : cluster_(5, options()) {
@@ -37,7 +38,7 @@ class FormingCluster : public ::testing::Test {
   }
   Replica& origin() { return cluster_.replica(1); }
 
-  // Starts the server, and takes the step that the leader takes when it asks to join.
+  // Starts the server, and makes the membership change with which the leader would answer its join request.
   void join(unsigned id) {
     cluster_.run_until([this] { return origin().core().takes_changes(); });
     node::Joiners joiners(listed_, 1000);

@@ -1,4 +1,4 @@
-// A server whose tree was set back shows it to nobody.
+// Tests that a server whose tree was rolled back does not serve it.
 
 #include <gtest/gtest.h>
 #include <string>
@@ -34,7 +34,7 @@ class IncompleteTree : public ::testing::Test {
     stored.loss = raft::Loss{.ceiling = last_, .configuration = {}};
     cluster_.restart(1);
   }
-  // What a new read-only client of server 1 learns about /a.
+  // Returns the result of reading /a with a new read-only client of server 1.
   std::string read() {
     cluster_.server(1).front.set_leader_contact(MonoTime{});
     cluster_.run_ms(2500);

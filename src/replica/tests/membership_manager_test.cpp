@@ -14,7 +14,7 @@
 namespace quorate::replica {
 namespace {
 
-// when the only voter of a cluster waits for the other listed voters.
+// Tests when the only voter of a cluster waits for the other listed voters.
 class AwaitedVoters : public ::testing::Test {
  protected:
   AwaitedVoters() {
@@ -66,7 +66,7 @@ class StatedLinks final : public node::PeerLinks {
   std::map<NodeId, State> up;
 };
 
-// The manager of the leader of three servers, which are logged at the hosts s1 to s3.
+// The MembershipManager of the leader of three servers, whose addresses in the log are the hosts s1 to s3.
 class LeadersManager : public ::testing::Test {
  protected:
   using Kind = node::MembershipManager::Change::Kind;
@@ -318,7 +318,7 @@ TEST_F(LeadersManager, does_not_raise_the_level_while_it_replaces_an_older_membe
   ASSERT_EQ(next_change(successor), Kind::admission);
   ASSERT_EQ(member(other_), nullptr);
   cluster_.kill(other_);
-  cluster_.cut(leader_);  // A change that is not committed puts the admission off.
+  cluster_.cut(leader_);  // An uncommitted change postpones the admission.
   ASSERT_TRUE(leader().node().mutable_core().change_members_at_once(leader().core().configuration().members));
   (void)manager_->manage(now_);
   cluster_.run_ms(20);

@@ -6,10 +6,10 @@
 namespace quorate::replica {
 namespace {
 
-// A znode's header, its place in the index, what a parent or an owner needs, and rounding
+// The overhead of a znode: its header, its index slot, the bookkeeping in its parent or owning session, and rounding
 // (docs/internals/architecture.md 7).
 constexpr std::size_t znode_bytes = 192;
-// A list that no znode had before, beside its text.
+// The overhead of an ACL entry besides its text, assuming that no other znode has the same ACL.
 constexpr std::size_t acl_entry_bytes = 64;
 
 std::size_t acl_growth(tree::AclView acl) {
@@ -30,7 +30,8 @@ std::size_t growth(const tree::Create& create, const tree::Tree& tree) {
 
 std::size_t growth(const tree::SetData& set, const tree::Tree& tree) {
   const auto found = tree.find(set.path);
-  const std::size_t before = found ? found->data.size() : 0;  // It may be made by what is under way before.
+  // A missing znode may be created by an earlier write in flight.
+  const std::size_t before = found ? found->data.size() : 0;
   return set.data.size() > before ? set.data.size() - before : 0;
 }
 
@@ -38,7 +39,7 @@ std::size_t growth(const tree::SetAcl& set, const tree::Tree& /*tree*/) {
   return acl_growth(set.acl);
 }
 
-// Everything else reads or removes.
+// All other operations only read or delete.
 template <class Other>
 std::size_t growth(const Other& /*other*/, const tree::Tree& /*tree*/) {
   return 0;

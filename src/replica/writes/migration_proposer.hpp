@@ -12,11 +12,13 @@ class MigrationProposer {
  public:
   MigrationProposer(node::Node& node, WriteQueue& queue) : node_(node), queue_(queue) {}
 
-  // Whether steps can be proposed. If not, it proposes the feature level once all members have it.
+  // Returns whether steps can be proposed. Queues a raise of the feature level first, if that is needed and all members
+  // support it.
   [[nodiscard]] bool prepare();
-  // The step is void unless it is committed in the present term.
+  // The step has no effect unless it is committed in the current term.
   void propose(wire::MigrationStep step);
-  // Whether more of the copy may be proposed now. Little waits at a time, so that a switch does not queue behind it.
+  // Whether more of ZooKeeper's data may be proposed now. Few steps are in flight at a time, so that a switchover does
+  // not wait behind them.
   [[nodiscard]] bool has_room() const;
   // Whether everything that this server has submitted or proposed has been applied here.
   [[nodiscard]] bool has_applied_own() const { return node_.writes().unapplied() == 0; }

@@ -28,7 +28,7 @@ Histogram& watchers_notified(ReplicaStats& stats, tree::EventType type) {
     case tree::EventType::children_changed:
       return stats.children_watches;
   }
-  fail("an event has a type");
+  fail("the event type is valid");
 }
 
 }  // namespace
@@ -58,7 +58,7 @@ void ReplyRouter::post(const Origin& origin, MailItem item, Encode encode) {
 }
 
 void ReplyRouter::answer_reads_before(const node::Committed& write, const Origin& origin) {
-  post_events();  // The end of a large session may have fired some since the last entry (S-213).
+  post_events();  // The deferred cleanup of a closed session may have fired events since the last entry (S-213).
   wire::Command command;
   wire::decode_checked_command(write.command, write.body, identities_, command);
   post_reads(origin.reads, command.credentials, origin);
@@ -151,14 +151,14 @@ void ReplyRouter::post_reply(const Outcome& outcome, const Origin& origin) {
   });
 }
 
-// Answers reads that went with a write from the present state, and sets their watches in the front's table.
+// Answers a write's attached reads from the current state, and sets their watches in the front's table.
 void ReplyRouter::post_reads(ByteView frames, tree::CredentialsView credentials, const Origin& origin) {
   const Recipient& front = fronts_[origin.front];
   if (front.mailbox->is_gone(origin.connection)) {
     return;
   }
-  // The replies fitted the budget when the reads arrived, but other writes may have grown them (S-203). If none has,
-  // the replies stay below this bound, because no entry is applied to a full mailbox.
+  // The replies fitted the budget when the reads arrived, but other writes may have enlarged them since (S-203). Only
+  // then can they exceed this bound, because no entry is applied while a mailbox is full.
   const std::size_t reply_bytes_max = std::max(front.mailbox->reply_bytes_max, Mailbox::bytes_max);
   const std::size_t mail_bytes_max = 2 * reply_bytes_max;
   const Zxid zxid = machine_.tree().last_zxid();

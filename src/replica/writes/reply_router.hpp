@@ -31,18 +31,20 @@ class ReplyRouter {
   // Back-pressure: applying pauses while any front's mailbox is full.
   [[nodiscard]] bool is_full() const;
 
-  // Answers the reads that stood before a write, from the state that it finds. Call it right before that is applied.
+  // Answers the reads that are attached to a write. Call it just before the write is applied.
   void answer_reads_before(const node::Committed& write, const Origin& origin);
-  // Call it right after each entry is applied. `origin` names no front unless a client of this server sent the write.
+  // Call it right after each entry is applied. `origin.front` is Origin::nobody unless a client of this server sent the
+  // write.
   void route(const Outcome& outcome, const Origin& origin);
-  // Answers a reconfig whose change `outcome` has ended. On success the reply is that of getData (protocol 12.2).
+  // Answers a reconfig once `outcome` has ended its membership change. A successful reply has the format of getData
+  // (protocol 12.2).
   void reply_to_reconfig(const Outcome& outcome, const Origin& origin, std::int32_t xid);
   // A snapshot has skipped changes, so the fronts must close every client's connection.
   void on_installed();
   // Tells the fronts whether they may show the tree without a leader.
   void publish_completeness(bool is_complete);
 
-  // Tells the fronts what a WriterCensus of the routed writes has found, and their shares of the write window.
+  // Tells the fronts whether there is a light writer (see WriterCensus), and their shares of the write window.
   void publish_demand(std::uint64_t first_unapplied, MonoTime now);
   [[nodiscard]] WindowBudget& window() { return window_; }
 

@@ -11,12 +11,13 @@
 
 namespace quorate::replica {
 
-// The one write window of a server, from which its fronts borrow (S-210). A front may always use an equal share, and
-// beyond that whatever the others leave unused. The fronts report what they have in flight through their mailboxes.
+// Divides a server's write window among its fronts (S-210). A front may always use an equal share, plus whatever the
+// others leave unused. The fronts report their writes in flight through their mailboxes.
 class WindowBudget {
  public:
   void attach(Mailbox& mailbox) { fronts_.push_back(&mailbox); }
-  // The client's write `number` of this server's stream was queued, or applied. One write at a time is timed.
+  // Call when the client write with this `number` has been queued. The commit latency is measured for one write at a
+  // time.
   void on_queued(std::uint64_t number, MonoTime now) {
     if (!timed_) {
       timed_ = Timed{.number = number, .since = now};
@@ -33,7 +34,7 @@ class WindowBudget {
 
   std::vector<Mailbox*> fronts_;
   std::optional<Timed> timed_;
-  double peak_load_ = 0;  // Since the last timed write was applied.
+  double peak_load_ = 0;  // The highest load since the last timed write was applied.
   WindowSizer sizer_;
 };
 

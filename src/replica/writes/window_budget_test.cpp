@@ -7,7 +7,8 @@
 namespace quorate::replica {
 namespace {
 
-// The scale after `seconds` with a full window, if a commit waits `link_us` and each floor of writes adds `work_us`.
+// Returns the highest scale within `seconds` of a full window. A commit takes `link_us`, plus `work_us` per unit of
+// scale.
 double settled_scale(std::int64_t link_us, double work_us, std::int64_t seconds) {
   WindowSizer sizer;
   double highest = 1;

@@ -5,13 +5,14 @@
 namespace quorate::replica {
 
 void WindowSizer::on_commit(std::int64_t latency_us, double load, MonoTime now) {
-  // A write that arrives during a flush waits for two, however short the window is.
+  // A write that arrives during a flush waits for two flushes, however small the window is.
   constexpr std::int64_t tolerance_us = 2000;
-  // Quicker commits are bound by the processor, and the floor is enough for them.
+  // Commits that are faster than this are CPU-bound, and the minimum window is enough for them.
   constexpr std::int64_t waiting_us_min = 1000;
   constexpr int probes = 3;
   if (now >= period_end_) {
-    // Without a few commits at the floor, a queue that never drains would become the new minimum.
+    // Measure a few commits with the minimum window. Otherwise the delay of a standing queue would become the new
+    // minimum latency.
     period_end_ = after_ms(now, period_ms);
     least_us_ = {INT64_MAX, least_us_[0]};
     probes_left_ = scale_ > 1 ? probes : 0;

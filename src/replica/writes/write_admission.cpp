@@ -12,7 +12,8 @@ bool WriteAdmission::admit(const Submission& write, bool takes_writes, std::size
   const bool has_disk = space == node::DiskSpace::enough || (space == node::DiskSpace::low && is_exempt);
   const bool can_queue =
       takes_writes && !is_halted && has_disk && node_.writes().has_room(write.request.size() + write.credentials_bytes);
-  // A lone server must not write a log that it could not read back. A cluster's member could resync from the leader.
+  // A standalone server must not let its log grow beyond what a restart can load. A cluster member could resync from
+  // the leader instead.
   const bool is_log_full =
       node_.snapshots().is_stuck() && node_.core().configuration().members.size() <= 1 && !is_exempt;
   if (can_queue && !is_log_full && has_memory(write, growth)) {
@@ -20,13 +21,13 @@ bool WriteAdmission::admit(const Submission& write, bool takes_writes, std::size
   }
   ++stats_.refused;
   stats_.refused_for_log += is_log_full ? 1U : 0U;
-  // A write that could be queued has met a memory limit.
+  // If `can_queue` is true, the write was refused because of a memory limit.
   const bool lasts = can_queue || is_log_full || is_halted || space == node::DiskSpace::none;
   last_refusal_ = space == node::DiskSpace::low ? Refusal::disk_low : (lasts ? Refusal::lasting : Refusal::busy);
   return false;
 }
 
-// Cleaning up a full tree takes a session, so sessions have a share of the limit to themselves (S-202).
+// A client needs a session to clean up a full tree, so new sessions have their own share of the limit (S-202).
 bool WriteAdmission::has_memory(const Submission& write, std::size_t& growth) {
   constexpr std::size_t margin_bytes = 512U << 20;  // Far more than the writes in flight can add.
   constexpr std::size_t bytes_per_session = 256;    // Roughly, with its index entries.

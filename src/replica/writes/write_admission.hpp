@@ -1,7 +1,7 @@
 #pragma once
 
 // WriteAdmission decides which of its clients' writes this server refuses for lack of queue space, memory or disk
-// space. A write is refused before it has a number in the stream, so a refused write is never executed.
+// space. A write is refused before it is queued, so a refused write is never executed.
 //
 // The server must stay able to recover. With the tree at its memory limit, writes that do not grow it are admitted
 // (S-206). With the disk nearly full, sessions can still be resumed and closed.
@@ -22,8 +22,8 @@ class WriteAdmission {
                  ReplicaStats& stats)
       : config_(config), node_(node), tree_(tree), queue_(queue), stats_(stats) {}
 
-  // Whether a client's write may be queued. Sets `growth` to the bytes that it may add to a tree that is near its
-  // limit.
+  // Whether a client's write may be queued. If the tree is near its memory limit, sets `growth` to the bytes that the
+  // write may add.
   [[nodiscard]] bool admit(const Submission& write, bool takes_writes, std::size_t& growth);
   // Counts a write that was admitted, and that another part has refused.
   void refuse(Refusal refusal) {

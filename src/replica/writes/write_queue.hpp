@@ -1,7 +1,7 @@
 #pragma once
 
-// WriteQueue puts ZooKeeper's commands into the node's stream, and remembers for each client's write where the reply
-// has to go, until the write is applied.
+// WriteQueue passes ZooKeeper's commands to the node's WriteForwarder. Until a client's write is applied, it remembers
+// where the reply has to go.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,16 +15,16 @@
 
 namespace quorate::replica {
 
-// Whom the outcome of a write of the own stream concerns.
+// The client connection that gets the reply to a write submitted on this server.
 struct Origin {
-  static constexpr std::uint32_t nobody = UINT32_MAX;  // Expiry and cleaning.
+  static constexpr std::uint32_t nobody = UINT32_MAX;  // No client waits, as for session expiry and container cleanup.
 
   std::uint32_t front = nobody;
   ConnectionRef connection;
   bool with_read_only_flag = false;
   ReadDialect read_dialect = ReadDialect::zookeeper;
-  std::size_t growth = 0;  // Of the tree, at most, where there is a budget.
-  std::string reads = {};  // The frames that go with it (CarriedReads).
+  std::size_t growth = 0;  // The most bytes that the write adds to the tree. Set only near the tree's memory limit.
+  std::string reads = {};  // The frames of the attached reads (CarriedReads).
 };
 
 class WriteQueue {
@@ -33,11 +33,11 @@ class WriteQueue {
 
   // Queues a command, and sets its stream and number.
   void enqueue(wire::Command& command, Origin&& origin);
-  // Queues a command that this server has decided by itself, and that no client waits for.
+  // Queues a command that this server issues by itself, and that no client waits for.
   void decide(wire::CommandKind kind, ByteView request, SessionId session = {}, std::uint32_t generation = 0);
   // The connection has closed, so its writes need not be sent again.
   void withdraw(std::uint32_t front, ConnectionRef connection);
-  // Forgets this server's write `number`, which has been applied, and returns who waits for it.
+  // Drops this server's write `number`, which has been applied, and returns its origin.
   [[nodiscard]] Origin resolve(std::uint64_t number);
   // Forgets the writes that an installed snapshot includes.
   void on_installed();

@@ -7,7 +7,7 @@ namespace quorate::replica {
 
 bool WriterCensus::tick(MonoTime now) {
   constexpr int periods_held = 4;
-  constexpr int periods_held_after_low = 2;  // A burst may begin just before the end of the first.
+  constexpr int periods_held_after_low = 2;  // A burst may begin just before the first of these periods ends.
   if (now < period_end_) {
     return has_light_writer();
   }
@@ -26,7 +26,7 @@ bool WriterCensus::tick(MonoTime now) {
   return has_light_writer();
 }
 
-// A light writer has at most a third of the writes of the session that the average write comes from.
+// A light writer has at most a third of the mean write count per session, where each session is weighted by its writes.
 WriterCensus::Load WriterCensus::load() const {
   constexpr std::uint64_t light_share = 3;
   constexpr std::uint64_t low_writes = 256;

@@ -12,11 +12,12 @@
 namespace quorate::replica {
 namespace {
 
-// The entry decoder accepts more, because logs on disk may hold larger credentials.
+// This is below the entry decoder's limit, because existing logs may hold larger credentials.
 constexpr std::size_t connection_credentials_bytes_max = 8U << 10;
 static_assert(connection_credentials_bytes_max <= limits::credentials_bytes_max);
 
-// For each connection. An exchange takes at most four, but a client that misses its end (kazoo) would ask forever.
+// The limit per connection. An exchange takes at most four requests, but a client that misses its end (kazoo) would
+// continue forever.
 constexpr std::uint32_t sasl_requests_max = 10;
 
 template <class Packet>
@@ -48,13 +49,14 @@ void Authenticator::handle_auth(Connection& connection, std::int32_t xid, ByteVi
     }
     reply_to_auth(connection, xid, level.has_value(), CloseReason::auth_failed);
   } else {
-    // The address and the certificate are credentials from the start.
+    // The address and the certificate became credentials when the client connected, so there is nothing to add.
     const bool has_certificate = packet->scheme == "x509" && connection.auth.credentials.has_scheme("x509");
     reply_to_auth(connection, xid, packet->scheme == "ip" || has_certificate, CloseReason::auth_failed);
   }
 }
 
-// Clients take AuthFailed as final (gotcha 33). That also suits credentials that do not fit, because they never will.
+// Clients treat AuthFailed as final (gotcha 33). That is also right for credentials over the limits, since a retry
+// would fail too.
 void Authenticator::reply_to_auth(Connection& connection, std::int32_t xid, bool is_accepted, CloseReason otherwise) {
   replies_.send_header(connection, {.xid = xid, .status = is_accepted ? tree::Status::ok : tree::Status::auth_failed});
   if (!is_accepted) {
@@ -67,7 +69,8 @@ void Authenticator::fail(Connection& connection, CloseReason reason) {
   closer_.close(connection, reason);
 }
 
-// This is an auth packet because every client library can send one with bytes of its choice.
+// Handles a request to transfer the leadership. It comes as an auth packet, because every client library can send those
+// with arbitrary data.
 void Authenticator::request_leader(Connection& connection, std::int32_t xid, ByteView server) {
   const auto members = tree_.find(tree::members_path);
   const auto id = parse_number<std::uint64_t>(server);
@@ -89,7 +92,7 @@ void Authenticator::check_ensemble_name(Connection& connection, std::int32_t xid
   } else if (std::ranges::find(names, name) != names.end()) {
     ++stats_.ensemble_names_accepted;
   } else {
-    // There is no reply, because clients give up after -115. After a disconnect they try their next server.
+    // Close without a reply. Clients give up after AuthFailed, but try their next server after a disconnect.
     ++stats_.ensemble_names_refused;
     closer_.close(connection, CloseReason::wrong_ensemble);
     return;
@@ -102,7 +105,7 @@ void Authenticator::handle_digest(Connection& connection, std::int32_t xid, Byte
   const std::string id = digest_id(as_utf8(secret, storage), config_.digest_algorithm);  // Protocol 6.3.
   const bool is_super = !config_.super_digest.empty() && id == config_.super_digest;
   HeldLogins::Digest login{.xid = xid, .identity = {.scheme = "digest", .id = id, .is_super = is_super}};
-  // An id that can never fit is refused at once, which bounds the memory of the logins that wait.
+  // An oversized id is refused without delay, which bounds the memory of the delayed logins.
   const bool is_limited = digest_limit_ && id.size() <= connection_credentials_bytes_max;
   const std::optional<MonoTime> turn =
       is_limited ? digest_limit_(connection.ip, connection.session.id, login.identity, clock_.now()) : clock_.now();
@@ -169,7 +172,7 @@ void Authenticator::finish_sasl_step(Connection& connection, const SaslAnswer& a
       break;
     case SaslAnswer::Kind::accepted:
       if (add_identity(connection, answer.identity)) {
-        // The Java client takes a null token for the end of a GSSAPI exchange.
+        // The Java client treats a null token as the end of a GSSAPI exchange.
         reply_to_sasl(connection, tree::Status::ok, answer.token.empty() ? null_bytes : ByteView(answer.token));
       }
       break;

@@ -30,19 +30,21 @@ class Authenticator {
         closer_(closer),
         replies_(replies) {}
 
-  // Each answers the request, leaves it pending, or closes the connection.
+  // Each of these answers the request, leaves it pending, or closes the connection.
   void handle_auth(Connection& connection, std::int32_t xid, ByteView body);
   void handle_sasl(Connection& connection, std::int32_t xid, ByteView body);
   [[nodiscard]] std::vector<SaslToken> take_sasl_tokens() { return std::exchange(sasl_tokens_, {}); }
   // Ignored unless the connection waits for an answer.
   void answer_sasl(Connection& connection, const SaslAnswer& answer);
-  // Adds an identity that the shell has verified. If it does not fit, closes the connection and returns false.
+  // Adds an identity that the shell has verified. If that exceeds the limits on credentials, closes the connection and
+  // returns false.
   bool add_identity(Connection& connection, const VerifiedIdentity& identity);
-  // Applies the credentials to the connection's watches and to the enforced schemes. Call it when its session begins.
+  // Passes the connection's credentials to the watch table, and checks them against the enforced schemes. Call it when
+  // the session begins.
   void apply_credentials(Connection& connection);
 
   void limit_digest_logins(DigestLimit limit) { digest_limit_ = std::move(limit); }
-  // Completes the delayed logins whose turn has come.
+  // Completes the delayed logins that are due.
   void finish_due_logins();
   [[nodiscard]] std::optional<MonoTime> next_login_turn() const { return held_logins_.next_turn(); }
   // Once a second: ends overdue SASL exchanges, and keeps alive the sessions whose login is delayed.
@@ -69,7 +71,7 @@ class Authenticator {
   ConnectionCloser& closer_;
   ReplyWriter& replies_;
   std::vector<SaslToken> sasl_tokens_;
-  Ring<ConnectionDeadline> sasl_deadlines_;  // Ascending.
+  Ring<ConnectionDeadline> sasl_deadlines_;  // Ascending by time.
   DigestLimit digest_limit_;
   HeldLogins held_logins_;
   std::optional<NodeId> wanted_leader_;

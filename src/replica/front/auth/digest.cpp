@@ -21,7 +21,7 @@ std::optional<std::string> hash_of(ByteView secret, const std::string& algorithm
   }
   std::array<unsigned char, base64_bytes_max> text{};
   const int length = EVP_EncodeBlock(text.data(), hash.data(), static_cast<int>(bytes));
-  ensure(length > 0 && static_cast<std::size_t>(length) < text.size(), "every hash fits the library's bound");
+  ensure(length > 0 && static_cast<std::size_t>(length) < text.size(), "the base64 text of a hash fits the buffer");
   return std::string(text.begin(), text.begin() + length);
 }
 
@@ -33,7 +33,7 @@ bool is_digest_algorithm(const std::string& algorithm) {
 
 std::string digest_id(ByteView secret, const std::string& algorithm) {
   const std::optional<std::string> hash = hash_of(secret, algorithm);
-  ensure(hash.has_value(), "a hash of memory does not fail");
+  ensure(hash.has_value(), "hashing with an available algorithm succeeds");
   return std::string(secret.substr(0, secret.find(':'))) + ":" + *hash;
 }
 

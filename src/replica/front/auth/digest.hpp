@@ -1,6 +1,6 @@
 #pragma once
 
-// The ids that scheme `digest` makes of secrets (protocol 6.3).
+// Computes the ids of the `digest` ACL scheme from "user:password" secrets (protocol 6.3).
 
 #include <string>
 
@@ -8,10 +8,10 @@
 
 namespace quorate::replica {
 
-// Whether `algorithm` names a hash function that is there: SHA1, SHA-256, SHA-512, SHA3-256 and so on.
+// Whether `algorithm` names an available hash function, such as SHA1, SHA-256, SHA-512 or SHA3-256.
 [[nodiscard]] bool is_digest_algorithm(const std::string& algorithm);
 
-// user ":" base64(hash(secret)); the hash covers the whole secret as sent. The algorithm has to be there.
+// Returns user ":" base64(hash(secret)). The hash covers the whole secret as sent. The algorithm must be available.
 [[nodiscard]] std::string digest_id(ByteView secret, const std::string& algorithm);
 
 }  // namespace quorate::replica

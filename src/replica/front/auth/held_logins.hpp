@@ -13,8 +13,8 @@
 
 namespace quorate::replica {
 
-// The password logins of a front that wait for their turn, because their address has failed too often. It holds at most
-// one for each connection slot.
+// The password logins that are delayed because too many logins from their address have failed. There is at most one for
+// each connection slot.
 class HeldLogins {
  public:
   struct Digest {
@@ -27,9 +27,9 @@ class HeldLogins {
     std::variant<Digest, SaslAnswer> outcome;
   };
 
-  // Replaces the login of the slot's earlier connection.
+  // Delays the login until `login.turn`. Replaces any login left by an earlier connection in the same slot.
   void hold(Login login);
-  // Removes and returns the login with the earliest turn, if that has come.
+  // Removes and returns the earliest login, if it is due.
   [[nodiscard]] std::optional<Login> take_due(MonoTime now);
   [[nodiscard]] std::optional<MonoTime> next_turn() const;
   [[nodiscard]] const std::map<std::uint32_t, Login>& by_slot() const { return by_slot_; }

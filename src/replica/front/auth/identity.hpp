@@ -1,7 +1,8 @@
 #pragma once
 
-// What a front and its shell tell each other about who a client is. The front decides what an identity may do; the
-// shell verifies it, because certificates and SASL mechanisms need files, clocks and randomness.
+// The authentication data that a Front exchanges with the I/O code that drives it (its shell). The front decides what
+// an identity may do. The shell verifies it, because certificates and SASL mechanisms need files, clocks and
+// randomness.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,8 +18,8 @@ namespace quorate::replica {
 struct VerifiedIdentity {
   std::string scheme;  // "sasl", "x509" or "digest".
   std::string id;
-  bool is_super = false;    // It passes every ACL.
-  std::string permit = {};  // The id of a credential of the scheme quorate that comes with it; empty: none.
+  bool is_super = false;    // The superuser bypasses all ACLs.
+  std::string permit = {};  // If not empty, the client also gets a credential with the scheme "quorate" and this id.
 };
 
 // Active Directory's tickets take up to 48 KB.
@@ -36,18 +37,18 @@ struct SaslToken {
 struct SaslAnswer {
   enum class Kind : std::uint8_t {
     challenge,  // The exchange goes on.
-    accepted,   // It is complete, and the client is `identity`.
-    rejected,   // Wrong credentials. Clients take this for final.
-    limited,    // A limit kept it from being checked. The connection closes without a reply, so the client retries.
+    accepted,   // The exchange is complete, and the client is `identity`.
+    rejected,   // The credentials are wrong. Clients treat this as final.
+    limited,    // A limit prevented the check. The connection closes without a reply, so the client retries.
   };
   Kind kind = Kind::rejected;
-  std::string token = {};  // For the client.
+  std::string token = {};  // The token to send to the client.
   VerifiedIdentity identity = {};
-  MonoTime turn{};  // The answer is held back until then.
+  MonoTime turn{};  // The answer is delayed until this time.
 };
 
-// When a digest login from `address` may take effect; `now`: at once. nullopt: the connection closes without a reply,
-// so that the client retries.
+// Returns the time at which a digest login from `address` may take effect, which is `now` if there is no delay. If it
+// returns nullopt, the connection closes without a reply, so that the client retries.
 using DigestLimit = std::function<std::optional<MonoTime>(const std::string& address, SessionId session,
                                                           const VerifiedIdentity& identity, MonoTime now)>;
 

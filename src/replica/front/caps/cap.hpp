@@ -1,6 +1,7 @@
 #pragma once
 
-// A cap, and the znode that stores it (S-215). The servers and `quorate limit` share this code.
+// A cap is a rate limit that an operator sets, and that is stored in a znode (S-215). The servers and `quorate limit`
+// share this code.
 
 #include <array>
 #include <cstddef>
@@ -22,7 +23,7 @@ inline constexpr std::string_view cap_name_prefix = "limit:";
 enum class CapScope : std::uint8_t { identity, address, subtree };
 inline constexpr std::array<std::string_view, 3> cap_scope_names{"identity", "address", "subtree"};
 
-// Each is for one second and one server. 0: not capped.
+// Rates per second and per server; 0 means unlimited.
 struct CapRates {
   std::uint64_t requests = 0;
   std::uint64_t bytes = 0;
@@ -39,13 +40,13 @@ struct Cap {
   friend bool operator==(const Cap&, const Cap&) = default;
 };
 
-// Errors: invalid, with a message for the operator. check_cap() checks the target too.
+// These fail with ErrorCode::invalid and a message for the operator. check_cap() checks the target too.
 [[nodiscard]] Result<void> check_cap_target(const Cap& cap);
 [[nodiscard]] Result<void> check_cap(const Cap& cap);
 // Whether both are for the same clients or znodes. An address range can be written in several ways.
 [[nodiscard]] bool has_same_target(const Cap& one, const Cap& other);
 
-// "limit:subtree:%2Fapp" and "requests=100 bytes=4096".
+// The name and data of the cap's znode, for example "limit:subtree:%2Fapp" and "requests=100 bytes=4096".
 [[nodiscard]] std::string cap_znode_name(const Cap& cap);
 [[nodiscard]] std::string cap_znode_data(const Cap& cap);
 
@@ -58,7 +59,7 @@ struct StoredCap {
   std::string name;
   Result<Cap> cap;  // An error says why the servers ignore the znode.
 };
-// Sorted by name. Only the first caps_max valid ones are in force.
+// Parses the znodes, and returns them sorted by name. Only the first caps_max valid caps are in force.
 [[nodiscard]] std::vector<StoredCap> read_caps(std::vector<CapZnode> znodes);
 
 }  // namespace quorate::replica

@@ -10,36 +10,38 @@
 
 namespace quorate::replica {
 
-// The tokens that one connection has drawn from the buckets of its caps and not spent yet, or owes to them (S-216).
+// One connection's token balance with each of its caps: tokens drawn but not spent yet, or tokens owed (S-216).
 //
 // A request is paid for before it runs. The size of a reply is known only afterwards, so it becomes a debt, which the
 // connection pays off in portions like any other cost. Other clients of the cap therefore keep their share meanwhile.
 class CapAccounts {
  public:
-  // Pays for one request of `bytes` at each of `caps`, or at none. Returns false if tokens are missing; they are
-  // reserved, and next_due() says when to try again. With `on_credit` it always pays, and owes what is missing.
+  // Charges one request of `bytes` to all of `caps`, or to none. If tokens are missing, it reserves them and returns
+  // false, and next_due() says when to try again. With `on_credit` it always succeeds, and the missing tokens become a
+  // debt.
   bool pay(const CapTable& table, const CapTable::Positions& caps, std::size_t bytes, bool on_credit,
            CapBudgets& budgets, MonoTime now);
   // Charges a reply to the caps of the last request that was paid for.
   void owe(std::size_t bytes);
-  // Draws tokens for the debts.
+  // Draws tokens to pay off the debts.
   void repay(CapBudgets& budgets, MonoTime now);
   // When the next reserved portion can be used, if there is one after `now`.
   [[nodiscard]] std::optional<MonoTime> next_due(MonoTime now) const;
-  // Notes `hold` for each cap whose tokens are not due yet.
+  // Records `hold` in `budgets` for each cap whose tokens the connection is still waiting for.
   void note_holds(const CapTable& table, CapHold hold, CapBudgets& budgets) const;
-  // Forgets the accounts of caps that were removed or set again.
+  // Drops the accounts of caps that have been removed or replaced.
   void keep_only(const CapTable& table);
-  // Hands what is left, or owed, to the buckets, so that reconnecting evades nothing. The accounts are then empty.
+  // Returns unspent tokens and debts to the buckets, so that a client cannot evade a cap by reconnecting. Clears the
+  // accounts.
   void close(CapBudgets& budgets, MonoTime now);
 
  private:
   struct Account {
     CapMeter meter;
     bool counts_bytes = false;
-    bool is_charged = false;  // For the current request.
-    std::int64_t tokens = 0;  // Including a reserved portion.
-    MonoTime due{};           // Of that portion.
+    bool is_charged = false;  // The current request is charged to this account.
+    std::int64_t tokens = 0;  // The balance, including reserved tokens.
+    MonoTime due{};           // When the reserved tokens become usable.
   };
 
   void select(const CapMeter& meter, bool counts_bytes);

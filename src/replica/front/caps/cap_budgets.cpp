@@ -12,7 +12,8 @@ constexpr std::int64_t bucket_debt_ns_max = 3600 * bucket_ns;
 constexpr std::uint64_t portions_a_second = 200;
 constexpr std::int64_t bucket_sweep_ms = 60'000;
 
-// Rounded down, so that a full bucket holds a second's tokens at any rate. The bounds keep all products below 2^63.
+// Returns the time needed to refill `tokens`. It is rounded down, so that a full bucket always holds one second's
+// worth. The bounds keep all products below 2^63.
 std::int64_t refill_ns(const CapMeter& meter, std::int64_t tokens) {
   const std::uint64_t bounded = std::min(static_cast<std::uint64_t>(tokens), 2 * cap_rate_max);
   return static_cast<std::int64_t>(std::min<std::uint64_t>(bounded * bucket_ns / meter.rate, bucket_debt_ns_max));
@@ -22,7 +23,7 @@ std::int64_t refill_ns(const CapMeter& meter, std::int64_t tokens) {
 
 std::int64_t& CapBudgets::full_at_ns(const CapMeter& meter, MonoTime now) {
   const std::int64_t now_ns = raw(now) * 1000;
-  if (now >= next_sweep_) {  // The buckets of removed caps go this way.
+  if (now >= next_sweep_) {  // Drop full buckets, which also frees those of removed caps.
     next_sweep_ = after_ms(now, bucket_sweep_ms);
     std::erase_if(full_at_ns_, [now_ns](const auto& bucket) { return bucket.second <= now_ns; });
   }

@@ -11,18 +11,18 @@
 
 namespace quorate::replica {
 
-// One rate of one cap.
+// Identifies the token bucket for one of a cap's rates.
 struct CapMeter {
-  std::uint64_t key = 0;   // Equal on all fronts of a server.
-  std::uint64_t rate = 0;  // Tokens a second; 0: not capped.
+  std::uint64_t key = 0;   // The same on all fronts of a server.
+  std::uint64_t rate = 0;  // Tokens per second; 0 means unlimited.
 };
 
 struct CapGrant {
   std::int64_t tokens = 0;
-  MonoTime due{};  // They may be used from then on.
+  MonoTime due{};  // When the tokens become usable.
 };
 
-// The token buckets of one server's caps (S-216). A bucket holds the tokens of one second.
+// The token buckets of one server's caps (S-216). A full bucket holds one second's worth of tokens.
 //
 // An empty bucket hands out its future tokens in small equal portions, in the order of the calls. Each caller waits for
 // its portion before it asks again, so callers take turns and get equal shares, whichever front they belong to.
@@ -38,7 +38,7 @@ class CapBudgets {
   [[nodiscard]] virtual CapGrant take(const CapMeter& meter, std::int64_t wanted, MonoTime now);
   // Gives back unused tokens. A negative number is a debt, which later callers wait for.
   virtual void settle(const CapMeter& meter, std::int64_t tokens, MonoTime now);
-  // Whom the buckets have made wait (S-219).
+  // These record and list the clients that the caps have delayed (S-219).
   virtual void note_hold(CapHold hold) { holds_.note(std::move(hold)); }
   [[nodiscard]] virtual std::vector<CapHold> recent_holds(MonoTime now) { return holds_.recent(now); }
 

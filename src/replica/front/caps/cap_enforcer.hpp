@@ -45,7 +45,7 @@ class CapEnforcer {
   }
   // Call it before the connection's slot is reused.
   void on_closed(const Connection& connection);
-  // When begin_round() has to be called for a connection that waits, or `latest` if that is earlier.
+  // Returns when begin_round() must next be called for a delayed connection, or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_turn(MonoTime latest) const;
 
  private:

@@ -37,7 +37,7 @@ struct CappedServer {
     EXPECT_EQ(admin.create(path_of(cap), cap_znode_data(cap)).error, 0);
     server.pass_ms(CapEnforcer::refresh_ms);
   }
-  // Turns only when the front asks for it, as the shell does.
+  // Lets time pass, and runs the server only at the front's deadlines, as the real event loop does.
   void wait_ms(std::int64_t ms) {
     const MonoTime end = after_ms(server.now, ms);
     for (server.run(); server.now < end; server.run()) {
@@ -78,7 +78,7 @@ TEST(Caps, delay_requests_to_the_rate_in_their_order) {  // S-216, S-217
   CappedServer at;
   at.set({CapScope::identity, "digest:alice", {.requests = 10}});
   Client alice = at.logged_in("alice:x");
-  for (int pair = 0; pair < 30; ++pair) {  // Such reads would otherwise travel with their writes.
+  for (int pair = 0; pair < 30; ++pair) {  // Without the cap, these reads would be attached to the writes.
     alice.post(Opcode::set_data, set_body("/a", "v"));
     alice.post(Opcode::get_data, watch_body("/a"));
   }
@@ -140,7 +140,11 @@ TEST(Caps, charge_a_multi_to_every_subtree) {  // S-216
     at.set({CapScope::subtree, "/b", {.requests = 2}});
     wire::MultiEncoder multi;
     for (const char* path : {"/ab", "/a/x", "/a", "/b"}) {
-      reads ? multi.add(Opcode::get_data, watch_body(path)) : multi.add(Opcode::set_data, set_body(path, "v"));
+      if (reads) {
+        multi.add(Opcode::get_data, watch_body(path));
+      } else {
+        multi.add(Opcode::set_data, set_body(path, "v"));
+      }
     }
     Client client = at.logged_in("bob:x");
     EXPECT_EQ(client.call(reads ? Opcode::multi_read : Opcode::multi, multi.finish()).error, 0);
@@ -172,7 +176,11 @@ TEST(Caps, count_the_bytes_of_requests_and_replies) {  // S-216
     at.set({CapScope::subtree, "/a", {.bytes = 100'000}});
     Client client = at.logged_in("bob:x");
     for (int i = 0; i < 30; ++i) {
-      writes ? client.post(Opcode::set_data, set_body("/a", value)) : client.post(Opcode::get_data, watch_body("/a"));
+      if (writes) {
+        client.post(Opcode::set_data, set_body("/a", value));
+      } else {
+        client.post(Opcode::get_data, watch_body("/a"));
+      }
     }
     at.wait_ms(4200);
     EXPECT_EQ(client.take_all().size(), writes ? 10U : 11U);  // A reply is paid for afterwards.
@@ -226,7 +234,7 @@ TEST(Caps, are_shared_equally_whatever_the_size_and_depth_of_requests) {  // S-2
 TEST(Caps, of_two_fronts_draw_on_one_budget) {  // S-216
   CapBudgets budgets;
   CappedServer one;
-  CappedServer two;  // It has the same history, and so the same cap.
+  CappedServer two;  // It gets the same writes, so its cap has the same bucket key.
   std::vector<Client> clients;
   for (CappedServer* at : {&one, &two}) {
     at->server.front.share_cap_budgets(budgets);
@@ -237,7 +245,8 @@ TEST(Caps, of_two_fronts_draw_on_one_budget) {  // S-216
     one.wait_ms(1);
     two.wait_ms(1);
   }
-  EXPECT_NEAR(static_cast<double>(clients[0].take_all().size()), 100 + 100, 2);  // It came first, and got the burst.
+  // The first client also got the initial burst.
+  EXPECT_NEAR(static_cast<double>(clients[0].take_all().size()), 100 + 100, 2);
   EXPECT_NEAR(static_cast<double>(clients[1].take_all().size()), 100, 2);
 }
 
@@ -248,7 +257,7 @@ TEST(Caps, let_pings_and_events_pass_a_held_request) {  // S-217, R-719
   alice.call(Opcode::exists, watch_body("/a", true));
   const std::int32_t write = alice.post(Opcode::set_data, set_body("/b", std::string(9000, 'x')));
   const std::int32_t read = alice.post(Opcode::get_data, watch_body("/a"));
-  for (int pings = 0; pings < 8; ++pings) {  // Twice its session timeout.
+  for (int pings = 0; pings < 8; ++pings) {  // This takes twice the session timeout.
     alice.send(request_frame(-2, Opcode::ping));
     at.admin.call(Opcode::ping);
     at.wait_ms(10'000);
@@ -260,7 +269,7 @@ TEST(Caps, let_pings_and_events_pass_a_held_request) {  // S-217, R-719
   alice.send(request_frame(-2, Opcode::ping));
   at.wait_ms(14'000);
   EXPECT_EQ(capped_xids(alice), (std::vector{-1, write, read}));
-  EXPECT_EQ(alice.call(Opcode::close_session).error, 0);  // Its bucket is empty.
+  EXPECT_EQ(alice.call(Opcode::close_session).error, 0);  // This works even with an empty bucket.
 }
 
 TEST(Caps, send_pings_to_a_held_client_that_sends_none) {  // S-217
@@ -281,7 +290,7 @@ TEST(Caps, pause_the_replies_to_a_silent_client_until_it_pings) {  // S-217
   CappedServer::post_reads(alice, 100, "/a");
   at.wait_ms(16'000);
   EXPECT_GT(capped_xids(alice).size(), 10U);
-  at.wait_ms(13'400);  // A third of its timeout.
+  at.wait_ms(13'400);  // A third of the session timeout.
   EXPECT_TRUE(alice.take_all().empty());
   alice.send(request_frame(-2, Opcode::ping));
   at.wait_ms(5000);
@@ -338,7 +347,7 @@ TEST(Caps, delay_new_sessions_in_order_but_not_resumed_ones) {  // S-216
   at.wait_ms(0);
   EXPECT_EQ(connected(), "xx------");
   EXPECT_EQ(resumed.take_connected().value().session, old.session.session);
-  clients[2].hang_up();  // Those who give up use no token.
+  clients[2].hang_up();  // Clients that give up use no token.
   at.server.front.finished(clients[3].connection());
   at.wait_ms(1100);
   EXPECT_EQ(connected(), "xx--xx--");

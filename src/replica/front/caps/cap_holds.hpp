@@ -11,7 +11,7 @@
 
 namespace quorate::replica {
 
-// A cap has made a client wait.
+// Records that a cap has delayed a client.
 struct CapHold {
   enum class Kind : std::uint8_t { requests, new_sessions, http };
 
@@ -22,16 +22,17 @@ struct CapHold {
   MonoTime at{};
 };
 
-// Whom the caps of one server have held lately, for the operator (S-219).
+// The clients that one server's caps have recently delayed, for display to the operator (S-219).
 class CapHolds {
  public:
   static constexpr std::int64_t kept_ms = 10'000;
   static constexpr std::size_t holds_max = 50;
-  static constexpr std::size_t holds_of_a_cap_max = 16;  // A crowd under one cap must not hide the other caps.
+  // Many clients under one cap must not displace those of other caps.
+  static constexpr std::size_t holds_of_a_cap_max = 16;
 
-  // Replaces the earlier hold of the same client by the same cap.
+  // Records a delay. It replaces any earlier record for the same client and cap.
   void note(CapHold hold);
-  // In the order in which they began.
+  // Returns the recent delays in the order in which they began.
   [[nodiscard]] std::vector<CapHold> recent(MonoTime now);
 
  private:

@@ -10,7 +10,8 @@
 namespace quorate::replica {
 namespace {
 
-// These bound the work of a client loop, whatever is stored. No valid cap has that much data.
+// These bound the work of loading the caps, whatever is stored in the tree. A valid cap's data is always shorter than
+// the limit.
 constexpr std::size_t cap_znodes_visited_max = 4 * caps_max;
 constexpr std::size_t cap_data_bytes_max = 256;
 
@@ -21,7 +22,8 @@ bool is_capped_identity(std::string_view target, const tree::Identity& credentia
   return scheme == credential.scheme && target == id;
 }
 
-// The operator can always open a session on the server's own machine, unless a cap singles that out (S-218).
+// Whether a loopback client is exempt from a cap on `range`. The operator can always open a session on the server's own
+// machine, unless the cap specifically targets loopback (S-218).
 bool spares_own_machine(const tree::AddressPrefix& range, std::string_view ip) {
   return (ip == "127.0.0.1" && range.bits < 8) || (ip == "::1" && range.bits < 128);
 }
@@ -38,7 +40,7 @@ void CapTable::visit_znodes(const std::function<void(std::string_view, const tre
   });
 }
 
-// A create or a change raises the newest zxid, and a delete alone lowers the count.
+// Every change alters the version: a create or setData raises the newest zxid, and a delete lowers the count.
 CapTable::Version CapTable::stored_version() const {
   Version version;
   visit_znodes([&version](std::string_view /*name*/, const tree::ZnodeView& znode) {

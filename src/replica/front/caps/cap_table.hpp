@@ -15,14 +15,14 @@
 
 namespace quorate::replica {
 
-// The caps that a tree stores, indexed for one front (S-215). It says which caps apply to a client or a path.
-// A cap is named by its position in caps(), which holds until the next load().
+// One front's index of the caps that are stored in the tree (S-215). It finds the caps that apply to a client or a
+// path. A cap is identified by its position in caps(), which is valid until the next load().
 class CapTable {
  public:
-  using Positions = std::vector<std::size_t>;  // Each at most once.
+  using Positions = std::vector<std::size_t>;  // Indexes into caps(), without duplicates.
   struct Entry {
     Cap cap;
-    tree::AddressPrefix range;  // Of an address cap.
+    tree::AddressPrefix range;  // Used only for an address cap.
     CapMeter requests;
     CapMeter bytes;
     CapMeter sessions;
@@ -30,16 +30,17 @@ class CapTable {
 
   explicit CapTable(const tree::Tree& tree) : tree_(tree) {}
 
-  // Whether the tree has other caps than those that were loaded. Without caps it costs one lookup.
+  // Whether the caps in the tree have changed since load(). Without caps it costs one lookup.
   [[nodiscard]] bool is_stale() const { return stored_version() != version_; }
   void load();
   [[nodiscard]] const std::vector<Entry>& caps() const { return caps_; }
-  [[nodiscard]] std::size_t ignored() const { return ignored_; }  // Znodes that are malformed or too many.
+  // The number of cap znodes that are malformed or exceed caps_max.
+  [[nodiscard]] std::size_t ignored() const { return ignored_; }
   [[nodiscard]] bool has_subtrees() const { return !subtrees_.empty(); }
 
   // The caps on the requests or bytes of a client with these credentials, which include its address.
   [[nodiscard]] Positions of_client(tree::CredentialsView credentials) const;
-  // Adds the caps of the subtrees that hold `path`, and if `is_recursive` those of the subtrees below it.
+  // Adds the caps of the subtrees that contain `path`. With `is_recursive`, also adds those of the subtrees below it.
   void add_of_path(std::string_view path, bool is_recursive, Positions& into) const;
   // The caps on new sessions from `ip`, ascending.
   [[nodiscard]] Positions of_new_session(std::string_view ip) const;
@@ -49,7 +50,7 @@ class CapTable {
  private:
   struct Version {
     std::size_t znodes = 0;
-    Zxid newest{};  // Of their mzxids.
+    Zxid newest{};  // The highest mzxid of the cap znodes.
 
     friend bool operator==(const Version&, const Version&) = default;
   };

@@ -11,8 +11,8 @@
 namespace quorate::replica {
 namespace {
 
-// A write is answered long after its slice, so its reply is charged in advance: a header, and a path and a stat for
-// each operation.
+// The reply to a write comes much later, so it is charged in advance. The estimate is one header, plus a path and a
+// stat for each operation.
 constexpr std::size_t capped_reply_header_bytes = 20;
 constexpr std::size_t capped_reply_stat_bytes = 68;
 
@@ -50,7 +50,8 @@ bool RequestCaps::admit(Connection& connection, ByteView frame, CapBudgets& budg
   }
   if (info != nullptr && info->op_class != wire::OpClass::write &&
       (!connection.writes.unanswered.empty() || ReadBarriers::is_needed(connection, info))) {
-    // It may go with the next write, and then neither that nor the reads before it come here.
+    // If this read is attached to the next write, all requests up to that write bypass admit(). So attaching is allowed
+    // only if none of them is capped.
     connection.writes.attaches_reads =
         client.credentials_seen > 0 && client.own_caps.empty() && !has_capped_requests(connection.input.view());
   }
@@ -65,7 +66,7 @@ bool RequestCaps::charge_request(Connection& connection, Client& client, const w
   if (connection.receiving.consumed >= client.paid_until && !connection.reads.is_sliced()) {
     if (client.was_held && is_ping_overdue(connection)) {
       client.is_held = true;
-      return false;  // Input makes it ready again.
+      return false;  // The client's next input makes the connection ready again.
     }
     if (client.awaits_timer || !pay(connection, client, *info, frame, budgets)) {
       client.awaits_timer = client.was_held = true;
@@ -83,7 +84,7 @@ bool RequestCaps::charge_request(Connection& connection, Client& client, const w
   return true;
 }
 
-// At most once a second, because a busy client is held hundreds of times in that.
+// Records the delay at most once a second, because a busy client is delayed hundreds of times a second.
 void RequestCaps::note_held(const Connection& connection, Client& client, CapBudgets& budgets) const {
   if (clock_.now() >= client.next_note && client.accounts.next_due(clock_.now())) {
     client.next_note = after_ms(clock_.now(), 1000);
@@ -93,9 +94,9 @@ void RequestCaps::note_held(const Connection& connection, Client& client, CapBud
   }
 }
 
-// kazoo pings only after a third of its timeout without any traffic, so a steady trickle of replies would let its
-// session expire. Other clients have pinged by this time. Counting replies as signs of life would keep a paused
-// client's locks.
+// Whether replies must pause until the client pings. kazoo pings only after a third of its timeout without any traffic,
+// so a steady trickle of replies would let its session expire. Other clients have pinged by this time. Replies cannot
+// count as session activity, because a frozen client would then keep its locks.
 bool RequestCaps::is_ping_overdue(const Connection& connection) const {
   return connection.flow.is_reading && elapsed_us(connection.receiving.received, clock_.now()) >
                                            std::int64_t{connection.session.timeout_ms} * 1000 * 3 / 8;
@@ -120,13 +121,15 @@ bool RequestCaps::pay(Connection& connection, Client& client, const wire::Opcode
       charged_.clear();
     }
   }
-  // A ping that overtook the watches of a resumed session would show a zxid whose events are still to come (I-207).
+  // The initial setWatches of a resumed session is not delayed. A ping reply could otherwise overtake it, and show a
+  // zxid whose events have not been sent (I-207).
   const bool sets_watches = info.opcode == wire::Opcode::set_watches || info.opcode == wire::Opcode::set_watches2;
   client.has_begun = client.has_begun || !sets_watches || connection.receiving.consumed > config_.pipeline_bytes_max;
   return client.accounts.pay(caps_, charged_, bytes, /*on_credit=*/!client.has_begun, budgets, clock_.now());
 }
 
-// S-218. A client may ask for the server's extensions before it lists the caps.
+// An administrator's requests about caps are never capped (S-218). That includes the query for the server's extensions,
+// which a client may send before it lists the caps.
 bool RequestCaps::is_exempt(const Connection& connection, std::span<const RequestPaths::Named> paths) const {
   const auto is_about_caps = [](const RequestPaths::Named& named) {
     const std::string_view path = named.path;
@@ -138,7 +141,8 @@ bool RequestCaps::is_exempt(const Connection& connection, std::span<const Reques
          caps_.is_administrator(connection.credentials());
 }
 
-// Looks at as many requests as may be submitted together, up to and including the first write.
+// Whether a subtree cap applies to any of the requests that could be submitted together, up to and including the first
+// write.
 bool RequestCaps::has_capped_requests(ByteView following) {
   charged_.clear();
   bool has_write = false;
@@ -221,7 +225,8 @@ void RequestCaps::watch_held(CapBudgets& budgets) {
       closer_.close(connection, CloseReason::capped_backlog);
     } else if (connection.output.empty() && !connection.reads.is_sliced() &&
                elapsed_us(connection.sending.progressed, clock_.now()) > timeout_us * 2 / 5) {
-      // A client that keeps sending requests sends no pings, and gives up after two thirds of its timeout in silence.
+      // Send an unsolicited ping reply. A client that keeps sending requests sends no pings, and disconnects after two
+      // thirds of its timeout without a reply.
       replies_.send_header(connection, {.xid = wire::ping_xid, .zxid = connection.last_zxid});
     }
   }
@@ -238,7 +243,7 @@ void RequestCaps::on_caps_changed() {
     client.credentials_seen = 0;
     client.accounts.keep_only(caps_);
   }
-  if (caps_.caps().empty()) {  // Nothing more is reported until there is a cap again.
+  if (caps_.caps().empty()) {  // This class is not called again until there is a cap.
     clients_.clear();
     timers_.clear();
   }

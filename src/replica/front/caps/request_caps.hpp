@@ -31,24 +31,26 @@ class RequestCaps {
   // Makes ready the connections whose tokens are due.
   void release_due(CapBudgets& budgets);
   [[nodiscard]] std::optional<MonoTime> next_due() const;
-  // Several times a second: keeps held clients from giving up, and disconnects those whose backlog is too large.
+  // Call several times a second. Sends ping replies so that delayed clients do not time out, and disconnects those
+  // whose backlog is too large.
   void watch_held(CapBudgets& budgets);
-  // The table has changed. Every held request is looked at again.
+  // Call when the caps have changed. Every delayed request is checked again.
   void on_caps_changed();
 
  private:
   struct Client {
     CapAccounts accounts;
-    CapTable::Positions own_caps;              // Of its identities and its address.
-    std::size_t credentials_seen = 0;          // When `own_caps` was found. Credentials only grow.
+    CapTable::Positions own_caps;  // The caps on the client's identities and address.
+    // The number of credentials when `own_caps` was computed. Credentials are never removed.
+    std::size_t credentials_seen = 0;
     std::uint64_t paid_until = 0;              // Requests that begin before this input offset are paid for.
-    std::optional<std::size_t> output_before;  // Its size before the request whose reply is not charged yet.
+    std::optional<std::size_t> output_before;  // The size of the output before the reply that has not been charged yet.
     std::optional<MonoTime> timer;
-    MonoTime next_note{};  // It is not noted as held again before this.
+    MonoTime next_note{};  // No further CapHold is recorded before this time.
     bool is_held = false;
-    bool was_held = false;      // At any time.
-    bool awaits_timer = false;  // It is held, and new input is no reason to try again.
-    bool has_begun = false;     // It has sent more than setWatches.
+    bool was_held = false;      // The client has been delayed at least once.
+    bool awaits_timer = false;  // The delayed request is retried when `timer` fires, and not on new input.
+    bool has_begun = false;     // The client has sent a request other than setWatches.
   };
 
   Client& client_of(const Connection& connection);

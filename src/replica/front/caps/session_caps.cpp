@@ -45,7 +45,8 @@ bool SessionCaps::take_token(std::size_t cap, Line& line, CapBudgets& budgets) {
   return is_due;
 }
 
-// Null if the client has left. The shell would keep a half-closed connection until its handshake is answered.
+// Returns null if the client has left. Closes a half-closed connection, which would otherwise stay open until its
+// handshake is answered.
 Connection* SessionCaps::find_waiting(ConnectionRef ref) {
   Connection* connection = table_.find(ref);
   if (connection != nullptr && connection->receiving.is_half_closed) {

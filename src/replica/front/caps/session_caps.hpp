@@ -14,8 +14,8 @@ namespace quorate::replica {
 
 // Holds back the handshakes that ask for a new session while a cap on sessions is used up (S-216).
 //
-// They wait in one line for each cap. Tokens belong to the line and not to a connection, because clients give up on a
-// handshake within seconds: a token always goes to the oldest client that is still there.
+// Handshakes wait in one queue per cap. Tokens belong to the queue and not to a connection, because clients give up on
+// a handshake within seconds. A token always goes to the oldest client that is still connected.
 class SessionCaps {
  public:
   SessionCaps(FrontStats& stats, const FrontClock& clock, ConnectionTable& table, ConnectionCloser& closer,
@@ -27,18 +27,18 @@ class SessionCaps {
   void on_closed(const Connection& connection);
   void release_due(CapBudgets& budgets);
   [[nodiscard]] std::optional<MonoTime> next_due() const;
-  // Several times a second: removes the clients that have left from the lines, and closes their connections.
+  // Call several times a second. Removes the clients that have given up from the queues, and closes their connections.
   void drop_departed();
-  // The table has changed. Every held handshake is looked at again.
+  // Call when the caps have changed. Every delayed handshake is checked again.
   void on_caps_changed();
 
  private:
   struct Line {
     std::deque<ConnectionRef> waiting;
-    CapGrant grant;  // What is left of its last portion.
+    CapGrant grant;  // The tokens that this queue has drawn and not used yet.
   };
   struct Applicant {
-    std::size_t next_cap = 0;  // It has a token of its caps before this position.
+    std::size_t next_cap = 0;  // The handshake has already been charged to the caps before this position.
     bool is_waiting = false;
     bool was_delayed = false;
   };

@@ -1,7 +1,8 @@
 #pragma once
 
-// What a small request may bring about beyond its own size (S-204), judged by the server whose client asks, before it
-// becomes an entry. Not when it is applied: there every replica has to take what is in the log.
+// Limits the work and memory that a small request can cause (S-204). The client's server checks these limits before the
+// request enters the log. They are not checked when it is applied, because every replica must accept what is in the
+// log.
 
 #include <cstddef>
 #include <optional>
@@ -11,21 +12,22 @@
 
 namespace quorate::replica {
 
-// Each event, reply and closing session builds paths anew, and a path may be a parent's to any number of znodes.
+// Paths are rebuilt for each event, reply and session close, and one long path can be the prefix of any number of
+// znodes.
 inline constexpr std::size_t path_bytes_max = 16U << 10;
 // A quota's text is parsed and written at each change below it (protocol 11).
 inline constexpr std::size_t quota_text_bytes_max = 512;
-// A list is searched for each request and each watcher.
+// An ACL is searched for each request and each watcher.
 inline constexpr std::size_t acl_entries_max = 256;
-// Of one connection: an ACL is searched for each of them,
+// The limit per connection. An ACL is searched once for each credential.
 inline constexpr std::size_t credentials_max = 32;
-// and all of them for each operation of a multi: so many times.
+// The limit on a multi's operations times the connection's credentials, which is its number of ACL searches.
 inline constexpr std::size_t searches_max = 1U << 19;
-// A multiRead is exempt with as few credentials as one client has: its address, a certificate and two logins.
+// A multiRead is exempt from searches_max with up to this many credentials: an address, a certificate and two logins.
 inline constexpr std::size_t usual_credentials_max = 4;
-// What the `auth` entries of one request become together.
+// The limit on the total size of a request's `auth` ACL entries, once they are expanded to the client's identities.
 inline constexpr std::size_t expansion_bytes_max = 16U << 20;
-// Nothing that is as small as this can be wrong, for who has no more credentials than that.
+// A request cannot exceed any limit if it and its credentials are within these sizes, so it needs no check.
 inline constexpr std::size_t harmless_request_bytes = 512;
 inline constexpr std::size_t harmless_credentials_bytes = 1024;
 
@@ -34,12 +36,12 @@ struct CredentialsSize {
   std::size_t bytes = 0;
 };
 
-// bad_arguments: a path or a quota's text is too long, or a multi has too many operations for who has so many
-// credentials; invalid_acl: an ACL is too long, or all grow too much. Every other request is ok.
+// Returns bad_arguments if a path or a quota's text is too long, or if a multi exceeds searches_max. Returns
+// invalid_acl if an ACL is too long, or if the `auth` entries expand too much. Otherwise returns ok.
 [[nodiscard]] tree::Status judge_amplification(const wire::Request& request, const CredentialsSize& credentials);
 
-// The first operation of a multi that exceeds a limit by itself, or whose ephemeral znode no longer fits into
-// `ephemeral_room` bytes of paths. nullopt: at most their sum is too large.
+// The first operation of a multi that exceeds a limit by itself, or whose ephemeral path no longer fits into
+// `ephemeral_room` bytes. find_excessive_operation() returns nothing if no single operation is at fault.
 struct ExcessiveOperation {
   std::size_t position = 0;
   tree::Status status = tree::Status::ok;

@@ -46,7 +46,7 @@ std::string_view describe(CloseReason reason) {
   });
   static_assert(words.size() == close_reasons);
   const auto position = static_cast<std::size_t>(std::to_underlying(reason));
-  ensure(position < words.size(), "every reason has its words");
+  ensure(position < words.size(), "every close reason has a description");
   return words[position];
 }
 

@@ -34,12 +34,12 @@ void ConnectionThrottle::fill(MonoTime now) {
   if (fills > 0) {
     filled_ = after_us(filled_, fills * fill_us);
     const std::int64_t room = config_.tokens_max - tokens_;
-    const std::int64_t useful = std::min(fills, room);  // More fills than there is room for change nothing.
+    const std::int64_t useful = std::min(fills, room);  // Further refills would only overflow the bucket.
     tokens_ += std::min(room, useful * config_.fill_count);
   }
 }
 
-// At most once a freeze time, so that a change can show its effect before the next.
+// Adjusts the drop probability at most once per freeze time, so that each change can take effect before the next.
 void ConnectionThrottle::adjust(MonoTime now) {
   if (elapsed_us(adjusted_, now) <= config_.freeze_ms * 1000) {
     return;

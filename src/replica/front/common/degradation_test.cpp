@@ -1,4 +1,4 @@
-// What clients get at each degradation level (HA-04).
+// Tests the service that clients get at each degradation level (HA-04).
 
 #include "replica/front/common/degradation.hpp"
 

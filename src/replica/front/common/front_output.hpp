@@ -16,11 +16,11 @@ struct ConnectionAction {
   bool close = false;  // Close once the output is sent, or at once if `abort` is set.
   bool abort = false;
   CloseReason reason = CloseReason::none;
-  SessionId session{};              // 0 if it had none.
-  std::int32_t refused_length = 0;  // Of the frame, for CloseReason::frame_too_large.
+  SessionId session{};              // 0 if the connection has no session.
+  std::int32_t refused_length = 0;  // The frame's length, for CloseReason::frame_too_large.
 };
 
-// A session showed a sign of life.
+// Records activity of a session, which postpones its expiry.
 struct SessionTouch {
   SessionId session{};
   MonoTime at{};

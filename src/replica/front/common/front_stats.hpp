@@ -1,6 +1,6 @@
 #pragma once
 
-// Counters of one front, for admin (operations 2.4, 2.6, 2.9).
+// The counters of one front, for admin commands and metrics (operations 2.4, 2.6, 2.9).
 
 #include <algorithm>
 #include <cstddef>
@@ -12,13 +12,13 @@
 
 namespace quorate::replica {
 
-// Of one connection since crst, or of the whole front since srst.
+// The packet counts of one connection since `crst`, or of the whole front since `srst`.
 struct Traffic {
   std::uint64_t packets_received = 0;
   std::uint64_t packets_sent = 0;
 };
 
-// Of all requests since srst, in microseconds.
+// A summary of request latencies since the last reset, in microseconds.
 struct LatencySpan {
   std::uint64_t count = 0;
   std::uint64_t sum_us = 0;
@@ -33,7 +33,7 @@ struct LatencySpan {
   }
 };
 
-// What srst puts back (operations 2.2): latency and packets, and nothing else.
+// The only statistics that `srst` resets (operations 2.2).
 struct SinceReset {
   Traffic traffic;
   LatencySpan latency;
@@ -42,21 +42,21 @@ struct SinceReset {
 // The numbers that add up over the fronts of a server. Every member is a std::uint64_t, so that a new one is summed
 // without further code.
 struct FrontCounters {
-  std::uint64_t outstanding = 0;  // Writes under way.
-  std::uint64_t connections = 0;  // Open ones, those without a session included.
+  std::uint64_t outstanding = 0;  // Writes in flight.
+  std::uint64_t connections = 0;  // Open connections, including those without a session.
   std::uint64_t connections_opened = 0;
   std::uint64_t sessions_connected = 0;  // Created or resumed here.
-  std::uint64_t clients_vanished = 0;    // Their connection ended, and neither side had closed it.
+  std::uint64_t clients_vanished = 0;    // Connections that dropped without a closeSession or a close by the server.
   std::uint64_t resumes_asked = 0;       // Handshakes that named a session.
   std::uint64_t events_sent = 0;
-  std::uint64_t event_bytes = 0;  // Of events_sent.
+  std::uint64_t event_bytes = 0;  // The total size of the events sent.
   std::uint64_t bytes_received = 0;
   std::uint64_t bytes_sent = 0;
   std::uint64_t auth_failed = 0;
   std::uint64_t ensemble_names_accepted = 0;
   std::uint64_t ensemble_names_refused = 0;
   std::uint64_t ensemble_names_skipped = 0;    // The client or the server has no name.
-  std::uint64_t writes_refused = 0;            // With -1 or -7.
+  std::uint64_t writes_refused = 0;            // Writes answered with SystemError or OperationTimeout.
   std::uint64_t operations_throttled = 0;      // -127 (protocol 14.3)
   std::uint64_t late_requests_dropped = 0;     // Protocol 14.2.
   std::uint64_t slow_readers_closed = 0;       // S-203
@@ -66,33 +66,35 @@ struct FrontCounters {
   std::uint64_t connections_rate_limited = 0;  // Protocol 14.5.
   std::uint64_t requests_delayed_by_caps = 0;  // S-216
   std::uint64_t sessions_delayed_by_caps = 0;
-  std::uint64_t barriers_saved = 0;  // A sync or a linearizable read went with a write instead.
+  // Syncs and linearizable reads that needed no barrier, because they were attached to a write.
+  std::uint64_t barriers_saved = 0;
 };
 
-// All but `since_reset` is of the front's whole life: who takes rates of counters must never see them go back
+// Only `since_reset` is ever reset. Monitoring computes rates from the other counters, so they must never decrease
 // (operations 4.1).
 struct FrontStats : FrontCounters {
   SinceReset since_reset;
-  Histogram read_latency_us;   // From arrival to the reply's being queued: reads, pings, and the rest that is local.
-  Histogram write_latency_us;  // The same for what goes through the log.
-  std::uint64_t caps = 0;      // In force now. All fronts have the same ones.
-  std::uint64_t caps_ignored = 0;  // Malformed, or too many (S-215).
+  // The time from arrival until the reply is queued, for reads, pings and other local requests.
+  Histogram read_latency_us;
+  Histogram write_latency_us;      // The same time for requests that go through the log.
+  std::uint64_t caps = 0;          // The number of caps in force, which is the same on all fronts.
+  std::uint64_t caps_ignored = 0;  // Caps that are malformed or exceed the maximum number (S-215).
   std::int64_t reply_bytes_last = -1;
   std::int64_t reply_bytes_min = -1;
   std::int64_t reply_bytes_max = -1;
 
-  void add(const FrontStats& other);  // Of another front of the same server.
+  void add(const FrontStats& other);  // Merges in another front of the same server.
 };
 
 // One line of `cons`. Views are valid during the visit.
 struct ConnectionInfo {
   std::string_view ip;
   std::uint16_t port = 0;
-  std::uint64_t queued = 0;  // Requests under way.
+  std::uint64_t queued = 0;  // Requests in flight.
   Traffic traffic;
   bool wants_input = true;
   bool has_output = false;
-  SessionId session{};  // 0: no session yet; what follows is meaningless then.
+  SessionId session{};  // 0 if there is no session yet, in which case the fields below are meaningless.
   std::string_view last_operation = "NA";
   MonoTime opened{};
   std::int32_t timeout_ms = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
-// A getChanges on its way from a front to its shell, which has the journal, and back.
+// A getChanges request and its answer. The front passes the request to the I/O code that drives it, which has the
+// journal.
 
 #include <string>
 #include <vector>
@@ -18,10 +19,10 @@ struct HistoryRequest {
   };
 
   ConnectionRef connection{};
-  std::string body{};  // As received.
+  std::string body{};  // The request body as received.
   std::vector<Login> logins{};
 
-  // The result views `logins`.
+  // The result points into `logins`.
   [[nodiscard]] std::vector<tree::Identity> credentials() const {
     std::vector<tree::Identity> views;
     views.reserve(logins.size());

@@ -9,12 +9,13 @@
 namespace quorate::replica {
 
 enum class ReadLevel : std::uint8_t {
-  session,       // From this server's state: never older than anything the session has seen. As ZooKeeper.
-  linearizable,  // The newest committed state: a leader confirms first that this server has it.
-  lease,         // The same, and while the leader holds a lease it needs no round of its quorum for that.
+  // Reads see this server's state, which is never older than what the session has seen. This is ZooKeeper's behaviour.
+  session,
+  linearizable,  // Reads see the newest committed state, as confirmed by the leader.
+  lease,         // Like `linearizable`, but a leader that holds a lease skips the quorum round trip.
 };
 
-// "session", "linearizable" or "lease"; none for anything else.
+// Parses "session", "linearizable" or "lease". Returns nothing for any other text.
 [[nodiscard]] std::optional<ReadLevel> parse_read_level(std::string_view text);
 
 }  // namespace quorate::replica

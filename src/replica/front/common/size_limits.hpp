@@ -19,18 +19,19 @@ struct SizeLimits {
   std::size_t keeper_request_bytes_max = 64U << 20;
   // The paths of one session's ephemerals, which are all in memory at once when the session ends.
   std::size_t ephemeral_bytes_max = 64U << 20;
-  // The unsent output of all connections. Beyond it, an event disconnects a client that is far behind.
+  // The unsent output of all connections. Above it, a client with a large backlog is disconnected at its next watch
+  // event.
   std::size_t backlog_bytes_max = std::numeric_limits<std::size_t>::max();
 
-  // For a multiRead in ZooKeeper's form. A client that splits its batches ends with single reads, which get as much as
-  // they would outside a batch.
+  // Returns the reply limit for a multiRead in ZooKeeper's form. A client that keeps splitting its batches ends up with
+  // single reads, so those get the same limit as outside a batch.
   [[nodiscard]] std::size_t multi_read_limit(std::size_t operations) const {
     return operations == 1 ? list_bytes_max : multi_read_bytes_max;
   }
 };
 
-// The limits for each of `fronts` fronts of a server with `memory_bytes` of memory (0: unknown) whose jute.maxbuffer is
-// `frame_bytes_max`.
+// Returns the limits for one of a server's `fronts` fronts. `memory_bytes` is the server's memory, or 0 if unknown.
+// `frame_bytes_max` is jute.maxbuffer.
 [[nodiscard]] SizeLimits size_limits(std::uint64_t memory_bytes, std::size_t fronts, std::size_t frame_bytes_max);
 
 }  // namespace quorate::replica

@@ -24,7 +24,7 @@ std::string repeated_multi(std::size_t count, Opcode opcode, const std::string& 
   return bytes + Body().number(-1).flag(true).number(-1).bytes;
 }
 
-// Of the operations of a multi that has failed.
+// Returns the error code of each operation of a failed multi.
 std::vector<std::int32_t> errors_in(const Reply& reply) {
   EXPECT_EQ(reply.error, 0) << "after an error in the header, clients do not read the results";
   std::vector<std::int32_t> errors;

@@ -15,7 +15,8 @@ void BulkPacer::on_submitted(std::size_t bytes, MonoTime now) {
 
 void BulkPacer::on_answered(MonoTime now) {
   constexpr std::int64_t pause_factor = 4;
-  constexpr std::int64_t pause_us_max = 100'000;  // An election or a long link is no reason to wait any longer.
+  // A slow answer due to an election or a distant leader must not cause a long pause.
+  constexpr std::int64_t pause_us_max = 100'000;
   awaits_answer_ = false;
   pause_end_ = after_us(now, std::min(pause_factor * elapsed_us(burst_end_, now), pause_us_max));
 }

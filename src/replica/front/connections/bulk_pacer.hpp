@@ -22,7 +22,7 @@ class BulkPacer {
 
   // Counts a large write that is submitted. If awaits_answer() is true afterwards, it is the last one of its burst.
   void on_submitted(std::size_t bytes, MonoTime now);
-  // That last write has been answered, or its connection is gone.
+  // The last write of the burst has been answered, or its connection is gone.
   void on_answered(MonoTime now);
 
  private:

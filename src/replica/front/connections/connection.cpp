@@ -29,7 +29,7 @@ bool Credentials::has_scheme(std::string_view scheme) const {
 }
 
 void ByteQueue::tidy() {
-  ensure(begin_ <= bytes_.size(), "no more was taken than was there");
+  ensure(begin_ <= bytes_.size(), "the consumed bytes do not exceed the queued bytes");
   if (begin_ == bytes_.size()) {
     clear();
   } else if (begin_ >= moved_from_bytes && begin_ >= bytes_.size() / 2) {
@@ -56,7 +56,7 @@ void OutputQueue::end_reply() {
 }
 
 void OutputQueue::consume(std::size_t count) {
-  ensure(count <= view().size(), "no more leaves than was shown");
+  ensure(count <= view().size(), "only bytes of view() are consumed");
   if (older_.empty()) {
     newest_.consume(count);
     newest_.tidy();

@@ -27,11 +27,11 @@
 
 namespace quorate::replica {
 
-// A connection's (scheme, id) pairs: they grow and never shrink; duplicates collapse (protocol 6.5).
+// A connection's (scheme, id) pairs. They are never removed, and duplicates are stored once (protocol 6.5).
 class Credentials {
  public:
   Credentials() = default;
-  // The views are into the own strings, so a copy makes its own.
+  // The views point into this object's strings, so a copy must rebuild them.
   Credentials(const Credentials& other) : owned_(other.owned_) { view_again(); }
   Credentials& operator=(Credentials other) noexcept {
     owned_.swap(other.owned_);
@@ -39,7 +39,7 @@ class Credentials {
     return *this;
   }
 
-  // False if it was there already.
+  // Returns false if the pair was already present.
   bool add(std::string_view scheme, std::string_view id);
   [[nodiscard]] tree::CredentialsView view() const { return views_; }
   [[nodiscard]] bool has_scheme(std::string_view scheme) const;
@@ -61,16 +61,16 @@ class ByteQueue {
   [[nodiscard]] ByteView view() const { return ByteView(bytes_).substr(begin_); }
   [[nodiscard]] std::size_t size() const { return bytes_.size() - begin_; }
   [[nodiscard]] bool empty() const { return begin_ == bytes_.size(); }
-  // Removes from the front. What is left stays where it is until tidy().
+  // Removes bytes from the front. The remaining bytes keep their address until tidy().
   void consume(std::size_t count) { begin_ += count; }
-  // Takes back the space in front; views become invalid. Large buffers of quiet connections are given up.
+  // Reclaims the consumed space, which invalidates views. Frees a large buffer if the queue is empty.
   void tidy();
   void clear();
-  // Empties it and gives the memory back. Assigning an empty string would not: it may keep what it had.
+  // Empties the queue and frees its memory, which assigning an empty string might not do.
   void release();
-  // The same, of an empty one whose memory is worth it; how much it gave.
+  // Calls release() if the queue is empty and its buffer is not tiny. Returns the number of bytes freed.
   std::size_t give_up();
-  // For encoders, which append.
+  // The underlying string, to which encoders append.
   std::string& bytes() { return bytes_; }
 
  private:
@@ -82,18 +82,18 @@ class ByteQueue {
   std::size_t begin_ = 0;
 };
 
-// What waits to be sent: whole replies and events, in pieces, so that a long queue is never moved as it grows.
+// The unsent replies and events. They are stored in chunks, so that a long queue is not copied as it grows.
 class OutputQueue {
  public:
-  // For encoders, which append.
+  // The newest chunk, to which encoders append.
   std::string& bytes() { return newest_.bytes(); }
-  // Between replies: what follows a large piece begins another one.
+  // Call between replies. Starts a new chunk if the current one is large.
   void end_reply();
-  // The oldest piece.
+  // The oldest chunk.
   [[nodiscard]] ByteView view() const { return older_.empty() ? newest_.view() : older_[0].view(); }
   [[nodiscard]] std::size_t size() const { return older_bytes_ + newest_.size(); }
   [[nodiscard]] bool empty() const { return size() == 0; }
-  void consume(std::size_t count);  // Of view().
+  void consume(std::size_t count);  // Removes the first `count` bytes of view().
   void release();
   std::size_t give_up() { return older_.empty() ? newest_.give_up() : 0; }
 
@@ -107,22 +107,22 @@ class OutputQueue {
 struct Unanswered {
   MonoTime received{};
   std::int32_t xid = 0;
-  std::uint32_t bytes = 0;             // Of its body, its credentials and the reads that go with it.
+  std::uint32_t bytes = 0;             // The size of its body, its credentials and its attached reads.
   std::uint32_t large_bytes = 0;       // Counted against largeRequestMaxBytes (protocol 14.4); 0 unless it is large.
   std::uint32_t multi_operations = 0;  // 0 unless it is a multi.
-  std::uint32_t ephemeral_bytes = 0;   // Of the paths of the ephemerals that it creates.
-  std::uint32_t reply_bytes = 0;       // The likely size of the replies to the reads that go with it.
-  bool is_refused = false;             // Of a read: it is the first of those before a refused write.
+  std::uint32_t ephemeral_bytes = 0;   // The total path length of the ephemerals that it creates.
+  std::uint32_t reply_bytes = 0;       // The expected size of the replies to its attached reads.
+  bool is_refused = false;             // Set on a refused write, and on the first read attached to it.
   Refusal refusal = Refusal::busy;
   bool is_reconfig = false;
   bool is_read = false;
-  bool needs_barrier = false;  // Of the first read before a write: without that write, they need a barrier.
+  bool needs_barrier = false;  // Set on the first attached read if the reads would need a barrier without their write.
 };
 
-// The reads that went with a write that was refused.
+// The reads that were attached to a refused write.
 struct RefusedReads {
   std::string frames;
-  std::uint64_t arrived_by = 0;  // An input offset at or behind their beginning.
+  std::uint64_t arrived_by = 0;  // An input offset at or after the start of these reads.
 };
 
 enum class Phase : std::uint8_t {
@@ -140,7 +140,7 @@ struct WatchesBeingSet {
   std::string body;
   wire::DecodeScratch scratch;
   wire::Request request;
-  std::size_t done = 0;  // Paths, in the order of the lists.
+  std::size_t done = 0;  // The number of paths processed, across all of the request's lists.
 };
 
 class SlicedListing;
@@ -153,18 +153,19 @@ struct ConnectionDeadline {
 // Each nested struct belongs to the part of the front that its comment names. An input offset counts bytes from the
 // start of the connection.
 struct Connection {
-  struct Queued {  // ConnectionTable: the queues in which the connection stands.
+  struct Queued {  // ConnectionTable: the queues that hold the connection.
     bool is_ready = false;
     bool has_action = false;
     bool has_events = false;
     bool is_touched = false;
-    MonoTime touched{};  // When the session last showed a sign of life.
+    MonoTime touched{};  // When the session was last active.
   };
   struct Flow {                // FlowControl
     bool is_paused = false;    // It waits for writes in flight to be answered.
     bool awaits_room = false;  // It waits for other clients to read their replies.
-    bool has_waited = false;   // It has waited for room, and may submit writes for one slice.
-    bool is_reading = true;    // The value of wants_input() that the shell was last told.
+    // It has already waited for other clients' output to drain, so it may submit one slice of writes.
+    bool has_waited = false;
+    bool is_reading = true;  // The value of wants_input() that the shell was last told.
     bool is_listed_unread = false;
     std::size_t counted_input = 0;  // Its share of the front's totals.
     std::size_t counted_output = 0;
@@ -173,20 +174,21 @@ struct Connection {
   };
   struct Share {                 // WriteWindow and LoopShares
     std::uint64_t tag = 0;       // The cost of its writes, in virtual time.
-    MonoTime ordinary_from{};    // Until then its writes hold back nobody's expensive work.
+    MonoTime ordinary_from{};    // Until then, its writes do not delay other connections' expensive work.
     bool awaits_window = false;  // Its first request is a write that waits for its turn.
     bool is_costly = false;      // Its last slice of requests was expensive.
     bool is_in_line = false;
   };
   struct Closing {  // ConnectionCloser
     CloseReason reason = CloseReason::none;
-    std::int32_t refused_length = 0;  // Of the frame that was too large.
+    std::int32_t refused_length = 0;  // The length of the frame that was too large.
   };
-  struct Sending {                      // ReplyWriter
-    MonoTime progressed{};              // When the client last took output, or there was none.
-    MonoTime behind_since{};            // When the output was last empty.
-    std::uint64_t sent_since = 0;       // Bytes sent since then.
-    std::size_t large_reply_bytes = 0;  // The largest reply that was allowed to exceed the output limit since then.
+  struct Sending {                 // ReplyWriter
+    MonoTime progressed{};         // When the client last read some output, or had none pending.
+    MonoTime behind_since{};       // When the output was last empty.
+    std::uint64_t sent_since = 0;  // The bytes sent since `behind_since`.
+    // The largest reply since `behind_since` that was allowed to exceed the output limit.
+    std::size_t large_reply_bytes = 0;
   };
   struct Arrival {
     std::uint64_t end = 0;  // An input offset.
@@ -204,18 +206,18 @@ struct Connection {
     SessionId id{};
     std::uint32_t generation = 0;
     std::int32_t timeout_ms = 0;
-    bool with_read_only_flag = true;  // The form of the ConnectResponse.
+    bool with_read_only_flag = true;  // The ConnectResponse includes the readOnly flag.
     bool is_read_only = false;        // The session is local to this server (protocol 8.7).
-    std::string request;              // The create or resume in flight.
+    std::string request;              // The encoded create or resume request that is in flight.
   };
   struct Auth {  // Authenticator
     Credentials credentials;
     std::size_t credentials_bytes = 0;  // Their size in each log entry.
     bool is_authenticated = true;       // False while it lacks an enforced scheme (protocol 2.5 step 4).
     bool awaits_login = false;          // Its login is delayed; only pings are answered meanwhile.
-    bool awaits_sasl = false;           // The shell has a token of it; nothing is answered meanwhile.
+    bool awaits_sasl = false;           // Its SASL token is being verified; nothing is answered meanwhile.
     std::uint32_t sasl_requests = 0;
-    std::int32_t sasl_xid = 0;              // Of the newest SASL request.
+    std::int32_t sasl_xid = 0;              // The xid of the newest SASL request.
     std::optional<MonoTime> sasl_deadline;  // Set during an exchange.
   };
   struct Barrier {  // ReadBarriers
@@ -223,40 +225,42 @@ struct Connection {
     bool is_waiting = false;
     MonoTime waiting_since{};
     std::uint64_t covered_until = 0;        // A passed barrier covers requests that begin before this input offset.
-    std::uint64_t requested_until = 0;      // The same for the barrier that it waits for.
+    std::uint64_t requested_until = 0;      // The value of `covered_until` once the pending barrier passes.
     std::optional<MonoTime> refused_since;  // Since when all its writes have been refused for lack of disk space.
   };
   struct Writes {  // WriteSubmitter appends, ReplyDelivery removes.
     Ring<Unanswered> unanswered;
-    std::uint64_t first_ordinal = 0;          // Of unanswered[0].
-    std::size_t ephemeral_bytes = 0;          // The sum over `unanswered`.
-    std::size_t reply_bytes = 0;              // The sum over `unanswered`.
-    std::size_t reads_attached = 0;           // Frames behind the first that were submitted with it.
-    bool attaches_reads = true;               // False while those frames may be capped (RequestCaps).
-    std::size_t value_bytes_max = 0;          // No unanswered write has a longer value.
+    std::uint64_t first_ordinal = 0;  // The sequence number of unanswered[0].
+    std::size_t ephemeral_bytes = 0;  // The sum over `unanswered`.
+    std::size_t reply_bytes = 0;      // The sum over `unanswered`.
+    // How many further frames were submitted together with the first frame of the input.
+    std::size_t reads_attached = 0;
+    bool attaches_reads = true;       // False while a cap may apply to the frames that would be attached (RequestCaps).
+    std::size_t value_bytes_max = 0;  // No unanswered write has a longer value.
     std::uint64_t value_bytes_end = 0;        // The ordinal after the newest write with a long value.
-    std::vector<RefusedReads> refused_reads;  // In order.
+    std::vector<RefusedReads> refused_reads;  // In request order.
   };
-  struct Reads {                          // ReadExecutor
-    bool has_discovered_keeper = false;   // The client has read which of Keeper's extensions it may use (KE-402).
-    bool has_discovered_quorate = false;  // The same for Quorate's own, which allows it checkStat (U-203).
+  struct Reads {                         // ReadExecutor
+    bool has_discovered_keeper = false;  // The client has read which of Keeper's extensions it may use (KE-402).
+    // The client has listed Quorate's own extensions, and so may use checkStat (U-203).
+    bool has_discovered_quorate = false;
     std::unique_ptr<WatchesBeingSet> watches_being_set;
     std::shared_ptr<SlicedListing> listing;
 
-    // Whether the first request has begun, and takes further slices.
+    // Whether the first request is partly executed, and needs further slices.
     [[nodiscard]] bool is_sliced() const { return watches_being_set || listing; }
   };
   struct History {            // HistoryReads
-    bool is_waiting = false;  // The shell has its first request; only pings are answered meanwhile.
+    bool is_waiting = false;  // Its getChanges is being processed; only pings are answered meanwhile.
     std::unique_ptr<HistoryAnswer> answer;
   };
   struct SampledRequest {
-    std::uint64_t number = 0;  // Of its sample.
+    std::uint64_t number = 0;  // The number of the request's sample in TrafficSample.
     std::int32_t xid = 0;
   };
   struct Sampled {  // TrafficSample
     Ring<SampledRequest> unanswered;
-    std::uint64_t handshake = 0;  // The number of its sample; 0: it has none.
+    std::uint64_t handshake = 0;  // The number of the handshake's sample, or 0 if it was not sampled.
   };
   struct Stats {  // For `cons`.
     Traffic traffic;
@@ -288,7 +292,7 @@ struct Connection {
   std::uint16_t port = 0;
   std::string ip;
   MonoTime opened{};
-  Zxid last_zxid{};                     // The newest that the client was told. It never goes back (I-201).
+  Zxid last_zxid{};                     // The newest zxid sent to the client. It never decreases (I-201).
   std::unique_ptr<WideXids> wide_xids;  // Null unless its handshake asked for 64-bit xids.
   ByteQueue input;                      // Always in ZooKeeper's framing.
   OutputQueue output;

@@ -28,14 +28,15 @@ class ConnectionCloser {
   // The socket is gone, whether or not close() was called.
   void on_socket_closed(Connection& connection);
 
-  // Appends what closed connections have left to submit.
+  // Submits the final commands of closed connections: a pending closeSession, or the withdrawal of their writes.
   void submit_farewells();
   // False if the submission must be dropped, because its connection has closed since.
   [[nodiscard]] bool is_wanted(const Submission& submission) const;
-  // Frees the inputs that were kept for the submissions, which must have been cleared.
+  // Frees the input buffers that were kept because submissions pointed into them. The submissions must have been
+  // cleared.
   void free_inputs();
 
-  // The open connections of `sessions`, which is ascending, followed by those that have ended recently.
+  // Returns the open connections of `sessions`, followed by their recently closed ones. `sessions` must be sorted.
   [[nodiscard]] std::vector<SessionClient> clients_of(std::span<const SessionId> sessions) const;
 
  private:
@@ -49,7 +50,7 @@ class ConnectionCloser {
   FlowControl& flow_;
   std::vector<Submission>& submissions_;
   std::vector<Submission> farewells_;
-  std::vector<std::uint32_t> kept_inputs_;  // Slots.
+  std::vector<std::uint32_t> kept_inputs_;  // The slots whose input free_inputs() has to free.
   Disconnects disconnects_;
 };
 

@@ -5,7 +5,7 @@
 
 namespace quorate::replica {
 
-// What `cons` and the console show of an open connection. The result refers to the connection's text.
+// Returns the details that `cons` and the console show for an open connection. The result points into the connection.
 [[nodiscard]] inline ConnectionInfo info_of(const Connection& connection, bool wants_input) {
   const Connection::Stats& counted = connection.stats;
   return {.ip = connection.ip,

@@ -12,7 +12,8 @@ Connection& ConnectionTable::open() {
     ref = {.slot = free_.back(), .life = slots_[free_.back()]->self.life + 1};
     free_.pop_back();
   }
-  slots_[ref.slot] = std::make_unique<Connection>();  // A new object keeps none of its predecessor's memory.
+  // A fresh object, so that the previous connection's buffers are freed.
+  slots_[ref.slot] = std::make_unique<Connection>();
   Connection& connection = *slots_[ref.slot];
   connection.self = ref;
   connection.phase = Phase::handshake;
@@ -95,7 +96,8 @@ void ConnectionTable::take_actions(std::vector<ConnectionAction>& into, std::siz
 
 void ConnectionTable::touch(Connection& connection) {
   connection.queued.touched = clock_.now();
-  if (!connection.queued.is_touched && !connection.session.is_read_only) {  // No leader knows a read-only session.
+  // Read-only sessions are not reported to the leader.
+  if (!connection.queued.is_touched && !connection.session.is_read_only) {
     connection.queued.is_touched = true;
     touched_.push_back(connection.self.slot);
   }

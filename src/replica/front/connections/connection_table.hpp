@@ -14,7 +14,7 @@
 namespace quorate::replica {
 
 // Owns the connections of one front, and decides when a slot may be used again. It also keeps queues of them:
-// those with requests to serve, those that the shell has to look at, and those whose session showed a sign of life.
+// those with requests to serve, those that the shell has to look at, and those whose session was active.
 //
 // Watch events address a connection by its slot alone. So a slot is reused only after the watches of its last
 // connection were dropped and the mailbox was drained after that; a client never gets its predecessor's event.
@@ -37,7 +37,7 @@ class ConnectionTable {
     Connection* connection = ref.slot < slots_.size() ? slots_[ref.slot].get() : nullptr;
     return connection != nullptr && connection->self == ref && connection->is_open() ? connection : nullptr;
   }
-  // Indexed by slot. It includes dead and free ones.
+  // All connections by slot, including dead and free ones.
   [[nodiscard]] const std::vector<std::unique_ptr<Connection>>& slots() const { return slots_; }
 
   void bind_session(const Connection& connection) { holders_[connection.session.id] = connection.self.slot; }
@@ -68,36 +68,40 @@ class ConnectionTable {
       actions_.push_back(connection.self.slot);
     }
   }
-  // The same for a connection that has only got a watch event, which may wait for a later call.
+  // Like notify_shell(), for a connection whose only new output is a watch event. Its report may be postponed.
   void notify_shell_of_event(Connection& connection) {
     if (!connection.queued.has_events) {
       connection.queued.has_events = true;
       with_events_.push_back(connection.self.slot);
     }
   }
-  // Reports all connections of the first kind, and the `event_sends_max` of the second that have waited longest.
+  // Reports all connections passed to notify_shell(), and the `event_sends_max` oldest ones passed to
+  // notify_shell_of_event().
   void take_actions(std::vector<ConnectionAction>& into, std::size_t event_sends_max);
   [[nodiscard]] bool has_waiting_events() const { return !with_events_.empty(); }
 
-  // Records a sign of life of the connection's session.
+  // Records activity of the connection's session.
   void touch(Connection& connection);
-  // The same, unless the client has half-closed the connection: what remains to be done for it keeps no session alive.
+  // Like touch(), unless the client has half-closed the connection. Its remaining requests must not keep the session
+  // alive.
   void keep_alive(Connection& connection) {
     if (!connection.receiving.is_half_closed) {
       touch(connection);
     }
   }
-  // Replaces `into` with the touches since the last report, or with none if that is less than `interval_ms` ago.
+  // Replaces `into` with the sessions that were active since the last report. Leaves it empty if that report is less
+  // than `interval_ms` old.
   void take_touches(std::vector<SessionTouch>& into, std::int64_t interval_ms);
 
  private:
   const FrontClock& clock_;
   std::vector<std::unique_ptr<Connection>> slots_;
-  std::vector<std::uint32_t> dead_;       // They may still have watches.
-  std::vector<std::uint32_t> unwatched_;  // Events for them may still be in the mailbox.
+  std::vector<std::uint32_t> dead_;       // Slots of closed connections that may still have watches.
+  std::vector<std::uint32_t> unwatched_;  // Slots without watches, whose events may still be in the mailbox.
   std::vector<std::uint32_t> free_;
-  std::unordered_map<SessionId, std::uint32_t> holders_;  // Never iterated, so its order decides nothing.
-  // A slot can be reused while it stands in one of these queues. The flags in Connection::Queued tell.
+  std::unordered_map<SessionId, std::uint32_t> holders_;  // Never iterated, so its order cannot affect determinism.
+  // A slot can be reused while it is in one of these queues. The flags in Connection::Queued identify such stale
+  // elements.
   Ring<std::uint32_t> ready_;
   std::vector<std::uint32_t> actions_;
   Ring<std::uint32_t> with_events_;

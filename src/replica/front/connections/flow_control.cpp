@@ -7,7 +7,7 @@ namespace quorate::replica {
 bool FlowControl::admit_request(Connection& connection) {
   if (output_bytes_ > config_.queued_bytes_max) [[unlikely]] {
     if (!connection.output.empty()) {
-      return false;  // Sending some of its output makes it ready again.
+      return false;  // The connection becomes ready again when some of its output is sent.
     }
     if (must_await_room(connection)) {
       await_room(connection);
@@ -125,14 +125,15 @@ bool FlowControl::wants_input(const Connection& connection) const {
          !connection.flow.is_paused && !is_over_outstanding_limit(connection) && has_room_for_input(connection);
 }
 
-// The connection's own output does not count: a client that sends everything before it reads must not deadlock, and its
-// pings must be seen (protocol 8.2). There is always room to complete one request, or none could be served.
+// The connection's own output is ignored here, because a client that sends everything before it reads must not
+// deadlock, and its pings must be seen (protocol 8.2). One complete request always fits, since none could be served
+// otherwise.
 bool FlowControl::has_room_for_input(const Connection& connection) const {
   const std::size_t size = connection.input.size();
   const std::size_t frame_bytes =
       std::max(config_.frame_bytes_max, connection.flow.large_read_bytes) + sizeof(std::int32_t);
   if (is_crowded()) {
-    // More than the longest frame is malformed, which is detected in its turn without further input.
+    // A frame beyond the maximum length is malformed, and no further input is needed to detect that.
     return size < frame_bytes && !has_whole_frame(connection.input.view(), config_);
   }
   return size < std::max(std::min(config_.pipeline_bytes_max, config_.queued_bytes_max / 4), frame_bytes);
@@ -161,9 +162,10 @@ void FlowControl::tick() {
   });
   for (const std::uint32_t slot : unread_) {
     Connection& connection = *table_.slots()[slot];
-    update_reading(connection);  // Others may have made room.
-    // A client can wait for longer than its session's timeout (protocol 8.2, 14.6). If its own unread replies are the
-    // reason, it has to send something to stay alive (Front::heard()).
+    update_reading(connection);  // Other connections may have freed buffer space.
+    // The server may stop reading for longer than the session timeout, so it keeps the session alive (protocol 8.2,
+    // 14.6). But if the client's own unread replies are the cause, the client must send something to stay alive
+    // (Front::heard()).
     const bool is_own_fault =
         connection.output.size() > config_.outgoing_bytes_pause || (!connection.output.empty() && is_crowded());
     if (!connection.flow.is_reading && !connection.receiving.is_closed && !is_own_fault) {

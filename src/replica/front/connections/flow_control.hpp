@@ -76,7 +76,8 @@ class FlowControl {
   // Whether the shell should read from the socket. update_reading() notifies the shell if that has changed.
   [[nodiscard]] bool wants_input(const Connection& connection) const;
   void update_reading(Connection& connection);
-  // Once a second: keeps alive the sessions that are not read from, and retries those that wait for room.
+  // Call once a second. Keeps alive the sessions whose sockets are not being read, and retries the connections that
+  // wait for buffer space.
   void tick();
   // Once a second: frees the empty buffers of some idle connections, and returns their size in bytes.
   std::size_t free_idle_buffers();
@@ -97,13 +98,13 @@ class FlowControl {
   std::size_t input_bytes_ = 0;
   std::size_t output_bytes_ = 0;
   std::size_t peak_bytes_ = 0;
-  std::size_t write_bytes_ = 0;      // Of the writes in flight, with their credentials.
-  std::size_t large_bytes_ = 0;      // Of the large ones among them.
+  std::size_t write_bytes_ = 0;      // The size of the writes in flight, including credentials.
+  std::size_t large_bytes_ = 0;      // The size of the large writes in flight.
   std::size_t oversized_bytes_ = 0;  // Reserved by admit_oversized().
-  bool is_write_waiting_ = false;    // One did not fit, and smaller ones must not starve it.
+  bool is_write_waiting_ = false;    // A write did not fit, so smaller ones wait too and cannot starve it.
   std::vector<std::uint32_t> paused_;
   std::vector<std::uint32_t> awaiting_room_;
-  std::size_t output_bytes_at_wait_ = 0;  // When the newest of those began to wait.
+  std::size_t output_bytes_at_wait_ = 0;  // `output_bytes_` when `awaiting_room_` last grew.
   std::vector<std::uint32_t> unread_;     // Connections that are not read from, or were not at the last tick.
   std::size_t idle_checks_ = 0;
 };

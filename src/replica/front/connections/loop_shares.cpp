@@ -12,9 +12,10 @@ namespace {
 constexpr std::size_t costly_slice_bytes = 64U << 10;
 constexpr std::size_t costly_bytes_a_round = 256U << 10;
 constexpr std::size_t handshakes_a_round = 64;
-constexpr std::size_t new_sessions_a_round_min = 4;  // Also during a storm of resuming sessions.
+constexpr std::size_t new_sessions_a_round_min = 4;  // Guaranteed even during a storm of resuming sessions.
 constexpr std::int64_t hold_us_max = 4000;
-constexpr std::int64_t ordinary_after_ms = 1000;  // Since a connection's last expensive slice.
+// A connection counts as ordinary this long after its last expensive slice.
+constexpr std::int64_t ordinary_after_ms = 1000;
 
 }  // namespace
 
@@ -48,7 +49,7 @@ bool LoopShares::put_in_line(Connection& connection) {
     const std::optional<ByteView> frame = next_frame(input, config_);
     const std::optional<wire::ConnectRequest> wanted = frame ? wire::decode_connect(*frame) : std::nullopt;
     if (!wanted) {
-      return false;  // A four-letter word, an error, or only a part.
+      return false;  // The input is a four-letter word, malformed, or incomplete.
     }
     line = wanted->session == SessionId{} ? new_sessions : resuming;
   }
@@ -68,7 +69,7 @@ bool LoopShares::has_budget(std::size_t line) const {
 
 Connection* LoopShares::next() {
   if (writer_ && !held_since_ && spent_[costly] == 0) {
-    update_hold();  // The write may have come in this round.
+    update_hold();  // An ordinary write may have arrived during this round.
   }
   for (std::size_t line = 0; line < lines; ++line) {
     while (!lines_[line].empty() && has_budget(line)) {
@@ -82,7 +83,8 @@ Connection* LoopShares::next() {
   return nullptr;
 }
 
-// A slice without work, such as one that found the output full, says nothing about the next one.
+// A slice that did no work, for example because the output was full, does not change whether the connection counts as
+// expensive.
 void LoopShares::charge(Connection& connection, std::size_t cost_bytes) {
   if (cost_bytes > 0) {
     connection.share.is_costly = cost_bytes >= costly_slice_bytes;

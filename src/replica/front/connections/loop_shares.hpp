@@ -11,8 +11,9 @@
 
 namespace quorate::replica {
 
-// Shares the time of a client loop (S-211). Ordinary requests are served as they come. Connections whose work is
-// expensive, or comes in storms, wait in line behind them, and each round of the loop serves only some from each line.
+// Shares the time of a client loop fairly (S-211). Ordinary requests are served at once. Handshakes, which come in
+// storms, and connections with expensive work wait in queues (lines). Each round of the loop serves only a few from
+// each queue.
 //
 // A write needs several rounds and several threads, and would wait for expensive work each time. So the expensive work
 // is held back while a write of an ordinary connection is in flight, but only briefly and for at most half of the time.
@@ -21,19 +22,20 @@ class LoopShares {
   LoopShares(const FrontConfig& config, const FrontClock& clock, ConnectionTable& table)
       : config_(config), clock_(clock), table_(table) {}
 
-  // Puts a ready connection in its line and returns true, unless it is to be served at once.
+  // Queues a handshake or an expensive connection, and returns true. Returns false if the connection should be served
+  // at once.
   [[nodiscard]] bool defer(Connection& connection) {
     return (connection.share.is_costly || connection.phase == Phase::handshake) && put_in_line(connection);
   }
-  // Renews the budget of every line.
+  // Resets the budget of every queue.
   void begin_round();
   // Removes and returns the next connection that this round has a budget for, or null.
   [[nodiscard]] Connection* next();
-  // Records that a slice of the connection's requests cost so many bytes of replies, or their worth in work.
+  // Records the cost of a slice of the connection's requests, in reply bytes or the equivalent work.
   void charge(Connection& connection, std::size_t cost_bytes);
   // Whether the next round has a connection to serve.
   [[nodiscard]] bool has_waiting() const;
-  // When expensive work that is held back goes on, or `latest` if that is earlier.
+  // Returns when the delayed expensive work resumes, or `latest` if that is earlier.
   [[nodiscard]] MonoTime hold_end(MonoTime latest) const;
 
  private:
@@ -47,8 +49,9 @@ class LoopShares {
   const FrontClock& clock_;
   ConnectionTable& table_;
   std::array<Ring<ConnectionRef>, lines> lines_;
-  std::array<std::size_t, lines> spent_{};  // Handshakes, or bytes for the costly ones.
-  std::optional<ConnectionRef> writer_;     // The ordinary connection that has written last.
+  // The budget used in this round: bytes for `costly`, and handshakes for the other queues.
+  std::array<std::size_t, lines> spent_{};
+  std::optional<ConnectionRef> writer_;  // The ordinary connection that has written last.
   std::optional<MonoTime> held_since_;
   MonoTime next_hold_{};
 };

@@ -10,8 +10,8 @@ namespace quorate::replica {
 namespace {
 
 // How long a client may read nothing while the total output exceeds its limit.
-constexpr std::int64_t reader_grace_us = 5'000'000;     // If more output arrives for it.
-constexpr std::int64_t reader_timeout_us = 10'000'000;  // In any case.
+constexpr std::int64_t reader_grace_us = 5'000'000;     // Applies when more output is queued for the client.
+constexpr std::int64_t reader_timeout_us = 10'000'000;  // Applies even without new output.
 
 }  // namespace
 
@@ -78,7 +78,8 @@ void ReplyWriter::queue(Connection& connection, std::size_t before) {
   if (backlog == 0) {
     sending = {.progressed = clock_.now(), .behind_since = clock_.now()};
   }
-  // Only the earlier output counts, and one large reply in it is excused, as are events queued behind that reply.
+  // The limit applies to the backlog before this output. It is raised by the size of one large reply, so that events
+  // queued behind that reply do not close the connection.
   if (backlog > config_.outgoing_bytes_max + sending.large_reply_bytes ||
       (backlog > config_.outgoing_bytes_pause && flow_.output_bytes() > config_.queued_bytes_max &&
        is_stalled(connection, reader_grace_us))) {
@@ -103,13 +104,13 @@ void ReplyWriter::close_slow_readers() {
   const auto exceeds_limit = [this](std::size_t times) {
     return flow_.output_bytes() / times > config_.queued_bytes_max;
   };
-  // One unread reply for each of thousands of clients fills the memory too.
+  // Even small backlogs count, because one unread reply for each of thousands of clients also fills the memory.
   for (std::size_t slot = 0; slot < slots.size() && exceeds_limit(1); ++slot) {
     if (slots[slot]->is_serving() && !slots[slot]->output.empty() && is_stalled(*slots[slot], reader_timeout_us)) {
       cut_off(*slots[slot]);
     }
   }
-  // At twice the limit FlowControl holds back everyone's writes, so slow readers go too, the largest backlog first.
+  // At twice the limit, FlowControl delays all writes. Slow readers are then disconnected too, largest backlog first.
   std::vector<std::pair<std::size_t, std::size_t>> slow;
   for (std::size_t slot = 0; slot < slots.size() && exceeds_limit(2); ++slot) {
     if (slots[slot]->is_serving() && !slots[slot]->output.empty() && is_slow(*slots[slot])) {

@@ -31,7 +31,8 @@ class ReplyWriter {
   void send_header(Connection& connection, const wire::ReplyHeader& header);
   // Drops the event unless the connection is serving.
   void send_event(Connection& connection, Zxid zxid, ByteView event);
-  // For callers that append to the output themselves, which had `before` bytes. finish_part() counts no reply.
+  // Call one of these after appending to the output directly. `before` is its previous size. finish_part() is for an
+  // unfinished reply, and counts no packet.
   void finish_reply(Connection& connection, std::size_t before);
   void finish_part(Connection& connection, std::size_t before);
 
@@ -40,7 +41,7 @@ class ReplyWriter {
   // Once a second: while the total output exceeds its limit, disconnects stalled readers, then slow ones.
   void close_slow_readers();
 
-  // It is kept here because all parts that add to it have this one.
+  // The sample lives here because every part that adds to it already has the ReplyWriter.
   [[nodiscard]] TrafficSample& sample() { return sample_; }
 
  private:

@@ -13,7 +13,7 @@ std::uint32_t SamplingGap::pick(Prng& prng) {
   const std::uint32_t weight = gap_;
   counted_ += weight;
   ++picked_;
-  // Once a second's share is used up, the gap doubles with each further quarter of it.
+  // After `picks_a_second_` samples, the gap doubles with every further quarter of that number.
   if (picked_ > picks_a_second_ && picked_ % std::max(picks_a_second_ / 4, 1U) == 0) {
     mean_gap_ = std::min(2 * mean_gap_, mean_gap_max);
   }
@@ -26,7 +26,7 @@ void SamplingGap::adapt(std::uint64_t period_ms, Prng& prng) {
   mean_gap_ = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(a_second / picks_a_second_, 1, mean_gap_max));
   picked_ = 0;
   counted_ = 0;
-  draw(prng);  // The rest of a burst's gap must not be charged to whichever event comes next.
+  draw(prng);  // Draw again, so that the next event does not get the large weight left over from a burst.
 }
 
 // A fixed gap would always hit the same request of a client that repeats a sequence.

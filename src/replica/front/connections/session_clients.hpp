@@ -19,15 +19,16 @@ struct Connection;
 // The connection that a session has to a front, or the last one that it had.
 struct SessionClient {
   SessionId session{};
-  std::uint32_t generation = 0;  // Of several connections of a session, the one with the highest is the latest.
+  std::uint32_t generation = 0;  // A session's latest connection has the highest generation.
   ClientNames names = {};
   std::uint16_t port = 0;
   MonoTime opened{};
-  MonoTime heard{};  // Its latest request or ping.
+  MonoTime heard{};  // The time of the latest request or ping.
   std::uint64_t requests = 0;
-  tree::WatcherId watcher{};  // Valid while it is open.
+  tree::WatcherId watcher{};  // Valid only while the connection is open.
   std::optional<MonoTime> closed = {};
-  CloseReason reason = CloseReason::none;  // Why the server closed it; none if the client or the network did.
+  // Why the server closed the connection; `none` if the client or the network did.
+  CloseReason reason = CloseReason::none;
 };
 
 [[nodiscard]] SessionClient client_of(const Connection& connection);
@@ -39,7 +40,7 @@ class Disconnects {
   static constexpr std::size_t records_max = 2048;
 
   void record(const Connection& connection, CloseReason reason, MonoTime now);
-  // Appends the latest record of each of `sessions`, which is ascending.
+  // Appends the latest record of each of `sessions`, which must be sorted.
   void find(std::span<const SessionId> sessions, std::vector<SessionClient>& into) const;
 
  private:

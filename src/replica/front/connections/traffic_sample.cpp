@@ -18,7 +18,8 @@ std::string_view sampled_path(wire::Reader& reader) {
   return path.starts_with('/') && path != wire::extensions_path ? path.substr(0, TrafficSample::path_bytes_max) : "";
 }
 
-// Fills in the kind, operation and path. False unless it is a read or write of znodes. `reader` stands behind the xid.
+// Fills in the kind, operation and path. Returns false unless the request reads or writes znodes. `reader` must be
+// positioned after the xid.
 bool describe_request(wire::Reader& reader, TrafficEvent& event) {
   const wire::OpcodeInfo* info = wire::find_opcode(reader.read_int(), wire::Dialect::keeper);
   if (info == nullptr || info->opcode == wire::Opcode::close_session ||
@@ -44,7 +45,7 @@ void TrafficSample::take_request(Connection& connection, ByteView frame, std::si
                      .request_bytes = static_cast<std::uint32_t>(frame.size())};
   wire::Reader reader(frame);
   const std::int32_t xid = reader.read_int();
-  // The first frame is a handshake, which a read-only server has answered at once.
+  // Skip the connection's first frame. It is the handshake, which gets here if a read-only server answers it at once.
   if (connection.receiving.consumed == 0 || !describe_request(reader, event)) {
     return;
   }
@@ -81,7 +82,8 @@ void TrafficSample::take_reply(Connection& connection, ByteView frame, MonoTime 
     return;
   }
   TrafficEvent event{.at = now, .weight = gap.pick(prng_), .reply_bytes = bytes, .operation = "other"};
-  // A request that is answered locally is still the first of the input. One that went through the log has left it.
+  // A request that is answered locally is still at the start of the input. One that went through the log has been
+  // consumed.
   wire::Reader input(connection.input.view());
   if (request != nullptr) {
     event.operation = request->operation;

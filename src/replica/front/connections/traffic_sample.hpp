@@ -16,12 +16,12 @@
 namespace quorate::replica {
 
 struct TrafficEvent {
-  // `output` is a watch event, or a large reply, whose request is counted apart from it.
+  // `output` is a watch event or a large reply. A large reply is sampled separately from its request.
   enum class Kind : std::uint8_t { read, write, output, new_session, resumed_session };
 
   MonoTime at{};
   Kind kind = Kind::read;
-  std::uint32_t weight = 0;  // How many such events it stands for.
+  std::uint32_t weight = 0;  // The number of events that this sample represents.
   std::uint32_t request_bytes = 0;
   std::uint32_t reply_bytes = 0;
   std::string_view operation = {};  // Static text, such as "getData".
@@ -33,13 +33,13 @@ struct TrafficEvent {
 // A random sample of a front's recent requests, replies, watch events and handshakes (S-227). Nothing of an auth or
 // SASL request is ever kept.
 //
-// What is rare and costly is sampled apart from the small requests, so that a flood of those cannot hide it. A small
-// reply counts with its request, if that was sampled.
+// Rare and expensive events are sampled separately, so that a flood of small requests cannot hide them. A small reply
+// is recorded with its request, if that was sampled.
 class TrafficSample {
  public:
   static constexpr std::int64_t window_ms = 10'000;
-  static constexpr std::uint32_t samples_a_second = 128;      // Of small requests,
-  static constexpr std::uint32_t rare_samples_a_second = 32;  // and of each other kind.
+  static constexpr std::uint32_t samples_a_second = 128;      // The rate for small requests.
+  static constexpr std::uint32_t rare_samples_a_second = 32;  // The rate for each other kind of event.
   static constexpr std::size_t samples_max = 6144;
   static constexpr std::size_t path_bytes_max = 256;
   static constexpr std::size_t large_bytes = 4096;
@@ -51,15 +51,15 @@ class TrafficSample {
     }
     return small_requests_.is_due();
   }
-  // `frame` is without its length. Only reads and writes of znodes are kept. Unless the request is among the
-  // connection's unanswered ones, it has just got a reply of `reply_bytes`.
+  // Samples a request, if it reads or writes znodes. `frame` excludes the length prefix. `reply_bytes` is the size of
+  // its reply, and is ignored if the request is still unanswered.
   void take_request(Connection& connection, ByteView frame, std::size_t reply_bytes, MonoTime now);
 
   // Whether take_reply() must see a reply or watch event of `bytes`.
   [[nodiscard]] static bool wants_reply(const Connection& connection, std::size_t bytes) {
     return bytes >= large_bytes || !connection.sampled.unanswered.empty();
   }
-  // In these two, `frame` includes its length.
+  // In the next two functions, `frame` includes the length prefix.
   void take_reply(Connection& connection, ByteView frame, MonoTime now);
   void count_watch_event(const Connection& connection, ByteView frame, MonoTime now) {
     if (watch_events_.is_due()) [[unlikely]] {
@@ -67,21 +67,22 @@ class TrafficSample {
     }
   }
 
-  // The connection has got its session.
+  // Call when the connection's session has been created or resumed.
   void count_handshake(Connection& connection, bool is_new, MonoTime now);
-  // Its identities have changed. They count for its handshake too, which came before any login.
+  // Call when the connection's identities have changed. Adds them to the sample of its handshake, which preceded the
+  // login.
   void note_login(const Connection& connection);
 
-  // About once a second: adapts the gaps, and forgets what has left the window.
+  // Call about once a second. Adapts the sampling rates, and drops the samples older than window_ms.
   void tick(MonoTime now);
 
   [[nodiscard]] const Ring<TrafficEvent>& samples() const { return samples_; }  // Oldest first.
 
  private:
   void take_watch_event(const Connection& connection, ByteView frame, MonoTime now);
-  // Adds the connection's names, and returns the sample's number, which is never 0.
+  // Stores the event with the client's session and names. Returns the sample's number, which is never 0.
   std::uint64_t keep(const Connection& connection, TrafficEvent event);
-  // Null if it has been forgotten.
+  // Returns null if the sample has been dropped.
   [[nodiscard]] TrafficEvent* find(std::uint64_t number);
 
   SamplingGap small_requests_{samples_a_second};
@@ -90,7 +91,7 @@ class TrafficSample {
   SamplingGap huge_replies_{rare_samples_a_second};
   SamplingGap watch_events_{rare_samples_a_second};
   SamplingGap handshakes_{rare_samples_a_second};
-  Prng prng_{1};  // Its own, so that sampling changes no decision of the front.
+  Prng prng_{1};  // A separate generator, so that sampling does not affect the front's behaviour.
   Ring<TrafficEvent> samples_;
   std::uint64_t latest_number_ = 0;
   MonoTime ticked_{};

@@ -21,7 +21,7 @@ std::string frame_with_text(wire::Opcode opcode, std::string_view text) {
 
 void offer(TrafficSample& sample, const std::string& frame, std::int64_t at_us) {
   Connection connection;
-  connection.receiving.consumed = 1;  // Behind the handshake.
+  connection.receiving.consumed = 1;  // The handshake has been consumed.
   if (sample.is_request_due(frame.size())) {
     sample.take_request(connection, frame, 20, MonoTime{at_us});
   }

@@ -81,7 +81,7 @@ void WideXids::translate_header(std::string& input) {
   const std::int64_t xid = reader.read_long();
   const std::int32_t type = reader.read_int();
   const bool is_special = xid < 0 && xid >= std::numeric_limits<std::int32_t>::min();
-  if (!is_special && wire::Opcode{type} != wire::Opcode::ping) {  // A ping's reply has xid -2, whatever it asked with.
+  if (!is_special && wire::Opcode{type} != wire::Opcode::ping) {  // The reply to a ping always has xid -2.
     xids_.push_back(xid);
   }
   wire::Writer writer(input);
@@ -93,7 +93,7 @@ void WideXids::translate_header(std::string& input) {
 }
 
 std::int64_t WideXids::take_xid(std::int32_t narrow_xid) {
-  // Only a ping that is refused is answered with an xid that is neither negative nor queued.
+  // A non-negative xid is always in the queue, except in the error reply to a ping.
   const bool is_queued = narrow_xid >= 0 && !xids_.empty() && low_bits_of(xids_.front()) == narrow_xid;
   return is_queued ? xids_.pop_front() : narrow_xid;
 }

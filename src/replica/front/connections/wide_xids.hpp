@@ -20,10 +20,12 @@ class WideXids {
   // Whether `handshake`, a frame without its length, asks for the dialect with tracing contexts (KE-103).
   [[nodiscard]] static bool asks_for_tracing(ByteView handshake);
 
-  // Appends the translation of the next bytes that the client sent, starting with its handshake. They may end anywhere.
-  // A length that no request can have becomes a frame that the front refuses, and later bytes are dropped.
+  // Translates the next bytes from the client, starting with its handshake, and appends them to `input`. They may end
+  // in the middle of a frame. An impossible length becomes a frame that the front rejects, and all later bytes are
+  // dropped.
   void narrow(ByteView bytes, std::string& input);
-  // Translates the whole frames from `begin` to the end of `output` in place. The first one ever is the connect reply.
+  // Translates the complete frames from `begin` to the end of `output` in place. The connection's first frame is the
+  // connect reply.
   void widen(std::string& output, std::size_t begin);
 
   // Known once the handshake has been translated.

@@ -9,7 +9,7 @@
 namespace quorate::replica::testing {
 namespace {
 
-// As ClickHouse sends it: the length leaves out the `inserted` bytes.
+// Builds a handshake as ClickHouse sends it, with a length that leaves out the `inserted` bytes.
 std::string dialect_handshake(std::int32_t version, std::string_view inserted, std::int32_t length = 45) {
   return Body().number(length).number(version).bytes + std::string(inserted) + connect_frame(10000).substr(8);
 }

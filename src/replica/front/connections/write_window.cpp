@@ -6,12 +6,13 @@
 namespace quorate::replica {
 namespace {
 
-// Replicating and applying a write takes about as long as moving this many bytes of its data.
+// The fixed cost of replicating and applying a write, expressed as the equivalent number of data bytes.
 constexpr std::size_t write_work_bytes = 1024;
-// In one turn, a connection may get this far ahead of the next one. That keeps the writes of a pipeline together.
+// During its turn, a connection's tag may get this far ahead of the next connection's. That keeps pipelined writes
+// together.
 constexpr std::uint64_t turn_bytes = 64U << 10;
-// An idle connection saves up this much. Virtual time moves in steps as large as the others' turns, and without savings
-// a light writer's second write within one step would wait for all of them.
+// The credit that an idle connection can accumulate. Virtual time advances by whole turns of the busy connections.
+// Without credit, a light writer's second write within one such step would wait for all of them.
 constexpr std::uint64_t savings_bytes = 16U << 10;
 constexpr std::size_t reserve_writes_a_connection = 4;
 constexpr std::size_t bulk_writes_a_burst = 12;
@@ -65,13 +66,14 @@ MonoTime WriteWindow::pause_end(MonoTime latest) const {
   return paced_.empty() || pacer_.awaits_answer() ? latest : std::min(latest, pacer_.pause_end());
 }
 
-// A write of any size fits into a window that is half empty, or smaller ones could keep it out for ever.
+// A write of any size fits into a window that is half empty. Otherwise smaller writes could starve a large one.
 bool WriteWindow::fits(std::size_t bytes) const {
   return flow_.requests_in_flight() < requests_max_ &&
          flow_.bytes_in_flight() + std::min(bytes, bytes_max_ / 2) <= bytes_max_;
 }
 
-// A connection that has used less than its share need not wait until a whole batch is answered and the window has room.
+// Whether a small write may exceed a full window. This spares a connection that has used less than its share the wait
+// for a whole batch.
 bool WriteWindow::fits_reserve(const Connection& connection, std::size_t bytes) const {
   return connection.writes.unanswered.size() < reserve_writes_a_connection && connection.share.tag < virtual_time_ &&
          bytes < write_work_bytes && flow_.requests_in_flight() / 2 < requests_max_ &&
@@ -123,8 +125,8 @@ void WriteWindow::wait(Connection& connection, std::size_t bytes, bool was_idle)
   }
 }
 
-// An idle connection starts just before the present time. If its write did not move that on, a stream of them would
-// always go first.
+// Advances the virtual time for the write of an idle connection. Such connections start just behind the virtual time,
+// so a steady stream of them would otherwise starve the busy ones.
 void WriteWindow::pass_time(std::size_t bytes) {
   virtual_time_ += 1 + (bytes + write_work_bytes) / (waiting_.size() + 1);
 }
@@ -146,7 +148,8 @@ Connection* WriteWindow::next_turn() {
   return nullptr;
 }
 
-// While the window stays full, as without a leader, connections may come and go without end.
+// Removes closed connections from the queues. They could pile up without bound while the window stays full, for example
+// without a leader.
 void WriteWindow::drop_closed() {
   if (waiting_.size() + paced_.size() <= 2 * table_.slots().size()) {
     return;

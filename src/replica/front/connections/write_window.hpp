@@ -11,26 +11,27 @@
 
 namespace quorate::replica {
 
-// Shares the writes in flight between connections (S-210). A write waits behind all that is in flight, so the window is
-// kept short, and the connections that find it full take turns by start-time fair queueing.
+// Shares the capacity for writes in flight (the window) among connections (S-210). A new write waits behind all writes
+// in flight, so the window is kept small. Connections that find it full take turns by start-time fair queueing.
 //
-// Each connection has a tag, which grows by the cost of its writes. The lowest tag goes first. A connection that has
-// used less than its share has the lowest, and one that waits gets there because the others' tags grow. Only the first
-// request of a connection ever waits here, so a session's order cannot change.
+// Each connection has a tag, which grows by the cost of its writes, and the lowest tag goes first. That favours a
+// connection that has used less than its share. A waiting connection eventually goes first, because the others' tags
+// grow. Only the first request of a connection ever waits here, so a session's order cannot change.
 class WriteWindow {
  public:
   WriteWindow(const FrontConfig& config, const FrontClock& clock, const FlowControl& flow, ConnectionTable& table);
 
-  // `sessions` counts those of the cluster; a lone one has no limit here.
+  // Updates the limits. `sessions` is the number of sessions in the cluster. With only one, the window is unlimited.
   void begin_round(std::size_t sessions, const Mailbox& mail);
-  // What is in flight, as a multiple of the window's floor. It is 0 while the window has no limit.
+  // Returns the writes in flight as a multiple of the minimum window, or 0 while the window is unlimited.
   [[nodiscard]] double load() const;
-  // Whether a write of `bytes` may be submitted now. If so, it is charged. If not, next_turn() will name the
-  // connection.
+  // Whether a write of `bytes` may be submitted now. If so, its cost is charged to the connection. If not, next_turn()
+  // will return the connection later.
   [[nodiscard]] bool admit(Connection& connection, std::size_t bytes);
-  // Whether the first waiting connection has room.
+  // Whether the write of the first waiting connection fits into the window.
   [[nodiscard]] bool has_turn() const { return !waiting_.empty() && fits(waiting_.top().bytes); }
-  // Returns that connection, or null. Until end_turn() it may submit some writes ahead of those that wait.
+  // Returns the first waiting connection if its write fits, or else null. Until end_turn(), it may submit several
+  // writes ahead of the others.
   [[nodiscard]] Connection* next_turn();
   void end_turn() { in_turn_ = nullptr; }
   // When the pause between large writes ends, or `latest` if that is earlier or no write waits for it.
@@ -42,7 +43,7 @@ class WriteWindow {
     std::uint64_t arrival = 0;
     std::size_t bytes = 0;
     ConnectionRef connection;
-    bool was_idle = false;  // It had used less than its share.
+    bool was_idle = false;  // The connection had used less than its share.
 
     friend bool operator>(const Waiter& a, const Waiter& b) {
       return a.tag != b.tag ? a.tag > b.tag : a.arrival > b.arrival;
@@ -63,16 +64,17 @@ class WriteWindow {
   ConnectionTable& table_;
   std::size_t bytes_max_ = SIZE_MAX;
   std::size_t requests_max_ = SIZE_MAX;
-  double share_ = 1;            // The limits are this multiple of the floor.
-  bool is_shortened_ = false;   // For a light writer.
+  double share_ = 1;            // The current limits, as a multiple of the minimum window.
+  bool is_shortened_ = false;   // The window is reduced to protect a light writer (see WriterCensus).
   std::uint64_t virtual_time_;  // The tag of a connection that has used exactly its share.
   std::uint64_t arrivals_ = 0;
   const Connection* in_turn_ = nullptr;
   std::priority_queue<Waiter, std::vector<Waiter>, std::greater<>> waiting_;
   BulkPacer pacer_;
-  ConnectionRef burst_connection_;   // Which sent the last write of the pacer's burst.
-  std::uint64_t burst_ordinal_ = 0;  // Of that write.
-  std::vector<Waiter> paced_;        // They wait apart, so that they hold up no smaller write.
+  ConnectionRef burst_connection_;   // The connection that sent the last write of the pacer's burst.
+  std::uint64_t burst_ordinal_ = 0;  // The ordinal of that write.
+  // Large writes that wait for the pacer. They have their own queue, so that they delay no smaller write.
+  std::vector<Waiter> paced_;
 };
 
 }  // namespace quorate::replica

@@ -26,7 +26,7 @@ bool writes_reserved_path(const KeeperTree& view, const Operations& operations) 
   return std::visit(
       [&view]<class Operation>(const Operation& operation) {
         if constexpr (std::is_same_v<Operation, tree::Create>) {
-          // A sequence number makes "/keeper" the start of another name.
+          // A sequential create of "/keeper" appends a number, so it creates a different znode.
           const bool is_prefix = tree::is_sequential(operation.mode) && operation.path == keeper_path;
           return !is_prefix && view.is_reserved(operation.path);
         } else if constexpr (std::is_constructible_v<tree::Operation, Operation>) {
@@ -38,7 +38,7 @@ bool writes_reserved_path(const KeeperTree& view, const Operations& operations) 
       operations);
 }
 
-// The position of the first such operation, or the number of operations.
+// Returns the position of the first operation on a reserved path, or the number of operations if there is none.
 std::size_t find_reserved_path(const KeeperTree& view, const wire::MultiRequest& multi) {
   const auto found = std::ranges::find_if(
       multi.operations, [&view](const tree::Operation& operation) { return writes_reserved_path(view, operation); });
@@ -124,7 +124,7 @@ bool KeeperRequest::refuse_write(wire::Opcode opcode, const wire::Request& reque
     answer_status(tree::Status::unimplemented);
   } else if (multi == nullptr) {
     answer_status(tree::Status::bad_arguments);
-  } else {  // It fails as any multi does (protocol 3.14).
+  } else {  // Reply with a result per operation, as for any failed multi (protocol 3.14).
     std::vector<tree::OperationResult> results(multi->operations.size());
     const std::size_t failed = find_reserved_path(view_, *multi);
     for (std::size_t i = failed; i < results.size(); ++i) {

@@ -25,7 +25,8 @@ class KeeperRequest {
   KeeperRequest(const KeeperTree& view, tree::WatchTable& watches, Connection& connection,
                 const wire::ReplyHeader& header, const SizeLimits& limits);
 
-  // Appends the reply to the connection's output. False: it is an ordinary request, and nothing has changed.
+  // Appends the reply to the connection's output. Returns false, and does nothing, if the extensions do not affect the
+  // request.
   [[nodiscard]] bool answer(wire::Opcode opcode, const wire::Request& request);
   // True if answer() has appended nothing, and the connection must be closed instead (S-241).
   [[nodiscard]] bool is_batch_too_large() const { return is_batch_too_large_; }

@@ -8,7 +8,7 @@
 namespace quorate::replica {
 namespace {
 
-// KE-202.
+// The bits of /keeper/feature_flags (KE-202).
 enum class KeeperFlag : std::uint8_t {
   filtered_list,
   multi_read,

@@ -32,14 +32,14 @@ class KeeperTree {
   [[nodiscard]] bool allows_keeper_writes() const;
 
   [[nodiscard]] const tree::Tree& stored() const { return *tree_; }
-  // Whether `path` is at or below a /keeper that is computed here, whether or not such a znode exists.
+  // Whether `path` is at or below the virtual /keeper, whether or not that znode exists.
   [[nodiscard]] bool is_reserved(std::string_view path) const;
-  // Whether the root's children include a /keeper that is computed here, and `path` is the root.
+  // Whether `path` is the root, and its children include the virtual /keeper.
   [[nodiscard]] bool is_extended_root(std::string_view path) const;
   // Whether a client that reads `path` learns from it which extensions it may use.
   [[nodiscard]] bool announces_extensions(std::string_view path) const;
 
-  // As tree::Tree's functions of these names.
+  // These work like the functions of tree::Tree, but include the discovery znodes.
   [[nodiscard]] std::optional<tree::ZnodeView> find(std::string_view path) const;
   void visit_children(std::string_view path, const tree::Tree::ChildVisitor& visit) const;
   [[nodiscard]] std::int64_t count_descendants(std::string_view path) const;

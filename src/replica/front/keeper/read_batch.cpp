@@ -10,7 +10,8 @@
 namespace quorate::replica {
 namespace {
 
-// No ZooKeeper client sends such an element, so its sender expects Keeper's form (KE-402).
+// Whether only a Keeper client would put this operation into a multiRead. Its sender then expects Keeper's reply format
+// (KE-402).
 bool is_keeper_element(const wire::ReadOperation& operation) {
   return operation.watch ||
          (operation.opcode != wire::Opcode::get_data && operation.opcode != wire::Opcode::get_children);
@@ -58,7 +59,7 @@ tree::Status ReadBatch::read(wire::KeeperReadReply& reply, const wire::ReadOpera
     return tree::Status::bad_arguments;
   }
   const auto znode = view_.find(operation.path);
-  if (!znode) {  // Only the watch of an exists waits for the znode.
+  if (!znode) {  // Only exists sets a watch on a missing znode.
     const tree::Status status = is_exists ? watch(operation, tree::WatchKind::data) : tree::Status::ok;
     return status == tree::Status::ok ? tree::Status::no_node : status;
   }
@@ -80,7 +81,7 @@ tree::Status ReadBatch::read(wire::KeeperReadReply& reply, const wire::ReadOpera
   return watch(operation, tree::WatchKind::data);
 }
 
-// KE-301, KE-307.
+// Lists the children, optionally filtered or with their stats and data (KE-301, KE-307).
 tree::Status ReadBatch::list(wire::KeeperReadReply& reply, const wire::ReadOperation& operation,
                              const tree::Stat& stat) const {
   wire::Writer& body = reply.body();
@@ -122,7 +123,7 @@ tree::Status ReadBatch::list(wire::KeeperReadReply& reply, const wire::ReadOpera
   return is_denied ? tree::Status::no_auth : tree::Status::ok;
 }
 
-// KE-308.
+// Lists the paths of the readable descendants (KE-308).
 void ReadBatch::list_recursively(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) const {
   wire::Writer& body = reply.body();
   const std::size_t count_at = body.size();

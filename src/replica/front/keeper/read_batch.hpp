@@ -31,7 +31,7 @@ class ReadBatch {
   void list_recursively(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) const;
 
   [[nodiscard]] bool may_read(const tree::ZnodeView& znode) const;
-  // Sets the watch if the operation asks for one. An error if the limit on watches is reached.
+  // Sets the watch if the operation asks for one. Returns an error if the limit on watches is reached.
   tree::Status watch(const wire::ReadOperation& operation, tree::WatchKind kind);
 
   const KeeperTree& view_;

@@ -79,7 +79,8 @@ bool passes_filter(wire::ListFilter filter, const tree::Stat& stat) {
 void visit_descendants(const KeeperTree& view, tree::CredentialsView credentials, const wire::ReadOperation& list,
                        const std::function<bool(const Descendant&)>& visit) {
   std::uint32_t count = 0;
-  std::deque<std::string> parents{std::string(list.path)};  // Appending leaves the front one where it is.
+  // A deque, so that appending keeps the view of the front element valid.
+  std::deque<std::string> parents{std::string(list.path)};
   for (bool goes_on = list.limit > 0; goes_on && !parents.empty(); parents.pop_front()) {
     const std::string_view path = parents.front();
     const std::string_view parent = path == "/" ? std::string_view() : path;

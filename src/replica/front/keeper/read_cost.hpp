@@ -1,7 +1,7 @@
 #pragma once
 
-// Measures reads before their reply is built, so that one that is too large is refused without the memory for it, and
-// one that fits is built in a single allocation (S-204, KE-403).
+// Measures reads before their reply is built. A reply that is too large is thus refused without allocating it, and one
+// that fits is built in a single allocation (S-204, KE-403).
 
 #include <cstddef>
 #include <functional>
@@ -14,8 +14,8 @@
 
 namespace quorate::replica {
 
-// The cost of the reads in bytes: at least the size of their reply, and it also counts the children that are examined
-// and not returned. Measuring stops as soon as the result exceeds `limit`.
+// Returns the cost of the reads in bytes. It is at least the size of their reply, and also counts children that are
+// examined but not returned. Measuring stops as soon as the result exceeds `limit`.
 [[nodiscard]] std::size_t cost_of_reads(const KeeperTree& view, tree::CredentialsView credentials,
                                         std::span<const wire::ReadOperation> operations, std::size_t limit);
 
@@ -23,7 +23,8 @@ namespace quorate::replica {
 [[nodiscard]] bool reveals_children(const wire::ReadOperation& list);
 [[nodiscard]] bool passes_filter(wire::ListFilter filter, const tree::Stat& stat);
 
-// A znode that a recursive list examines. Its path is `parent`, a slash and `name`; the root as a parent is empty.
+// A znode that a recursive list examines. Its path is `parent` + "/" + `name`. For a child of the root, `parent` is
+// empty.
 struct Descendant {
   std::string_view parent;
   std::string_view name;

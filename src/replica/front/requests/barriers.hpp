@@ -1,7 +1,8 @@
 #pragma once
 
-// Who waits for which read barrier. Everybody who joins in one turn shares one. A barrier that was
-// begun later lets those of the earlier ones pass too: it covers whatever was committed when they joined.
+// Tracks which connections wait for which read barrier. All connections that join in one loop iteration share a
+// barrier. A barrier that passes also releases the earlier barriers, because it covers everything that was
+// committed when they began.
 
 #include <cstdint>
 #include <optional>
@@ -13,22 +14,23 @@ namespace quorate::replica {
 
 struct ReadBarrier {
   std::uint64_t id = 0;
-  bool by_lease = false;  // All who wait for it chose that level.
+  bool by_lease = false;  // All waiting connections accept a lease read.
 };
 
 class Barriers {
  public:
-  // `by_lease`: a lease will do.
+  // Adds the connection to the next barrier. `by_lease` says that it accepts a lease read.
   void join(ConnectionRef connection, bool by_lease = false) {
     joining_.push_back(connection);
     need_round_ = need_round_ || !by_lease;
   }
-  // Begins a barrier for those who joined since the last call; none: nobody did. Numbers rise from 1.
+  // Begins a barrier for the connections that have joined since the last call, or returns nothing if there are none.
+  // Ids count up from 1.
   std::optional<ReadBarrier> begin();
-  // Appends those whom barrier `id` lets pass: who waits for it or an earlier one, but none who wants a round if it
-  // rested on a lease. They wait no more.
+  // Moves the connections that wait for barrier `id`, or for an earlier one, to `into`. A barrier that relied on a
+  // lease does not release those that need a quorum round trip.
   void pass(std::uint64_t id, std::vector<ConnectionRef>& into);
-  // Appends those who waited for this very one, which came to nothing.
+  // Barrier `id` was refused. Moves the connections that waited for exactly that barrier to `into`.
   void refuse(std::uint64_t id, std::vector<ConnectionRef>& into);
 
   template <class Visit>
@@ -51,9 +53,9 @@ class Barriers {
   };
 
   std::vector<ConnectionRef> joining_;
-  bool need_round_ = false;           // One of those who are joining.
-  std::vector<Barrier> begun_;        // Ascending; one a turn, for as long as a round takes.
-  std::vector<ConnectionRef> spare_;  // The buffer of one that has ended.
+  bool need_round_ = false;           // Some connection in `joining_` does not accept a lease read.
+  std::vector<Barrier> begun_;        // The pending barriers, ascending by id. Each loop iteration adds at most one.
+  std::vector<ConnectionRef> spare_;  // The vector of a finished barrier, kept for reuse.
   std::uint64_t newest_ = 0;
 };
 

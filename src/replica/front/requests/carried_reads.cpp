@@ -122,7 +122,7 @@ void CarriedReads::answer_next(const ReadingClient& client, ReadDialect dialect,
                                tree::Status refusal, std::size_t bytes_max) {
   const auto length = static_cast<std::size_t>(wire::Reader(frames).read_int());
   const auto request = decode(frames.substr(length_bytes, length), dialect != ReadDialect::zookeeper);
-  ensure(request.has_value(), "a read was decoded before it went with a write");
+  ensure(request.has_value(), "a read that is attached to a write has been validated");
   frames.remove_prefix(length_bytes + length);
   const wire::Opcode opcode{request->type};
   wire::ReplyHeader header{.xid = request->xid, .zxid = zxid};

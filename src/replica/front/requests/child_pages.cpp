@@ -11,8 +11,9 @@
 namespace quorate::replica {
 namespace {
 
-// Differs between connections, also those of one session, and is never 0. A snapshot that replaces the tree closes all
-// connections.
+// Returns a non-zero id for the sibling order that this connection sees. It differs between connections, even within
+// one session. The order cannot change during a connection, because installing a snapshot closes all connections
+//
 std::int64_t order_of(const Connection& connection) {
   std::uint64_t mixed = 0;
   for (const std::int64_t part : std::to_array<std::int64_t>(
@@ -22,7 +23,7 @@ std::int64_t order_of(const Connection& connection) {
   return static_cast<std::int64_t>(mixed | 1U);
 }
 
-// Returns whether the children end with these.
+// Collects one page of the children that follow `after`. Returns whether it is the last page.
 bool gather_page(const tree::Tree& tree, const wire::ChildrenPageRequest& request, std::string_view after,
                  std::vector<std::string_view>& names) {
   const std::size_t bytes_max = std::min(static_cast<std::size_t>(request.bytes), wire::page_bytes_max);
@@ -56,7 +57,7 @@ wire::ChildrenPageReply page_of_children(const KeeperTree& view, const Connectio
                                          const wire::ChildrenPageRequest& request, const tree::Stat& stat) {
   const tree::Tree& tree = view.stored();
   wire::ChildrenPageReply page{.start = {.order = order_of(connection), .zxid = tree.last_zxid()}, .stat = stat};
-  if (view.is_reserved(request.path)) {  // It has a handful of children.
+  if (view.is_reserved(request.path)) {  // The few discovery znodes always fit into one page.
     view.visit_children(request.path, [&page](std::string_view name, const tree::ZnodeView&) {
       page.names.push_back(name);
       return true;
@@ -64,7 +65,7 @@ wire::ChildrenPageReply page_of_children(const KeeperTree& view, const Connectio
     page.is_last = true;
     return page;
   }
-  // A child that was deleted and created again has another place.
+  // A child that was deleted and created again has moved to the end, so it cannot serve as an anchor.
   const auto was_there_at_start = [&](std::string_view name) {
     const std::optional<tree::ZnodeView> child = tree.find(child_path(request.path, name));
     return child && child->stat.czxid <= request.start.zxid;
@@ -82,7 +83,8 @@ wire::ChildrenPageReply page_of_children(const KeeperTree& view, const Connectio
     }
   }
   page.is_last = gather_page(tree, request, after, page.names);
-  // Leaving out later children also lets the listing end while the directory grows faster than it is read.
+  // Leave out the children created after the listing began, so that it ends even if the directory grows faster than it
+  // is read.
   if (continues && !page.names.empty() && !was_there_at_start(page.names.back())) {
     page.names.erase(std::ranges::partition_point(page.names, was_there_at_start), page.names.end());
     page.is_last = true;

@@ -1,9 +1,11 @@
 #pragma once
 
-// The pages of getChildrenPage (S-225). The server keeps nothing between two pages, and a page costs about its size.
+// Builds the pages of getChildrenPage (S-225). The server keeps no state between pages, and the cost of a page is
+// proportional to its size.
 //
-// This rests on the order of siblings in the tree: a child keeps its place while it exists, and new ones come last.
-// Replicas do not agree on that order, and a snapshot does not keep it, so it holds for one connection.
+// Paging relies on the order of siblings in the tree: a child keeps its place while it exists, and new children come
+// last. That order differs between replicas and is not kept by snapshots, so a listing is valid only within one
+// connection.
 
 #include <cstddef>
 
@@ -13,10 +15,12 @@
 
 namespace quorate::replica {
 
-// Whether the anchors are names, and within their limits. A path among them would lead past the directory's ACL.
+// Whether the anchors (the children after which the page may start) are plain names within the size limits. An anchor
+// with a slash could reach znodes that the directory's ACL does not cover.
 [[nodiscard]] bool has_valid_anchors(const wire::ChildrenPageRequest& request);
 
-// The page of a valid request whose znode exists and has `stat`. Its names are valid until the tree changes.
+// Returns the page for a valid request. The znode must exist, and `stat` is its stat. The names are valid until the
+// tree changes.
 [[nodiscard]] wire::ChildrenPageReply page_of_children(const KeeperTree& view, const Connection& connection,
                                                        const wire::ChildrenPageRequest& request,
                                                        const tree::Stat& stat);

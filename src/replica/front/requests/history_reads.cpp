@@ -8,7 +8,8 @@
 namespace quorate::replica {
 
 bool HistoryReads::execute(Connection& connection, std::int32_t xid, Zxid zxid, ByteView body) {
-  constexpr std::size_t body_bytes_max = 64U << 10;  // Waiting requests are copies, and no znode has a longer path.
+  // This bounds the memory of pending requests, and is enough for any znode's path.
+  constexpr std::size_t body_bytes_max = 64U << 10;
   std::string& out = connection.output.bytes();
   if (!config_.has_history || body.size() > body_bytes_max) {
     const tree::Status status = config_.has_history ? tree::Status::bad_arguments : tree::Status::unimplemented;

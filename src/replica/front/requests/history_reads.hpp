@@ -17,8 +17,8 @@ class HistoryReads {
  public:
   HistoryReads(const FrontConfig& config, ConnectionTable& table) : config_(config), table_(table) {}
 
-  // Appends the reply to the connection's output. False: the answer has not come, and the caller passes the same
-  // request again when the connection is ready.
+  // Appends the reply to the connection's output. Returns false if the answer has not arrived yet. The caller then
+  // passes the same request again when the connection is ready.
   [[nodiscard]] bool execute(Connection& connection, std::int32_t xid, Zxid zxid, ByteView body);
   [[nodiscard]] std::vector<HistoryRequest> take_requests() { return std::exchange(requests_, {}); }
   void answer(ConnectionRef ref, HistoryAnswer answer);

@@ -18,7 +18,7 @@ bool ReadBarriers::pass_or_wait(Connection& connection, std::uint64_t offset) {
     return true;
   }
   if (std::exchange(connection.barrier.is_waiting, true)) {
-    return false;  // If that barrier is too old for this request, it asks again afterwards.
+    return false;  // If the pending barrier does not cover this request, the connection will join another one.
   }
   connection.barrier.waiting_since = clock_.now();
   connection.barrier.requested_until = connection.receiving.consumed + connection.input.size();
@@ -50,7 +50,8 @@ void ReadBarriers::on_refused(std::uint64_t id) {
 
 void ReadBarriers::set_leader_contact(MonoTime at, MonoTime while_flushing) {
   if (leader_contact_ && at < *leader_contact_) {
-    next_check_ = MonoTime{};  // The time goes back when the cluster continues without this server.
+    // The contact time goes back when this server drops out of the cluster, so check at once.
+    next_check_ = MonoTime{};
   }
   leader_contact_ = at;
   flushing_contact_ = while_flushing;
@@ -69,7 +70,8 @@ bool ReadBarriers::is_cut_off(const Connection& connection) const {
   if (!leader_contact_) {
     return false;
   }
-  // A slow flush on this server counts against a client only from the moment when it sends a write.
+  // A slow flush on this server does not disconnect idle clients. For a client with a write in flight, the timeout runs
+  // from that write.
   MonoTime excused = connection.is_serving() ? flushing_contact_ : MonoTime{};
   if (!connection.writes.unanswered.empty()) {
     excused = std::min(excused, connection.writes.unanswered[0].received);
@@ -106,7 +108,7 @@ MonoTime ReadBarriers::next_check(MonoTime latest) const {
 
 void ReadBarriers::tick() {
   const MonoTime now = clock_.now();
-  // A leader that is in contact may still confirm no barrier, because it has lost its disk or its majority.
+  // Even a reachable leader may fail to confirm a barrier, if it has lost its disk or its majority.
   barriers_.for_each([this, now](ConnectionRef ref) {
     Connection* waiter = table_.find(ref);
     if (waiter != nullptr && waiter->barrier.is_waiting &&
@@ -127,8 +129,8 @@ void ReadBarriers::tick() {
   }
 }
 
-// Another server may have space, so a client that keeps writing is sent there; one that only reads stays. All disks may
-// be full, so the wait grows with the age of the shortage.
+// A client that keeps writing is disconnected, so that it tries another server, which may have space. A client that
+// only reads stays. All disks may be full, so the wait grows the longer the shortage lasts.
 void ReadBarriers::on_write_refused(Connection& connection, Refusal refusal) {
   constexpr std::int64_t wait_us_min = 5'000'000;
   constexpr std::int64_t wait_us_max = 60'000'000;

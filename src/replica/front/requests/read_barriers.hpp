@@ -11,9 +11,9 @@ namespace quorate::replica {
 
 // Decides which requests wait for a read barrier (Raft's ReadIndex), and how long a client waits for a leader.
 //
-// A sync or a linearizable read that goes with no write is answered only after a barrier has passed that was requested
-// after the request began to arrive. Without a leader, a client is disconnected after half of its
-// session timeout or after syncLimit, whichever is shorter, which leaves it time to resume the session on another
+// A sync or a linearizable read waits for a barrier, unless it is attached to a write. That barrier must have been
+// requested after the request began to arrive. Without a leader, a client is disconnected after half of
+// its session timeout or after syncLimit, whichever is shorter. That leaves it time to resume the session on another
 // server.
 class ReadBarriers {
  public:
@@ -22,8 +22,8 @@ class ReadBarriers {
 
   // Whether this operation must see everything that is committed. `info` is null for an unknown one.
   [[nodiscard]] static bool is_needed(const Connection& connection, const wire::OpcodeInfo* info);
-  // True if a barrier that has passed covers the request at the input offset `offset`, by default the first one. If
-  // not, the connection waits for a barrier, and is made ready when that has passed.
+  // Returns true if a passed barrier covers the request at the input offset `offset`, by default the first request.
+  // Otherwise the connection waits for a barrier, and is made ready when that has passed.
   [[nodiscard]] bool pass_or_wait(Connection& connection, std::uint64_t offset);
   [[nodiscard]] bool pass_or_wait(Connection& connection) {
     return pass_or_wait(connection, connection.receiving.consumed);
@@ -31,7 +31,8 @@ class ReadBarriers {
   [[nodiscard]] static bool is_covered(const Connection& connection) {
     return connection.receiving.consumed < connection.barrier.covered_until;
   }
-  // The barrier for all that began to wait since the last call. If it is refused, they join the next one.
+  // Returns one barrier for all connections that have begun to wait since the last call. If it is refused, they join
+  // the next one.
   [[nodiscard]] std::optional<ReadBarrier> take() { return barriers_.begin(); }
   void on_passed(std::uint64_t id);
   void on_refused(std::uint64_t id);
@@ -45,13 +46,13 @@ class ReadBarriers {
   // While this is set, every client gets a read-only session, also one that does not ask for it (M-207).
   void force_read_only(bool is_forced) { is_read_only_forced_ = is_forced; }
   [[nodiscard]] bool is_read_only_forced() const { return is_read_only_forced_; }
-  // An incomplete tree allows no read-only session. Any other session begins with an entry that is applied
-  // here.
+  // Read-only sessions are refused while the tree is incomplete. Other sessions need no such check, because
+  // they begin only after their log entry has been applied here.
   void set_tree_complete(bool is_complete) { is_tree_complete_ = is_complete; }
   [[nodiscard]] bool is_tree_complete() const { return is_tree_complete_; }
-  // Every turn: disconnects the clients that are cut off.
+  // Call in every loop iteration. Disconnects the clients for which is_cut_off() is true.
   void close_cut_off();
-  // When close_cut_off() may have to disconnect somebody, or `latest` if that is earlier.
+  // Returns when close_cut_off() may next have to disconnect a client, or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_check(MonoTime latest) const;
   // Once a second: disconnects clients whose barrier is overdue, and read-only sessions that are over.
   void tick();
@@ -73,12 +74,12 @@ class ReadBarriers {
   ConnectionCloser& closer_;
   Barriers barriers_;
   std::vector<ConnectionRef> released_;     // Scratch space.
-  std::optional<MonoTime> leader_contact_;  // Unset if this server depends on no other.
+  std::optional<MonoTime> leader_contact_;  // Unset if this server needs no other server to make progress.
   MonoTime flushing_contact_{};
   bool is_read_only_forced_ = false;
   bool is_tree_complete_ = true;
-  MonoTime next_check_{};                   // For connections that are cut off.
-  std::optional<MonoTime> disk_low_since_;  // No write has been applied since.
+  MonoTime next_check_{};                   // When close_cut_off() next checks the connections.
+  std::optional<MonoTime> disk_low_since_;  // The first refusal for low disk space since a write was last applied.
 };
 
 }  // namespace quorate::replica

@@ -16,7 +16,7 @@
 namespace quorate::replica {
 namespace {
 
-constexpr std::size_t path_cost_bytes = 256;       // For each ephemeral that is examined, or watch that is restored.
+constexpr std::size_t path_cost_bytes = 256;       // The cost of examining one ephemeral or restoring one watch.
 constexpr std::size_t watches_set_a_slice = 4096;  // About a millisecond of work.
 constexpr tree::Status watch_limit_error = status_of(Refusal::lasting);
 
@@ -72,8 +72,9 @@ bool ReadExecutor::execute(Connection& connection, std::int32_t xid, wire::Opcod
   return !connection.reads.listing;
 }
 
-// Applications know two ways in which a batch fails on ZooKeeper (S-241). If one operation is at fault, the results
-// name it, and they send the others again. If the batch is too large, they lose the connection, and split it.
+// Mimics the two ways in which a batch fails on ZooKeeper, because applications handle those (S-241). If one operation
+// is at fault, the results identify it, and the application resends the others. If the batch is too large, the
+// connection closes, and the application splits the batch.
 bool ReadExecutor::fail_batch(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode) {
   if (opcode != wire::Opcode::multi && opcode != wire::Opcode::multi_read) {
     return false;
@@ -114,7 +115,8 @@ tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeade
     case wire::Opcode::get_znode:
       return get_znode(connection, header);
     case wire::Opcode::multi:
-      return tree::Status::unimplemented;  // It has a checkStat that the feature level does not allow yet (U-203).
+      // The multi has a checkStat, which the feature level does not allow yet (U-203).
+      return tree::Status::unimplemented;
     case wire::Opcode::get_ephemerals:
       return get_ephemerals(connection, header);
     case wire::Opcode::multi_read:
@@ -170,8 +172,9 @@ tree::Status ReadExecutor::get_children(Connection& connection, const wire::Repl
 
 // When it returns true, the connection's listing is either complete or absent.
 bool ReadExecutor::advance_listing(Connection& connection, std::string_view path, const tree::ZnodeView& directory) {
-  constexpr std::size_t listing_bytes_max = 64U << 20;  // Beyond it, listings are not sliced.
-  constexpr std::size_t slice_cost_min = 256U << 10;    // Following the links costs more than copying short names.
+  // While unfinished listings use this much memory, new ones are not sliced.
+  constexpr std::size_t listing_bytes_max = 64U << 20;
+  constexpr std::size_t slice_cost_min = 256U << 10;  // Walking the sibling list costs more than copying short names.
   const auto children = static_cast<std::size_t>(directory.stat.num_children);
   std::shared_ptr<SlicedListing>& listing = connection.reads.listing;
   if (!listing && children > SlicedListing::slice_names && *listing_bytes_ < listing_bytes_max) {
@@ -187,7 +190,7 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
 
 [[gnu::noinline]] tree::Status ReadExecutor::get_children_page(Connection& connection, const wire::ReplyHeader& header,
                                                                ByteView body) {
-  constexpr std::size_t link_cost_bytes = 32;  // Following the links costs more than copying short names.
+  constexpr std::size_t link_cost_bytes = 32;  // Walking the sibling list costs more than copying short names.
   std::optional<wire::ChildrenPageRequest> wanted = wire::decode_page_request(body);
   if (!wanted) {
     return tree::Status::marshalling_error;
@@ -233,7 +236,7 @@ tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHe
   return status;
 }
 
-// U-201
+// Replies with Quorate's own operations, the feature level and the request size limit, as a list of children (U-201).
 tree::Status ReadExecutor::list_extensions(Connection& connection, const wire::ReplyHeader& header) {
   connection.reads.has_discovered_quorate = true;
   wire::ListReply names(connection.output.bytes(), header);
@@ -268,7 +271,8 @@ tree::Status ReadExecutor::multi_read(Connection& connection, const wire::ReplyH
   const std::size_t bytes = cost_of_reads(view_, connection.credentials(), operations, limit);
   cost_ += bytes;
   if (bytes > limit && operations.size() == 1) {
-    return tree::Status::marshalling_error;  // It cannot be split, so a lost connection would be retried for ever.
+    // A single read cannot be split, so the client would retry it forever after a disconnect.
+    return tree::Status::marshalling_error;
   }
   if (bytes > limit) {
     closer_.close(connection, CloseReason::batch_too_large);  // S-241.

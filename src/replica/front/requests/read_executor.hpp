@@ -27,7 +27,7 @@ class ReadExecutor {
   // Appends the reply to the connection's output. Returns false if only a slice of the request is done; the caller
   // then passes the same request again.
   [[nodiscard]] bool execute(Connection& connection, std::int32_t xid, wire::Opcode opcode, ByteView body);
-  // The work of expensive requests since the last take, in bytes written or examined.
+  // The work of expensive requests since the last take_cost(), in bytes written or examined.
   [[nodiscard]] std::size_t cost() const { return cost_; }
   void add_cost(std::size_t bytes) { cost_ += bytes; }
   std::size_t take_cost() { return std::exchange(cost_, 0); }
@@ -46,7 +46,8 @@ class ReadExecutor {
   tree::Status get_ephemerals(Connection& connection, const wire::ReplyHeader& header);
   tree::Status multi_read(Connection& connection, const wire::ReplyHeader& header);
 
-  // Fails a multi or multiRead that exceeds a limit of the decoder's. False: an error in the header will do.
+  // Fails a multi or multiRead that exceeds one of the decoder's limits. Returns false if the caller should send a
+  // plain error reply instead.
   bool fail_batch(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
   // Returns false while slices of a large listing remain.
   bool advance_listing(Connection& connection, std::string_view path, const tree::ZnodeView& directory);
@@ -64,7 +65,8 @@ class ReadExecutor {
   KeeperTree view_;
   tree::WatchTable watches_;
   std::size_t cost_ = 0;
-  std::shared_ptr<std::size_t> listing_bytes_ = std::make_shared<std::size_t>();  // Of all SlicedListing objects.
+  // The total memory of all SlicedListing objects.
+  std::shared_ptr<std::size_t> listing_bytes_ = std::make_shared<std::size_t>();
 };
 
 }  // namespace quorate::replica

@@ -51,7 +51,7 @@ std::size_t ReplyDelivery::deliver_event(const MailItem& item, const Mailbox& ma
   const std::size_t count = std::min(budget, item.watchers - event_deliveries_);
   const ByteView bytes = ByteView(mail.bytes).substr(item.offset, item.length);
   for (const std::uint32_t slot : std::span(mail.watchers).subspan(next_watcher_, count)) {
-    ensure(slot < table_.slots().size(), "only this front's connections watch in its table");
+    ensure(slot < table_.slots().size(), "a watcher is a connection slot of this front");
     replies_.send_event(*table_.slots()[slot], item.zxid, bytes);
   }
   next_watcher_ += count;
@@ -68,7 +68,7 @@ void ReplyDelivery::deliver(const MailItem& item, ByteView bytes) {
   }
   if (item.kind == Kind::session_gone || item.kind == Kind::session_moved) {  // Protocol 8.4, 8.5.
     Connection* holder = table_.holder_of(item.session);
-    ensure(holder == nullptr || holder->session.id == item.session, "a holder holds its session");
+    ensure(holder == nullptr || holder->session.id == item.session, "a session's connection has its session id");
     if (holder != nullptr && item.kind == Kind::session_gone) {
       closer_.close(*holder, CloseReason::session_expired);
     } else if (holder != nullptr && holder->session.generation != item.generation) {
@@ -102,15 +102,16 @@ void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, 
   }
   ensure(!connection.writes.unanswered.empty(), "a reply answers a write");
   const Unanswered request = flow_.pop_unanswered(connection);
-  ensure(!request.is_refused, "refused writes are answered here, in their turn");
+  ensure(!request.is_refused, "the replica sends no reply to a refused write");
   connection.last_zxid = item.zxid;
-  if (item.kind == MailItem::Kind::reply) {  // A closeSession succeeds even when the disk is low.
+  // A closeSession does not count, because it succeeds even when disk space is low.
+  if (item.kind == MailItem::Kind::reply) {
     barriers_.on_write_applied(connection);
   }
   delivered_up_to_ = std::max(delivered_up_to_, item.zxid);
   replies_.record_latency(connection, request.received, !request.is_read);
   if (!connection.flow.is_reading && connection.is_serving()) {
-    table_.keep_alive(connection);  // Its pings are not being read (protocol 8.2).
+    table_.keep_alive(connection);  // The client's pings are not being read (protocol 8.2).
   }
   replies_.send_encoded(connection, [bytes](std::string& out) { out.append(bytes); });
   connection.output.end_reply();
@@ -141,7 +142,8 @@ void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refu
   if (write.opcode == wire::Opcode::close_session) {
     connection.receiving.is_closed = false;
   }
-  // Undelivered mail goes first. There can be some when another loop reports the refusal between two turns.
+  // Undelivered mailbox items must go first. There can be some if another thread reports the refusal between two calls
+  // of serve().
   if (next_item_ + event_deliveries_ > 0 || tree_.last_zxid() > delivered_up_to_) {
     deferred_refusals_.push_back(connection.self);
   } else {
@@ -153,7 +155,7 @@ void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refu
 void ReplyDelivery::answer_refused_writes(Connection& connection, bool is_forced) {
   while (has_refused_write(connection)) {
     if (const Unanswered& first = connection.writes.unanswered[0]; first.is_read) {
-      // After a later write of the session the tree has a state that these reads must not see.
+      // If forced, the reads fail, because the tree already has a later write of the session, which they must not see.
       if (!is_forced && !may_answer_refused_reads(connection)) {
         return;
       }
@@ -175,7 +177,7 @@ void ReplyDelivery::answer_refused_writes(Connection& connection, bool is_forced
   }
 }
 
-// While the tree is ahead of the delivered mail, a read would show a change before its event or its reply.
+// The reads wait until the mailbox is drained. Otherwise they could show a change before its watch event or its reply.
 bool ReplyDelivery::may_answer_refused_reads(Connection& connection) {
   if (connection.writes.unanswered[0].needs_barrier &&
       !barriers_.pass_or_wait(connection, connection.writes.refused_reads.front().arrived_by)) {
@@ -188,10 +190,10 @@ bool ReplyDelivery::may_answer_refused_reads(Connection& connection) {
   return true;
 }
 
-// Unless `status` is ok, it is the answer to each of the reads.
+// If `status` is an error, each of the reads is answered with it.
 void ReplyDelivery::answer_refused_reads(Connection& connection, tree::Status status) {
   std::vector<RefusedReads>& pending = connection.writes.refused_reads;
-  ensure(!pending.empty(), "a refused write leaves its reads");
+  ensure(!pending.empty(), "the reads of a refused write have been saved");
   const std::string frames = std::move(pending.front().frames);
   pending.erase(pending.begin());
   for (ByteView rest = frames; !rest.empty() && connection.is_serving();) {

@@ -8,8 +8,8 @@
 
 namespace quorate::replica {
 
-// Delivers what the replica has put into the mailbox: replies, watch events and news of sessions. It also answers the
-// writes that the replica refused, each at its place among the replies.
+// Delivers the replies, watch events and session notices that the replica has put into the mailbox. It also answers the
+// writes that the replica refused, in request order with the other replies.
 //
 // A connection gets its replies in request order, and their zxids never go back (I-201). A client gets a watch event
 // before any reply that shows the change (I-207), so the caller must answer no read until drain() has returned true.
@@ -29,19 +29,20 @@ class ReplyDelivery {
         watches_(watches),
         carried_(tree) {}
 
-  // Delivers at most mail_a_call replies and events_a_call events. If that was all, it clears the mailbox and returns
-  // true.
+  // Delivers at most mail_a_call replies and events_a_call events. If nothing is left, it clears the mailbox and
+  // returns true.
   [[nodiscard]] bool drain(Mailbox& mail);
   // The zxid of the first item that is not completely delivered, after drain() has returned false.
   [[nodiscard]] Zxid next_zxid(const Mailbox& mail) const { return mail.items[next_item_].zxid; }
   // Answers a write of a serving connection with an error, as soon as everything before it has been delivered.
   void refuse(Connection& connection, const Submission& write, Refusal refusal);
-  // Answers the refused writes that are next in the connection's order. The reads that went with one wait until the
-  // mailbox is drained, and for a barrier if they need one. `is_forced`: a later reply has come, so they cannot wait.
+  // Answers the refused writes at the head of the connection's queue. Reads attached to them wait until the mailbox is
+  // drained, and for a barrier if they need one. With `is_forced`, the reply to a later write has arrived, so those
+  // reads fail instead of waiting.
   void answer_refused_writes(Connection& connection, bool is_forced = false);
 
  private:
-  // Sends the event to at most `budget` more of its watchers, and returns to how many.
+  // Sends the event to at most `budget` more of its watchers, and returns their number.
   std::size_t deliver_event(const MailItem& item, const Mailbox& mail, std::size_t budget);
   void deliver(const MailItem& item, ByteView bytes);
   void deliver_reply(Connection& connection, const MailItem& item, ByteView bytes);
@@ -59,10 +60,11 @@ class ReplyDelivery {
   tree::WatchTable& watches_;
   CarriedReads carried_;
   Zxid delivered_up_to_{};
-  std::size_t next_item_ = 0;                     // An index into Mailbox::items.
-  std::size_t next_watcher_ = 0;                  // An index into Mailbox::watchers.
-  std::size_t event_deliveries_ = 0;              // How many watchers of the next item already have it.
-  std::vector<ConnectionRef> deferred_refusals_;  // They are answered when the mailbox is empty.
+  std::size_t next_item_ = 0;         // An index into Mailbox::items.
+  std::size_t next_watcher_ = 0;      // An index into Mailbox::watchers.
+  std::size_t event_deliveries_ = 0;  // How many watchers of the next item already have it.
+  // Connections whose refused writes are answered once the mailbox is empty.
+  std::vector<ConnectionRef> deferred_refusals_;
 };
 
 }  // namespace quorate::replica

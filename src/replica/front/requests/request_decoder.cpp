@@ -37,8 +37,8 @@ std::size_t RequestDecoder::ephemeral_room(const Connection& connection) const {
 }
 
 tree::Status RequestDecoder::check_limits(const Connection& connection, ByteView body) const {
-  // A write that does not fit is decoded again once the connection's earlier writes are answered, and only then
-  // refused.
+  // The ephemerals of writes in flight count here too. So a write over the limit is checked again once those are
+  // answered, and is refused only then.
   if (const std::size_t bytes = ephemeral_bytes_of(request_); bytes > 0 && bytes > ephemeral_room(connection)) {
     return tree::Status::bad_arguments;
   }

@@ -20,9 +20,9 @@ class RequestDecoder {
 
   // Returns ok, or the error with which the request is answered.
   [[nodiscard]] tree::Status decode(const Connection& connection, wire::Opcode opcode, ByteView body);
-  // Whether that error is due to one of Quorate's own limits, and not to a malformed request.
+  // Whether the last decode() failed because of one of Quorate's own limits, and not because the request was malformed.
   [[nodiscard]] bool exceeds_limit() const { return exceeds_limit_; }
-  // Of a multi that exceeds a limit: the operation at fault, if there is one.
+  // Returns the operation at fault in a multi that exceeds a limit, if there is a single one.
   [[nodiscard]] std::optional<ExcessiveOperation> excessive_operation(const Connection& connection) const;
   [[nodiscard]] const wire::Request& request() const { return request_; }
   [[nodiscard]] const wire::DecodeScratch& scratch() const { return scratch_; }

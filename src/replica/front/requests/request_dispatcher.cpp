@@ -19,7 +19,7 @@ bool RequestDispatcher::may_serve(Connection& connection) {
   return !connection.auth.awaits_sasl && parts_.flow.admit_request(connection);
 }
 
-// The first frame's length is negative or exceeds jute.maxbuffer.
+// Handles a first frame whose length is negative or exceeds jute.maxbuffer.
 bool RequestDispatcher::admit_oversized(Connection& connection, std::int32_t length) {
   const ByteView input = connection.input.view();
   if (connection.is_serving() && connection.auth.is_authenticated && may_be_oversized(input, parts_.config)) {
@@ -35,7 +35,7 @@ bool RequestDispatcher::admit_oversized(Connection& connection, std::int32_t len
 
 bool RequestDispatcher::handle_frame(Connection& connection, ByteView frame) {
   if (parts_.flow.is_too_large(frame.size())) {
-    ++parts_.stats.large_requests_rejected;  // Whatever the frame holds, even a handshake (protocol 14.4, 2.5 step 1).
+    ++parts_.stats.large_requests_rejected;  // This applies to any frame, even a handshake (protocol 14.4, 2.5 step 1).
     parts_.closer.close(connection, CloseReason::large_requests);
     return true;
   }
@@ -57,8 +57,9 @@ bool RequestDispatcher::handle_frame(Connection& connection, ByteView frame) {
   if (opcode == wire::Opcode::ping && RequestReader::is_answered_ping(connection)) {
     return true;
   }
-  // A reconfig is answered only when the new servers have caught up, so later writes would overtake it, and whether it
-  // is allowed may change until it is applied. Only pings pass it, because clients accept their replies in any order.
+  // Requests wait behind a reconfig. It is answered only when the new servers have caught up, so later writes would
+  // overtake it. Whether it is allowed is not certain until it is applied. Only pings go ahead, because clients accept
+  // their replies in any order.
   if (!connection.writes.unanswered.empty() && connection.writes.unanswered.back().is_reconfig) {
     parts_.reader.answer_waiting_pings(connection, parts_.tree.last_zxid());
     return false;
@@ -90,7 +91,7 @@ bool RequestDispatcher::handle_request(Connection& connection, std::int32_t xid,
     if (!parts_.flow.admit_write(connection, bytes) || (!is_close && !parts_.window.admit(connection, bytes))) {
       return false;
     }
-    // A write that is not submitted gets its error below, in its turn.
+    // A write that is not submitted gets its error below, once the earlier requests are answered.
     if ((is_close || !is_throttled(connection, frame)) && parts_.writes.submit(connection, xid, *info, frame)) {
       return true;
     }
@@ -104,7 +105,8 @@ bool RequestDispatcher::handle_request(Connection& connection, std::int32_t xid,
     return true;
   }
   if (needs_barrier) {
-    (void)parts_.barriers.pass_or_wait(connection);  // Even behind unanswered writes, so that both round trips overlap.
+    // Request the barrier even while writes are unanswered, so that both round trips overlap.
+    (void)parts_.barriers.pass_or_wait(connection);
   }
   return false;
 }
@@ -128,7 +130,7 @@ bool RequestDispatcher::submit_with_next_write(Connection& connection) {
   return true;
 }
 
-// Everything that is answered without the log.
+// Handles all requests that do not go through the log.
 bool RequestDispatcher::handle_locally(Connection& connection, std::int32_t xid, const wire::OpcodeInfo* info,
                                        ByteView frame) {
   ensure(connection.writes.unanswered.empty(), "replies leave in the order of the requests (protocol 2.4)");
@@ -176,7 +178,7 @@ bool RequestDispatcher::handle_locally(Connection& connection, std::int32_t xid,
   return true;
 }
 
-// Protocol 14.3.
+// Whether the request has waited so long that it is answered as throttled (protocol 14.3).
 bool RequestDispatcher::is_throttled(Connection& connection, ByteView frame) const {
   return parts_.config.throttled_op_wait_ms > 0 &&
          parts_.reader.is_older_than(connection, frame.size(), parts_.config.throttled_op_wait_ms);

@@ -14,8 +14,8 @@
 
 namespace quorate::replica {
 
-// Decides whether a connection's first request may run now, and which part runs it: a write goes to the log, and a
-// read that would have to wait, for earlier writes or for a barrier, goes with the next write if there is one.
+// Decides whether a connection's first request may run now, and which part runs it. A write goes to the log. A read
+// that would have to wait, for earlier writes or for a barrier, is attached to the next write if there is one.
 class RequestDispatcher {
  public:
   struct Parts {

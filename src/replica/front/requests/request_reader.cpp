@@ -13,11 +13,11 @@
 namespace quorate::replica {
 namespace {
 
-constexpr std::size_t arrivals_max = 1024;  // For each connection.
+constexpr std::size_t arrivals_max = 1024;  // The limit per connection.
 constexpr std::size_t word_bytes = 4;
 constexpr std::size_t trace_mask_bytes = 8;
 
-// Any other word is taken for the length of a frame, and refused as too large (protocol 1.9).
+// Any other word is interpreted as a frame length, and refused as too large (protocol 1.9).
 constexpr auto four_letter_words =
     std::to_array<std::string_view>({"ruok", "isro", "gtmk", "stmk", "srst", "crst", "dirs", "envi", "srvr", "stat",
                                      "conf", "cons", "dump", "wchs", "wchc", "wchp", "mntr", "hash", "clid"});

@@ -24,14 +24,16 @@ class RequestReader {
 
   // Appends `bytes` and makes the connection ready. Views into its input become invalid.
   void receive(Connection& connection, ByteView bytes);
-  // Removes the first frame, which has `frame_bytes` after its length, once it has been executed.
+  // Removes the first frame once it has been executed. `frame_bytes` excludes the length prefix.
   void consume(Connection& connection, std::size_t frame_bytes);
-  // Whether the first frame arrived more than `limit_ms` ago. Known only if the configuration limits that time.
+  // Whether the first frame arrived more than `limit_ms` ago. Arrival times are tracked only if a setting limits how
+  // long requests may wait.
   [[nodiscard]] bool is_older_than(Connection& connection, std::size_t frame_bytes, std::int64_t limit_ms) const;
 
   // Answers the first request if it is a ping. The reply repeats the zxid that the client already has.
   void answer_first_ping(Connection& connection);
-  // Answers all pings in the input with `zxid`. They stay there, and is_answered_ping() is true when they come first.
+  // Answers all pings in the input with `zxid`. They stay in the input, and is_answered_ping() identifies them when
+  // they reach its start.
   void answer_waiting_pings(Connection& connection, Zxid zxid);
   [[nodiscard]] static bool is_answered_ping(const Connection& connection) {
     return connection.receiving.consumed < connection.receiving.pings_answered;
@@ -39,7 +41,8 @@ class RequestReader {
 
   [[nodiscard]] static std::span<const std::string_view> words();
   [[nodiscard]] static bool starts_with_word(const Connection& connection);
-  // Queues the four-letter word with which the input starts for take_words(), once its argument has arrived.
+  // Queues the four-letter word at the start of the input for take_words(). Does nothing until the word's argument has
+  // arrived.
   void read_word(Connection& connection);
   [[nodiscard]] std::vector<FourLetterWord> take_words() { return std::exchange(words_, {}); }
 

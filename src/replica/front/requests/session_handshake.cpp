@@ -25,12 +25,13 @@ std::string draw_password_secret(Prng& prng) {
   return secret;
 }
 
-// Passwords are hashed so that one reveals nothing about another. A Prng's state can be computed from its output.
+// Passwords are derived with a hash, so that one reveals nothing about another. A Prng would not do, because its state
+// can be computed from its output.
 tree::Password derive_password(std::string secret, std::int64_t number) {
   wire::Writer(secret).write_long(number);
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   const int done = EVP_Digest(secret.data(), secret.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
-  ensure(done == 1, "a hash of memory does not fail");
+  ensure(done == 1, "computing a SHA-256 hash succeeds");
   tree::Password password{};
   std::memcpy(password.data(), digest.data(), password.size());
   return password;
@@ -101,7 +102,8 @@ bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, De
     return true;
   }
   if (barriers_.is_cut_off(connection)) {
-    closer_.close(connection, CloseReason::no_leader);  // No session would last here.
+    // Without a leader, the session would be disconnected at once.
+    closer_.close(connection, CloseReason::no_leader);
     return true;
   }
   if (!knows_past_of(*wanted) && !barriers_.pass_or_wait(connection)) {
@@ -119,21 +121,23 @@ bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, De
   return true;
 }
 
-// If not, this server may be behind the one that the client comes from.
+// Whether this server has the client's last zxid and its session. If not, it may lag behind the client's previous
+// server.
 bool SessionHandshake::knows_past_of(const wire::ConnectRequest& wanted) const {
   return wanted.last_zxid_seen <= tree_.last_zxid() &&
          (wanted.session == SessionId{} || tree_.sessions().find(wanted.session) != nullptr);
 }
 
-// A cluster that has started anew gives out the same ids again, so only the password identifies a session.
+// A re-created cluster assigns the same session ids again, so only the password identifies a session.
 bool SessionHandshake::has_session_of(const wire::ConnectRequest& wanted) const {
   tree::Password password{};
   std::ranges::copy(wanted.password.substr(0, password.size()), password.begin());
   return wanted.password.size() == password.size() && tree_.sessions().password_matches(wanted.session, password);
 }
 
-// A barrier has passed, so the client is ahead of the whole cluster and not only of this server. If an
-// older copy of the data has its session, that expires first, because these attempts do not keep it alive.
+// A barrier has passed, so the client is ahead of the whole cluster and not only of this server. If the
+// cluster runs on an older copy that still has the session, the client is refused only after that has expired. These
+// attempts do not keep it alive.
 void SessionHandshake::turn_away_ahead(Connection& connection, const wire::ConnectRequest& wanted) {
   if (stranded_.is_overdue(wanted.session, wanted.last_zxid_seen, connection.session.timeout_ms, clock_.now()) &&
       !has_session_of(wanted)) {
@@ -149,7 +153,8 @@ void SessionHandshake::submit(Connection& connection, const wire::ConnectRequest
   if (is_new) {
     request.password = next_password();
   } else {
-    // The password is checked before the log, so that guessing an id cannot disturb its owner (protocol 1.5).
+    // Check the password before anything enters the log, so that guessing a session id cannot disturb its owner
+    // (protocol 1.5).
     if (!has_session_of(wanted)) {
       refuse(connection);
       return;
@@ -178,7 +183,8 @@ void SessionHandshake::on_connected(Connection& connection, const MailItem& item
   std::string().swap(connection.session.request);  // Assigning would keep the memory.
   table_.bind_session(connection);
   table_.keep_alive(connection);
-  replies_.sample().count_handshake(connection, item.generation == 1, clock_.now());  // A resume raises it.
+  // Only a new session has generation 1.
+  replies_.sample().count_handshake(connection, item.generation == 1, clock_.now());
   begin_serving(connection);
 }
 
@@ -194,7 +200,7 @@ void SessionHandshake::begin_read_only(Connection& connection, const wire::Conne
   }
   const bool is_new = wanted.session == SessionId{};
   const SessionId id = is_new ? local_session_from(next_password()) : wanted.session;
-  // The sessions of ZooKeeper's server 0 look like local ones.
+  // During a migration, the ids of sessions from ZooKeeper's server 0 look like local ones, so check the tree too.
   if (static_cast<std::uint64_t>(raw(id)) > local_session_bits ||
       (barriers_.is_read_only_forced() && tree_.sessions().find(id) != nullptr)) {
     closer_.close(connection, CloseReason::no_leader);  // A replicated session can continue on another server.
@@ -239,7 +245,7 @@ tree::Password SessionHandshake::next_password() {
 }
 
 void SessionHandshake::tick() {
-  // Deadlines that no longer matter go early, so that the loop does not wake up for them.
+  // Drop obsolete deadlines early, so that the loop does not wake up for them.
   for (; !deadlines_.empty(); deadlines_.pop_front()) {
     Connection* connection = table_.find(deadlines_.front().connection);
     if (connection != nullptr && !connection->is_serving() && connection->phase != Phase::closing) {

@@ -19,7 +19,7 @@ namespace quorate::replica {
 // barrier, and one that cannot serve disconnects without a reply, which makes the client try another server.
 class SessionHandshake {
  public:
-  // Draws the throttle's seed from `prng`, and before that the password secret unless the configuration has one.
+  // `prng` supplies first the password secret, unless the configuration has one, and then the throttle's seed.
   SessionHandshake(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, const tree::Tree& tree,
                    ConnectionTable& table, ConnectionCloser& closer, ReplyWriter& replies, ReadBarriers& barriers,
                    Authenticator& authenticator, std::vector<Submission>& submissions, Prng& prng);
@@ -30,9 +30,9 @@ class SessionHandshake {
   [[nodiscard]] bool handle_connect(Connection& connection, ByteView frame, Degradation degradation);
   // The replica has created or resumed the session that `item` describes.
   void on_connected(Connection& connection, const MailItem& item);
-  // Closes the connections whose time to get a session is over.
+  // Closes the connections whose handshake has timed out.
   void tick();
-  // When tick() may have to close one, or `latest` if that is earlier.
+  // Returns when the next handshake may time out, or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_deadline(MonoTime latest) const;
   [[nodiscard]] double drop_probability() const { return throttle_.drop_probability(); }
 
@@ -59,7 +59,7 @@ class SessionHandshake {
   std::string password_secret_;
   std::int64_t passwords_made_ = 0;
   ConnectionThrottle throttle_;
-  Ring<ConnectionDeadline> deadlines_;  // Ascending.
+  Ring<ConnectionDeadline> deadlines_;  // Ascending by time.
   StrandedClients stranded_;
 };
 

@@ -8,7 +8,8 @@
 namespace quorate::replica {
 namespace {
 
-// The cversion counts creations and deletions, and the number of children is their difference (protocol 4.2).
+// Returns twice the number of deleted children. The cversion is creations plus deletions, and the number of children is
+// creations minus deletions (protocol 4.2).
 std::uint32_t deletions_below(const tree::Stat& stat) {
   return static_cast<std::uint32_t>(stat.cversion) - static_cast<std::uint32_t>(stat.num_children);
 }

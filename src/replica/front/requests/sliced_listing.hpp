@@ -12,8 +12,9 @@ namespace quorate::replica {
 
 // The names of a large directory, gathered in slices while the tree goes on changing (S-212).
 //
-// The result is the directory as of the last slice. New children come last, so they do no harm. After a deletion the
-// names so far may be wrong, and the listing is made again in one piece, so that it always ends.
+// The result is the directory as of the last slice. New children come last, so they do not disturb the listing. A
+// deletion may invalidate the names collected so far. The listing is then redone without slicing, so that it always
+// finishes.
 class SlicedListing {
  public:
   // Smaller directories are listed at once.
@@ -36,7 +37,7 @@ class SlicedListing {
 
  private:
   Zxid czxid_;
-  std::uint32_t deletions_;  // Twice their number, as of the first slice.
+  std::uint32_t deletions_;  // Twice the number of children that had been deleted before the first slice.
   std::size_t count_ = 0;
   std::string encoded_;
   std::string last_name_;

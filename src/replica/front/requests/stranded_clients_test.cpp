@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::int64_t zxid_of_the_past = 1'000'000;
 
-// What becomes of one attempt to resume `session` with a timeout of 10 s.
+// Tries once to resume `session` with a timeout of 10 s, and returns the outcome.
 std::string attempt_from_the_past(Server& server, const Connected& session) {
   Client client(server);
   client.send(connect_frame(10000, session.session, session.password, zxid_of_the_past));

@@ -34,7 +34,8 @@ std::size_t longest_value_in(const wire::MultiRequest& multi) {
   return longest;
 }
 
-// The longest value counts until all long ones have been answered. Reads that wait for one bring that about.
+// Tracks the longest value in flight, until all writes with long values are answered. That always happens eventually,
+// because a read that cannot be attached holds back further writes.
 void note_value(Connection& connection, std::uint64_t ordinal, std::size_t bytes) {
   if (bytes > small_value_bytes) {
     connection.writes.value_bytes_max = std::max(growth_in_flight(connection), bytes);
@@ -131,8 +132,8 @@ ByteView WriteSubmitter::with_valid_utf8(ByteView body) {
   return is_as_sent ? body : rewritten_bodies_.emplace_back(std::move(storage));
 }
 
-// An attached read skips the front's checks of each request, so there must be none. A ping that was answered out of
-// turn must not be answered again. The reads of a refused write can fail with it, so no refusal must be in sight.
+// Reads are not attached in three cases: per-request checks are enabled, which attached reads would bypass; the input
+// holds a ping that has already been answered; or the write is likely to be refused, which could fail the reads too.
 bool WriteSubmitter::may_attach_reads(const Connection& connection) const {
   constexpr std::int64_t refusals_last_us = 1'000'000;
   const bool checks_each_request = config_.throttled_op_wait_ms > 0 || config_.drops_late_requests ||

@@ -13,7 +13,7 @@
 
 namespace quorate::replica {
 
-// Turns a client's write into a submission, and decides whether the reads before it go along.
+// Turns a client's write into a Submission, and decides whether the reads before it are attached to it.
 //
 // Each submitted write and attached read has one element in the connection's unanswered queue, in request order.
 class WriteSubmitter {
@@ -28,22 +28,24 @@ class WriteSubmitter {
         submissions_(submissions),
         carried_(view.stored()) {}
 
-  // A write in a connection's input, and the reads that stand before it there.
+  // A write in a connection's input, and the reads that precede it.
   struct Carrier {
     CarriedReads::Run reads;
     const wire::OpcodeInfo* info = nullptr;
     ByteView frame;
   };
-  // The next write of a connection whose first request is a read, if it has arrived and can take those reads along.
+  // Finds the write to which the reads at the start of the input can be attached. Returns nothing if no suitable write
+  // has arrived.
   [[nodiscard]] std::optional<Carrier> find_carrier(const Connection& connection);
-  // Submits `frame`, which follows `before` in the connection's input, and sets `reads_attached` to the number of
-  // frames that were submitted besides the input's first. Returns false, and changes nothing, if the write has to be
-  // answered with an error instead.
+  // Submits the write in `frame`, together with the preceding reads in `before`. Sets the connection's `reads_attached`
+  // to the number of those reads. Returns false, and changes nothing, if the write must be answered with an error
+  // instead.
   [[nodiscard]] bool submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame,
                             const CarriedReads::Run& before = {});
-  // The replica has refused a write. No reads are attached for a second, so that they are not refused with the next.
+  // The replica has refused a write. For one second no reads are attached, so that they cannot fail together with
+  // another refused write.
   void on_refused() { last_refusal_ = clock_.now(); }
-  // Frees what the submissions pointed to.
+  // Frees the buffers that the submissions pointed into.
   void on_submissions_cleared() { rewritten_bodies_.clear(); }
 
  private:
