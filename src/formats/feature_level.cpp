@@ -1,4 +1,4 @@
-// Alone in its file: the test of rolling upgrades links another one in its place (test/next/).
+// This function has its own file so that the rolling upgrade test can link a replacement (test/next/).
 
 #include "formats/feature_level.hpp"
 

@@ -1,15 +1,15 @@
 #pragma once
 
-// What a cluster has agreed to write: a replicated number, named by snapshots and by each term's start, and
-// raised by an entry of its own once every member can read more. So servers of two versions serve together while one
-// after the other is replaced. A binary reads every level up to its own; data of a higher one is `unsupported` wherever
-// it is met.
+// The feature level says which formats a cluster has agreed to write. It is a replicated number, stored in each
+// snapshot and in the first entry of each term. A special log entry raises it once every member can read the higher
+// level, so two versions can serve together during a rolling upgrade. A binary reads every level up to its own, and
+// fails with `unsupported` on data of a higher level.
 
 #include <cstdint>
 
 namespace quorate::formats {
 
-// What every cluster begins with.
+// The level at which every cluster starts.
 inline constexpr std::uint32_t first_feature_level = 1;
 
 // Servers with id 0 or above 254 may be added to the cluster.
@@ -30,24 +30,25 @@ inline constexpr std::uint32_t counters_level = 6;
 // Log entries and snapshots may hold the steps and the state of a live migration (M-202).
 inline constexpr std::uint32_t migration_level = 7;
 
-// Log entries may hold a correction of the cluster's time and an erasure of the history. Snapshots may hold what
-// these leave behind.
+// Log entries may hold a correction of the cluster's time or an erasure of the history. Snapshots may hold the
+// resulting state.
 inline constexpr std::uint32_t corrections_level = 8;
 
 // A multi in a log entry may hold importZnode (U-205).
 inline constexpr std::uint32_t imported_stats_level = 9;
 
-// The library's snapshots may have attached files. Both uses of this level came with one release.
+// The library's snapshots may have attached files. This shares a level with imported stats, because both
+// features came in the same release.
 inline constexpr std::uint32_t attachments_level = imported_stats_level;
 
-// Whether only the first request that needs this level raises the cluster to it.
+// Returns whether the cluster is raised to this level only when a request first needs it.
 constexpr bool is_raised_on_demand(std::uint32_t level) {
   return level >= local_addresses_level && level <= imported_stats_level;
 }
 
-// The level that a cluster is raised to when all its members read `common`. A raise ends the way back to the previous
-// version, so levels 2 to 4 are left out by clusters that have no use for them. Levels 5 to 9 are never chosen
-// here: the first request that needs one raises it.
+// Returns the level to raise a cluster to when all its members can read level `common`. A raise rules out a downgrade
+// to the previous version, so a cluster moves to levels 2 to 4 only if it uses their features. Levels 5 to 9 are never
+// chosen here, because they are raised on demand.
 constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids, bool has_acl_schemes = false,
                                      bool has_keeper_extensions = false) {
   if (is_raised_on_demand(common)) {
@@ -62,7 +63,7 @@ constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended
   return common == extended_ids_level && !may_get_extended_ids ? first_feature_level : common;
 }
 
-// The highest that this binary reads and writes.
+// Returns the highest level that this binary can read and write.
 [[nodiscard]] std::uint32_t known_feature_level();
 
 }  // namespace quorate::formats

@@ -1,7 +1,8 @@
 #pragma once
 
-// The small parts of our own formats (docs/internals/formats/): little-endian fixed numbers, LEB128 varints, zigzag
-// where negative values are common, length-prefixed bytes. And the big-endian ones of the clients' protocol.
+// The encoding primitives of Quorate's formats (docs/internals/formats/): little-endian fixed-width integers, LEB128
+// varints, zigzag varints for signed values, and length-prefixed bytes. The big-endian helpers are for the client
+// protocol.
 
 #include <algorithm>
 #include <array>
@@ -26,7 +27,7 @@ constexpr T to_order(T value, std::endian order) {
   return order == std::endian::native ? value : std::byteswap(value);
 }
 
-// Writes the number at `at` and returns the byte behind it.
+// Writes the number at `at` and returns a pointer past it.
 template <std::integral T>
 char* put_big(char* at, T value) {
   const auto bits = to_order(static_cast<std::make_unsigned_t<T>>(value), std::endian::big);
@@ -40,7 +41,7 @@ char* put_little(char* at, T value) {
   return at + sizeof bits;
 }
 inline char* put_bytes(char* at, ByteView bytes) {
-  if (!bytes.empty()) {  // A null view has no source to copy from.
+  if (!bytes.empty()) {  // memcpy must not get the null pointer of a null view.
     std::memcpy(at, bytes.data(), bytes.size());
   }
   return at + bytes.size();
@@ -58,8 +59,8 @@ T get_little(const char* at) {
   return static_cast<T>(to_order(bits, std::endian::little));
 }
 
-// Appends `bytes` bytes that `fill(char*)` writes: one growth, nothing zeroed first. (libstdc++ 12 hands the callback
-// the grown capacity in place of the size asked for, so its size is not used here or elsewhere.)
+// Appends `bytes` bytes, which `fill(char*)` writes. The string grows once and is not zeroed first. The callback's size
+// argument is ignored, because libstdc++ 12 passes the new capacity instead of the requested size.
 template <class Fill>
 void append_filled(std::string& out, std::size_t bytes, Fill fill) {
   const std::size_t start = out.size();
@@ -69,7 +70,7 @@ void append_filled(std::string& out, std::size_t bytes, Fill fill) {
   });
 }
 
-// Appends what `fill` writes, which is at most `bytes_max` long.
+// Appends at most `bytes_max` bytes. `fill(char*)` writes them and returns a pointer past the last one.
 template <class Fill>
 void append_at_most(std::string& out, std::size_t bytes_max, Fill fill) {
   const std::size_t start = out.size();
@@ -92,7 +93,7 @@ inline constexpr std::size_t varint_bytes_max = 10;
   }
   return (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
 }
-// As put_little; at most varint_bytes_max bytes.
+// Writes at most varint_bytes_max bytes at `at` and returns a pointer past them.
 inline char* put_varint(char* at, std::uint64_t value) {
   while (value >= 0x80) {
     *at++ = static_cast<char>((value & 0x7F) | 0x80);
@@ -102,7 +103,7 @@ inline char* put_varint(char* at, std::uint64_t value) {
   return at;
 }
 
-// Appends to a string that the caller reuses.
+// Appends encoded fields to a string, which the caller may reuse.
 class Packer {
  public:
   explicit Packer(std::string& out) : out_(out) {}
@@ -113,15 +114,15 @@ class Packer {
   void write_varint(std::uint64_t value);
   void write_zigzag(std::int64_t value) { write_varint(zigzag(value)); }
   void write_raw(ByteView bytes) { out_.append(bytes); }
-  void write_sized(ByteView bytes);     // varint length, bytes; null becomes empty.
-  void write_nullable(ByteView bytes);  // varint length + 1, bytes; 0 is null.
+  void write_sized(ByteView bytes);     // Writes the length as a varint, then the bytes. Null is written as empty.
+  void write_nullable(ByteView bytes);  // Writes the length + 1 as a varint, then the bytes. Null is written as 0.
 
  private:
   std::string& out_;
 };
 
-// Sticky, as Reader: after the first field that is short, too large or not in its shortest form it yields zeros and
-// empty views. Nothing is allocated by it.
+// Reads the fields that Packer writes, without allocating. Failure is sticky: once a field is truncated, too large or
+// not in its shortest encoding, all reads return zero or an empty view.
 class Unpacker {
  public:
   explicit Unpacker(ByteView bytes) : begin_(bytes.data()), at_(begin_), end_(begin_ + bytes.size()) {}
@@ -142,20 +143,21 @@ class Unpacker {
   ByteView read_raw(std::size_t length);
   ByteView read_sized();
   ByteView read_nullable();
-  // A count of elements of at least `element_bytes_min` each, which must fit into what is left (S-103).
+  // Reads an element count. Fails if that many elements of `element_bytes_min` bytes exceed the remaining input
+  // (S-103).
   std::size_t read_count(std::size_t element_bytes_min);
 
   [[nodiscard]] bool ok() const { return ok_; }
   void fail() {
     ok_ = false;
-    end_ = at_;  // So the reads need only check what remains.
+    end_ = at_;  // With no input left, later reads fail without having to test ok_.
   }
   // Fails for a value that only a newer version can have written; `what` is a literal that names it.
   void fail_unknown(const char* what) {
     unknown_ = ok_ ? what : unknown_;
     fail();
   }
-  // What fail_unknown() was told first, if that is what failed; nullptr otherwise.
+  // Returns the argument of fail_unknown() if that call was the first failure, and nullptr otherwise.
   [[nodiscard]] const char* unknown() const { return unknown_; }
   [[nodiscard]] std::size_t remaining() const { return static_cast<std::size_t>(end_ - at_); }  // 0 after a failure.
   [[nodiscard]] std::size_t position() const { return static_cast<std::size_t>(at_ - begin_); }
@@ -171,10 +173,10 @@ class Unpacker {
   bool ok_ = true;
 };
 
-// `what` is of a version, or of a part of one, that this binary does not know. It is `unsupported` wherever it
-// stands, never corrupt and never ignored.
+// Returns the error for a format version or field, named by `what`, that this binary does not know. Such data is always
+// reported as `unsupported`. It is never treated as corrupt or ignored.
 [[nodiscard]] std::unexpected<Error> newer_than_known(std::string_view format, std::string_view what);
-// Why `unpacker` failed: unsupported if it met something unknown, corrupt otherwise.
+// Returns the error for a failed `unpacker`: unsupported if it met an unknown value, and corrupt otherwise.
 [[nodiscard]] std::unexpected<Error> undecodable(const Unpacker& unpacker, std::string_view format,
                                                  std::string_view what);
 
@@ -214,7 +216,7 @@ inline std::uint64_t Unpacker::read_fixed64() {
   return part.empty() ? 0 : get_little<std::uint64_t>(part.data());
 }
 
-// The first byte, if there is one, says that more follow.
+// The slow path of read_varint(): the input is empty, or its first byte has the continuation bit set.
 inline std::uint64_t Unpacker::read_long_varint() {
   if (remaining() >= 2 && static_cast<std::int8_t>(at_[1]) > 0) {
     at_ += 2;
@@ -226,7 +228,7 @@ inline std::uint64_t Unpacker::read_long_varint() {
     const std::uint64_t byte = static_cast<std::uint8_t>(*at++);
     value |= (byte & 0x7FU) << shift;
     if (byte < 0x80) {
-      // A last byte of zero would be a longer form of a shorter number, and the tenth byte has room for one bit.
+      // Rejects an overlong encoding (the last byte is zero) and overflow (the tenth byte holds more than one bit).
       if (byte == 0 || (shift == 63 && byte > 1)) {
         break;
       }
@@ -256,10 +258,11 @@ inline std::size_t Unpacker::read_count(std::size_t element_bytes_min) {
   return count;
 }
 
-// Formats that may grow end in extensions: for each a tag (varint, ascending) and sized bytes. None is known yet, so
-// all that stands there is a newer version's: unsupported if it has that form, corrupt if not. `what` is a literal.
+// Checks that no extension remains. Extensible formats end in a list of extensions, each a varint tag (ascending) and
+// length-prefixed bytes. A well-formed one must come from a newer version, and fails the unpacker as unsupported. Other
+// trailing bytes fail it as corrupt. `what` must be a string literal.
 void read_no_extensions(Unpacker& unpacker, const char* what);
-// The bytes of the next extension, if it has this tag.
+// Consumes the next extension and returns its bytes, if it has this tag.
 [[nodiscard]] std::optional<ByteView> take_extension(Unpacker& unpacker, std::uint64_t tag);
 
 }  // namespace quorate::formats

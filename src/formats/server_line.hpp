@@ -1,6 +1,6 @@
 #pragma once
 
-// server.N lines in all their forms (operations 1.5).
+// Parses and prints the server.N lines of a configuration (operations 1.5).
 
 #include <cstdint>
 #include <string>
@@ -30,21 +30,21 @@ struct ServerLine {
   friend bool operator==(const ServerLine&, const ServerLine&) = default;
 };
 
-// An IPv6 address as it stands alone: [::1] is ::1.
+// Strips the brackets from an IPv6 address: [::1] becomes ::1.
 [[nodiscard]] std::string without_brackets(std::string_view host);
 
-// A host that stands for all addresses of its machine: it says nothing about where that is.
+// Returns whether the host is 0.0.0.0 or ::, neither of which identifies a machine.
 [[nodiscard]] bool is_wildcard(std::string_view host);
 
-// `key` is server.N. Errors say which part is wrong and what the form is.
+// `key` is server.N. An error message names the wrong part and shows the expected syntax.
 Result<ServerLine> parse_server_line(std::string_view key, std::string_view value);
-// The same for a whole line, "server.N=VALUE".
+// Parses a whole line, "server.N=VALUE".
 Result<ServerLine> parse_server_line(std::string_view line);
 
-// Where clients find the server: its client host, or the host of its first address if that is a wildcard.
+// Returns the host that clients connect to. If the client host is a wildcard, this is the host of the first address.
 [[nodiscard]] const std::string& host_for_clients(const ServerLine& line);
 
-// The value as ZooKeeper writes it in /zookeeper/config: the role spelled out, the client part if there is one.
+// Formats the value as ZooKeeper does in /zookeeper/config, with an explicit role and any client address.
 std::string canonical_value(const ServerLine& line);
 
 }  // namespace quorate::formats

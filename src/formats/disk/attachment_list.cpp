@@ -12,11 +12,11 @@ namespace {
 
 constexpr std::size_t attachment_name_bytes_max = 255;
 constexpr std::size_t listed_bytes_min = 2 + 1 + sizeof(std::uint64_t);
-constexpr std::uint64_t attachment_bytes_max = std::uint64_t{1} << 46U;  // The sum of all cannot overflow.
+constexpr std::uint64_t attachment_bytes_max = std::uint64_t{1} << 46U;  // Keeps the total size from overflowing.
 constexpr std::size_t index_digits = 20;
 constexpr std::size_t checksum_digits = 16;
 
-// The name becomes that of a file in a directory of the application.
+// An attachment's name is used as a file name in the application's directory, so it must not be a path.
 bool is_plain_file_name(std::string_view name) {
   return !name.empty() && name.size() <= attachment_name_bytes_max && name != "." && name != ".." &&
          name.find_first_of(std::string_view("/\0", 2)) == std::string_view::npos;
@@ -40,7 +40,7 @@ std::uint64_t take_name_part(std::string_view& name, int base) {
 }  // namespace
 
 void encode_attachments(std::string& out, std::span<const Attachment> attachments) {
-  ensure(attachments.size() <= attachments_max, "the application has counted its attachments");
+  ensure(attachments.size() <= attachments_max, "the number of attachments is within the limit");
   std::string list;
   Packer packer(list);
   packer.write_varint(attachments.size());

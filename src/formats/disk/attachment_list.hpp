@@ -18,9 +18,9 @@
 namespace quorate::formats {
 
 struct Attachment {
-  std::string name;  // The application's.
+  std::string name;  // Chosen by the application.
   std::uint64_t bytes = 0;
-  std::uint64_t checksum = 0;  // extend_digest() over its pieces, from 0.
+  std::uint64_t checksum = 0;  // extend_digest() over the file's pieces, starting from 0.
 };
 
 inline constexpr std::size_t attachments_max = 100'000;
@@ -28,13 +28,13 @@ inline constexpr std::size_t attachment_piece_bytes = 1U << 20;
 
 // Appends the list as a block, and then that block's length as a fixed64.
 void encode_attachments(std::string& out, std::span<const Attachment> attachments);
-// Takes the block without the length. Errors: corrupt.
+// Decodes the block, given without its trailing length. Errors: corrupt.
 Result<std::vector<Attachment>> decode_attachments(ByteView block);
 
-// What the name of a stored attachment says.
+// The fields encoded in the file name of a stored attachment.
 struct AttachmentId {
   Index snapshot{};
-  std::size_t position = 0;  // In the list.
+  std::size_t position = 0;  // The position in the snapshot's attachment list.
   std::uint64_t checksum = 0;
 };
 [[nodiscard]] std::string file_name_of(const AttachmentId& id);

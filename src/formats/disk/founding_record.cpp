@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view magic = "QUORATFD";
 constexpr std::uint32_t first_version = 1;
-// Written only during a restore, so that a member's directory stays readable for the releases without it.
+// This version is written only during a restore, so that older releases can still read a member's directory.
 constexpr std::uint32_t restore_version = 2;
 constexpr std::size_t seat_bytes_min = 1 + 8 + 8;
 
@@ -29,9 +29,9 @@ paxos::Ballot unpack_ballot(Unpacker& unpacker) {
   return ballot;
 }
 
-// A value of the decree is never empty, so that none needs no mark of its own.
+// A Paxos value is never empty, so an empty string can encode a missing value.
 void pack_value(Packer& packer, const std::optional<Blob>& value) {
-  ensure(!value || value->size() > 0, "the founders decide on something");
+  ensure(!value || value->size() > 0, "a Paxos value is not empty");
   packer.write_sized(value ? value->view() : ByteView{});
 }
 
@@ -116,7 +116,7 @@ void encode_founding_record(std::string& out, const paxos::FoundingState& state)
   record.write_fixed32(static_cast<std::uint32_t>(content.size()));
   record.write_raw(content);
   record.write_fixed64(checksum(ByteView(out).substr(start)));
-  ensure(out.size() - start <= founding_record_bytes_max, "a founding's record is bounded");
+  ensure(out.size() - start <= founding_record_bytes_max, "the bootstrap record is within its size limit");
 }
 
 Result<paxos::FoundingState> decode_founding_record(ByteView bytes) {
@@ -128,7 +128,8 @@ Result<paxos::FoundingState> decode_founding_record(ByteView bytes) {
   if (unpacker.read_fixed64() != checksum(bytes.substr(0, covered)) || !unpacker.finished() || mark != magic) {
     return failure(ErrorCode::corrupt, "the bootstrap record is damaged");
   }
-  // After the checksum, which keeps its place in every version, because damage may have changed the number.
+  // The version is checked after the checksum, because damage could look like a newer version. Every version has the
+  // checksum in the same place.
   if (written > restore_version) {
     return newer_than_known("founding", "version " + std::to_string(written));
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// The file in which a server keeps its part in the founding of its cluster (docs/internals/formats/data-directory.md):
-// all of it in one checksummed record.
+// The file in which a server persists its bootstrap state, as a single checksummed record
+// (docs/internals/formats/data-directory.md).
 
 #include <cstddef>
 #include <string>
@@ -13,11 +13,11 @@
 
 namespace quorate::formats {
 
-// Three clusters of as many founders as there can be, each with the longest address.
+// Large enough for three cluster descriptions, each with the maximum number of members and the longest addresses.
 inline constexpr std::size_t founding_record_bytes_max = 1U << 20;
 
-// The durable state of a decree, which the record of an import stores too. `accepted` gets the stored ballot of the
-// accepted value, even if there is no such value.
+// These encode and decode the durable Paxos state, which the import record stores too. `accepted` receives the stored
+// ballot of the accepted value, even if no value was accepted.
 void pack_decree(Packer& packer, const paxos::Durable& decree);
 [[nodiscard]] paxos::Durable unpack_decree(Unpacker& unpacker, paxos::Ballot& accepted);
 

@@ -8,17 +8,19 @@ namespace quorate::formats {
 
 namespace {
 
-constexpr std::uint64_t segment_mark = 0x00474F4C524F5551;  // "QUORLOG", a zero.
+constexpr std::uint64_t segment_mark = 0x00474F4C524F5551;  // "QUORLOG\0"
 constexpr std::uint32_t segment_version = 1;
-// The last eight bytes of a segment's header, in every version; the mark and the version keep their places as well.
+// In every version, the checksum is the last eight bytes of a segment header. The mark and the version have fixed
+// offsets too.
 constexpr std::size_t segment_checksum_at = log_block_bytes - sizeof(std::uint64_t);
 
-constexpr std::uint32_t record_mark = 0x43455251;  // "QREC". Its layout goes with the segment's version.
-constexpr std::size_t record_checked_from = 8;     // Behind the checksum itself.
+constexpr std::uint32_t record_mark = 0x43455251;  // "QREC". The segment's version determines the record layout.
+constexpr std::size_t record_checked_from = 8;     // The checksum covers the bytes after its own field.
 constexpr std::size_t record_chain_at = 24;
 constexpr std::size_t record_generation_at = 48;
 constexpr std::uint32_t record_has_hard_state = 1;
-// The vote's field has 32 bits. Its upper half then takes the upper half of the position, which no segment needs.
+// Set if the vote does not fit its 32-bit field. The vote's upper half is then stored in the upper half of the position
+// field, which is otherwise unused.
 constexpr std::uint32_t record_has_wide_vote = 2;
 
 std::uint64_t record_sum(ByteView header_and_payload, std::uint64_t generation) {
@@ -108,10 +110,10 @@ std::size_t begin_record(std::string& out) {
 }
 
 std::uint64_t finish_record(std::string& out, std::size_t start, const RecordHeader& header, std::uint64_t generation) {
-  ensure(start + record_header_bytes <= out.size(), "a record was begun there");
-  ensure(header.position % log_block_bytes == 0, "records start at block borders");
+  ensure(start + record_header_bytes <= out.size(), "the offset comes from begin_record()");
+  ensure(header.position % log_block_bytes == 0, "records start at block boundaries");
   const std::size_t payload_bytes = out.size() - start - record_header_bytes;
-  ensure(payload_bytes <= record_payload_bytes_max, "a flush keeps within a record");
+  ensure(payload_bytes <= record_payload_bytes_max, "a flush fits into one record");
   put_record_header(out.data() + start, header, payload_bytes, generation);
   const std::uint64_t sum = record_sum(ByteView(out).substr(start), generation);
   put_little(out.data() + start, sum);
@@ -127,13 +129,13 @@ std::uint64_t encode_record(std::string& out, const RecordHeader& header, ByteVi
 
 namespace {
 
-// What stands beside a header's fields: what its first field claims, and its flags.
+// The stored header fields that RecordHeader omits: the checksum, not yet verified, and the flags.
 struct RecordClaims {
   std::uint64_t sum = 0;
   std::uint32_t flags = 0;
 };
 
-// The header as it stands there.
+// Parses the header without verifying the checksum.
 std::optional<RecordHeader> read_record_header(ByteView bytes, std::uint64_t generation, RecordClaims& claims) {
   if (bytes.size() < log_block_bytes) {
     return std::nullopt;

@@ -12,19 +12,19 @@ namespace quorate::formats {
 
 namespace {
 
-constexpr std::uint64_t header_mark = 0x00504E53524F5551;  // "QUORSNP", a zero.
+constexpr std::uint64_t header_mark = 0x00504E53524F5551;  // "QUORSNP\0"
 constexpr std::uint32_t header_version = 2;
-constexpr std::uint32_t first_header_version = 1;  // Members were listed in the body, and only voters and learners.
+constexpr std::uint32_t first_header_version = 1;  // It lists the members inline, as voters or learners only.
 constexpr std::size_t header_fixed_bytes = 24;     // Mark, version, length of the rest, checksum.
 
-constexpr std::uint64_t pending_change_tag = 1;  // Among the header's extensions.
+constexpr std::uint64_t pending_change_tag = 1;  // The tag of this header extension.
 
-constexpr std::uint32_t block_mark = 0x4B4C4251;  // "QBLK". Its layout goes with the header's version.
-constexpr std::size_t block_checked_from = 8;     // Behind the checksum itself.
+constexpr std::uint32_t block_mark = 0x4B4C4251;  // "QBLK". The file header's version determines the block layout.
+constexpr std::size_t block_checked_from = 8;     // The checksum covers the bytes after its own field.
 constexpr std::uint32_t codec_stored = 0;
 constexpr std::uint32_t codec_zstd = 1;
 
-constexpr std::uint64_t footer_mark = 0x00444E45524F5551;  // "QUOREND", a zero.
+constexpr std::uint64_t footer_mark = 0x00444E45524F5551;  // "QUOREND\0"
 
 constexpr std::size_t member_bytes_min = 1 + 8 + 8 + 1;
 constexpr std::size_t stream_bytes_min = 1 + 8 + 1 + 1;
@@ -76,7 +76,7 @@ void read_extensions(Unpacker& unpacker, SnapshotHeader& header) {
   header.extensions = unpacker.read_raw(unpacker.remaining());
 }
 
-// As version 1 had it.
+// Reads the member list of a version 1 header.
 void read_first_members(Unpacker& unpacker, raft::Configuration& configuration) {
   for (std::size_t left = unpacker.read_count(member_bytes_min); left > 0 && unpacker.ok(); --left) {
     raft::Member member;
@@ -91,11 +91,11 @@ void read_first_members(Unpacker& unpacker, raft::Configuration& configuration) 
   }
 }
 
-// The unpacker fails, or the configuration's own error is returned.
+// Returns an error for an invalid configuration. Truncated input only marks the unpacker as failed.
 Result<void> read_configuration(Unpacker& unpacker, SnapshotHeader& header) {
   if (header.version == first_header_version) {
     read_first_members(unpacker, header.configuration);
-    // What is read is written again with the next snapshot, whose encoder takes no other configurations.
+    // The next snapshot encodes this configuration again, and the encoder asserts that it is valid.
     if (unpacker.ok() && !broken_rule(header.configuration).empty()) {
       return corrupt("the configuration is invalid");
     }
@@ -146,7 +146,7 @@ Result<void> read_header_body(Unpacker& unpacker, SnapshotHeader& header) {
   return {};
 }
 
-// The version and the length stand before the checksum; its seed covers them.
+// The version and length fields precede the checksum. They are covered by being used as its seed.
 std::uint64_t header_sum(ByteView bytes, std::size_t length) {
   return checksum(bytes.substr(header_fixed_bytes, length), get_little<std::uint64_t>(bytes.data() + 8));
 }
@@ -159,7 +159,7 @@ void encode_snapshot_header(std::string& out, const SnapshotHeader& header) {
   out.resize(start + header_fixed_bytes);
   Packer packer(out);
   pack_header_body(packer, header);
-  ensure(out.size() - start <= snapshot_header_bytes_max, "members and streams are few");
+  ensure(out.size() - start <= snapshot_header_bytes_max, "a snapshot header is within its size limit");
   const std::size_t length = out.size() - start - header_fixed_bytes;
   char* at = put_little(out.data() + start, header_mark);
   at = put_little(at, header.version);
@@ -197,7 +197,7 @@ Result<std::pair<SnapshotHeader, std::size_t>> decode_snapshot_header(ByteView b
 }
 
 void encode_block(std::string& out, ByteView items, int compression_level) {
-  ensure(items.size() <= snapshot_block_raw_bytes_max, "a block is closed before it outgrows what readers take");
+  ensure(items.size() <= snapshot_block_raw_bytes_max, "a block is within the size that readers accept");
   const std::size_t start = out.size();
   const std::size_t data_at = start + snapshot_block_header_bytes;
   const std::size_t room = ZSTD_compressBound(items.size());
@@ -285,7 +285,7 @@ Result<std::string> open_block(const BlockFrame& block) {
   if (block.is_stored) {
     return std::string(block.compressed);
   }
-  // Both sizes must agree before memory is taken (S-601).
+  // The zstd frame must declare the same size as the block header before memory is allocated (S-601).
   if (ZSTD_getFrameContentSize(block.compressed.data(), block.compressed.size()) != block.raw_bytes) {
     return corrupt("a block's sizes do not agree");
   }
@@ -314,7 +314,7 @@ void encode_snapshot_footer(std::string& out, const SnapshotFooter& footer) {
   packer.write_fixed64(footer.file_bytes);
   packer.write_fixed64(footer.digest);
   packer.write_fixed64(checksum(ByteView(out).substr(start)));
-  ensure(out.size() - start == snapshot_footer_bytes, "a footer has one size");
+  ensure(out.size() - start == snapshot_footer_bytes, "a footer has a fixed size");
 }
 
 Result<SnapshotFooter> decode_snapshot_footer(ByteView last_bytes) {

@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint32_t magic = 0x00544251;
 constexpr std::uint32_t magic_mask = 0x00FFFFFF;
 constexpr std::uint32_t version = 1;
-constexpr std::size_t checked_from = 16;  // The checksum covers what follows it, and by its seed what stands before it.
+constexpr std::size_t checked_from = 16;  // The checksum covers the bytes after it. The bytes before it are its seed.
 constexpr std::size_t checksum_at = 8;
 constexpr std::size_t entry_bytes_min = 2;
 constexpr auto last_kind = raft::EntryKind::configuration;
@@ -41,14 +41,14 @@ std::uint64_t sum_of(ByteView batch) {
 }
 
 struct BatchHeader {
-  std::size_t bytes = 0;  // The whole batch.
+  std::size_t bytes = 0;  // The size of the whole batch.
   Term term{};
   Index first{};
   WallTime time{};
   std::size_t count = 0;
 };
 
-// The header of a batch that is wholly there and checks.
+// Returns the header if the whole batch is present and its checksum matches.
 Result<BatchHeader> decode_batch_header(ByteView bytes) {
   if (bytes.size() < batch_header_bytes) {
     return corrupt("shorter than its header");
@@ -78,7 +78,7 @@ Result<BatchHeader> decode_batch_header(ByteView bytes) {
   return header;
 }
 
-// What holds even if the checksum was made for the occasion.
+// Validates the counts, because crafted input can have a correct checksum.
 bool is_possible(const BatchHeader& header) {
   const std::size_t payload = header.bytes - batch_header_bytes;
   const bool fits =
@@ -128,7 +128,7 @@ bool is_possible(const BatchHeader& header) {
     ensure(continues(entry, first, std::exchange(index, next(index))) && payload < limits::batch_bytes_soft,
            "a batch is one run within the limits");
     ensure(entry.command.size() <= limits::entry_bytes_max, "an entry was bounded before it was proposed");
-    ensure(entry.kind <= last_kind, "an entry has a kind of the table");
+    ensure(entry.kind <= last_kind, "an entry has a known kind");
     payload += encoded_bytes(entry);
   }
   append_filled(out, batch_header_bytes + payload, [&](char* const start) {

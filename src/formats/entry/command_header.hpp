@@ -17,8 +17,8 @@
 
 namespace quorate::formats {
 
-// A server's writes form a stream: the server, the data directory's incarnation (its first 64 bits tell a wiped
-// server from the one before), and how often it was started.
+// Identifies the stream of writes that one server process submits. `incarnation` is the first 64 bits of the
+// data directory's incarnation, which changes when the server is wiped. `start` counts the server's starts.
 struct StreamId {
   NodeId server{};
   std::uint64_t incarnation = 0;
@@ -28,24 +28,24 @@ struct StreamId {
 
 inline constexpr std::uint8_t command_version = 1;  // In the high half of the first byte; the kind is in the low half.
 
-// The kinds of the log itself. They have no flags.
-inline constexpr std::uint8_t abandoned_kind = 0;      // It keeps its number in the stream, and does nothing.
+// The command kinds that the replicated log writes itself. They have no flags.
+inline constexpr std::uint8_t abandoned_kind = 0;      // A no-op that only uses up its number in the stream.
 inline constexpr std::uint8_t refuse_change_kind = 6;  // The body is a ChangeRefusal.
 inline constexpr std::uint8_t raise_level_kind = 7;    // The body is a feature level.
-// The kind for an application that needs only one. ZooKeeper's kinds are the others.
+// The kind for applications that need only one kind. ZooKeeper uses the remaining values.
 inline constexpr std::uint8_t opaque_kind = 15;
 inline constexpr std::size_t command_kinds = 16;
 
 struct CommandHeader {
   std::uint8_t kind = abandoned_kind;
-  std::uint8_t flags = 0;  // The application's.
+  std::uint8_t flags = 0;  // Application-defined.
   StreamId stream;
-  std::uint64_t number = 0;  // Contiguous in the stream, from 1.
+  std::uint64_t number = 0;  // The sequence number in the stream, from 1 without gaps.
 };
 
 inline constexpr std::size_t command_header_bytes_max = 2 + 3 * varint_bytes_max + sizeof(std::uint64_t);
 
-// Writes the header at `at`, and returns the byte behind it.
+// Writes the header at `at`, and returns a pointer past it.
 inline char* put_command_header(char* at, const CommandHeader& header) {
   *at++ = static_cast<char>((command_version << 4) | header.kind);
   *at++ = static_cast<char>(header.flags);
@@ -55,7 +55,7 @@ inline char* put_command_header(char* at, const CommandHeader& header) {
   return put_varint(at, header.number);
 }
 
-// Reads a header of this version. The caller must ask the unpacker whether it was whole.
+// Reads a header of the current version. The caller must check unpacker.ok() afterwards.
 inline void read_command_header(Unpacker& unpacker, CommandHeader& header) {
   header.kind = unpacker.read_byte() & 0xFU;
   header.flags = unpacker.read_byte();
@@ -70,15 +70,16 @@ void encode_command(std::string& out, const CommandHeader& header, ByteView body
 // Returns the body, as a view into `bytes`. Errors: corrupt; unsupported for another version.
 Result<ByteView> decode_command(ByteView bytes, CommandHeader& header);
 
-// A pending change of the members (design chapter 10): what a client asked for.
+// A membership change that a client has requested and that is still pending (design chapter 10).
 struct PendingChange {
-  Index asked{};        // The entry of the request, which names the change.
-  std::string servers;  // The lines of the new members, with newlines between.
+  Index asked{};        // The index of the request's entry. It identifies the change.
+  std::string servers;  // The server lines of the new members, separated by newlines.
 
   friend bool operator==(const PendingChange&, const PendingChange&) = default;
 };
 
-// A refusal is void in any term but the deciding one, whose leader alone knows that it gave up.
+// A leader's decision to give up a pending change. It counts only in the term `decided`, because a later leader does
+// not know of the decision.
 struct ChangeRefusal {
   Term decided{};
   Index asked{};
@@ -86,7 +87,7 @@ struct ChangeRefusal {
 void encode_change_refusal(std::string& out, const ChangeRefusal& refusal);
 Result<ChangeRefusal> decode_change_refusal(ByteView bytes);
 
-// The body of a raise. Decoding a higher level than this binary knows is unsupported.
+// The body of a raise_level_kind command. Decoding fails as unsupported for a level above this binary's.
 void encode_feature_level(std::string& out, std::uint32_t level);
 Result<std::uint32_t> decode_feature_level(ByteView bytes);
 

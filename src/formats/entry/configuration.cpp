@@ -14,7 +14,7 @@ constexpr std::uint8_t configuration_version = 1;
 constexpr std::uint8_t leaves_automatically_flag = 1;
 
 constexpr std::size_t member_bytes_max = 10 + 8 + 8 + 1 + 2 + member_address_bytes_max;
-constexpr std::size_t member_bytes_min = 1 + 1 + 8 + 8 + 1 + 1;  // With its own length.
+constexpr std::size_t member_bytes_min = 1 + 1 + 8 + 8 + 1 + 1;  // Includes the length prefix.
 constexpr std::size_t removed_bytes_min = 1 + 8 + 8;
 constexpr std::size_t removed_bytes_max = 10 + 8 + 8;
 static_assert(2 + 3 * 2 + configuration_members_max * (2 + member_bytes_max + 10) +
@@ -120,8 +120,8 @@ bool has_extended_ids(const raft::Configuration& configuration) {
 }
 
 void encode_configuration(std::string& out, const raft::Configuration& configuration) {
-  ensure(broken_rule(configuration).empty(), "a configuration keeps its rules");
-  ensure(configuration.members.size() <= configuration_members_max, "members are few");
+  ensure(broken_rule(configuration).empty(), "only a valid configuration is encoded");
+  ensure(configuration.members.size() <= configuration_members_max, "the member count is within its limit");
   ensure(configuration.removed.size() <= removed_members_max, "removed members are bounded");
   Packer packer(out);
   packer.write_byte(configuration_version);
@@ -129,7 +129,7 @@ void encode_configuration(std::string& out, const raft::Configuration& configura
   packer.write_varint(configuration.members.size());
   std::string record;
   for (const raft::Member& member : configuration.members) {
-    ensure(member.address.size() <= member_address_bytes_max, "a server line is short");
+    ensure(member.address.size() <= member_address_bytes_max, "a server line is within its size limit");
     record.clear();
     Packer member_packer(record);
     pack_member(member_packer, member);

@@ -1,8 +1,8 @@
 #pragma once
 
-// The configuration blob (docs/internals/formats/entry.md): who takes part in the cluster. A log entry of kind 2
-// carries it, and a snapshot's header carries the same bytes. It has a version of its own and room for extensions, so
-// that neither format has to change when membership learns something new.
+// The encoding of the cluster's membership (docs/internals/formats/entry.md). Log entries of kind 2 and snapshot
+// headers carry the same bytes. The encoding has its own version and extensions, so new membership features change
+// neither the log format nor the snapshot format.
 
 #include <cstddef>
 #include <string>
@@ -19,21 +19,21 @@ inline constexpr std::size_t member_address_bytes_max = 1024;
 inline constexpr std::size_t removed_members_max = 4096;
 inline constexpr std::size_t configuration_bytes_max = 512U << 10;
 
-// What raft::Configuration's rules forbid and this one has; empty: it keeps them. Whatever decodes keeps them, in each
-// of the forms that a configuration had.
+// Describes an invariant of raft::Configuration that `configuration` violates, or returns an empty string if it is
+// valid. The decoders of all format versions return only valid configurations.
 [[nodiscard]] std::string_view broken_rule(const raft::Configuration& configuration);
 
-// Whether it names a server with id 0 or above 254. No server of feature level 1 can be a member of such a cluster.
+// Returns whether any server id is 0 or above 254. A server of feature level 1 cannot be a member of such a cluster.
 [[nodiscard]] bool has_extended_ids(const raft::Configuration& configuration);
 
-// Appends the blob. The configuration keeps the rules of raft::Configuration and the limits above.
+// Appends the encoded configuration, which must be valid and within the limits above.
 void encode_configuration(std::string& out, const raft::Configuration& configuration);
 
 // Errors: unsupported for a version, flag, role or extension that this binary does not know; corrupt for bytes
 // that do not decode, lists that are not ascending, or an outgoing voter that is no member.
 Result<raft::Configuration> decode_configuration(ByteView bytes);
 
-// Both, as the core takes them.
+// Returns the encoder and decoder in the form that raft::Core takes.
 [[nodiscard]] raft::ConfigurationCodec configuration_codec();
 
 }  // namespace quorate::formats

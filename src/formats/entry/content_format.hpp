@@ -1,7 +1,7 @@
 #pragma once
 
-// What the replicated log needs to know about an application's bytes, without running the application. Storage and the
-// node use it to keep everything out that could not be applied or loaded.
+// Lets the replicated log validate an application's bytes without running the application. Storage and the node use
+// this to reject entries and snapshots that could not be applied or loaded.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,29 +21,29 @@ namespace quorate::formats {
 
 struct SnapshotHeader;
 
-// What an entry says besides what it does.
+// The properties of an entry that the log needs to know without applying it.
 struct EntryFacts {
-  std::uint32_t feature_level = 0;  // That a term's start names, or that a command raises the cluster to.
-  bool has_leases = false;          // Of a term's start: reads may rest on the leader's lease.
-  CommandHeader command;            // This and the following describe a command.
-  bool is_essential = false;        // It is written even when disk space is low.
-  bool may_be_forwarded = false;    // Otherwise only a leader may propose it.
-  bool revokes = false;             // It may take away what a client relies on, without that client's request.
+  std::uint32_t feature_level = 0;  // The level that a term's no-op states, or that a command raises the cluster to.
+  bool has_leases = false;          // Set by a term's no-op if reads may rely on the leader's lease.
+  CommandHeader command;            // This field and the following ones are set only for commands.
+  bool is_essential = false;        // The command is written even when disk space is low.
+  bool may_be_forwarded = false;    // If false, only a leader may originate the command.
+  bool revokes = false;  // The command may remove state that a client relies on, without that client asking.
 };
 
-// The functions have no state, so any thread may call them. Their errors are corrupt, and unsupported for what a newer
-// version wrote.
+// The functions have no state, so any thread may call them. They fail with `corrupt`, or with `unsupported` for data
+// that a newer version wrote.
 struct ContentFormat {
-  // The payload of the no-op that starts a term.
+  // Checks the payload of the no-op that starts a term.
   Result<void> (*check_term_start)(ByteView bytes, EntryFacts& facts);
   Result<void> (*check_command)(ByteView bytes, EntryFacts& facts);
-  // The application's part of a snapshot's header.
+  // Checks the application's part of a snapshot's header.
   Result<void> (*check_header)(const SnapshotHeader& header);
   // Checks a block of a snapshot, and returns how many items it holds.
   Result<std::uint64_t> (*count_items)(ByteView block);
   // The time of the last entry that a snapshot includes, from its first block.
   Result<WallTime> (*read_time)(ByteView first_block);
-  // Its snapshots may have attached files.
+  // Whether the application's snapshots may have attached files.
   bool has_attachments = false;
 };
 
@@ -52,8 +52,8 @@ Result<EntryFacts> check_entry(const ContentFormat& format, const raft::Entry& e
 
 // An immutable file that is part of a snapshot.
 struct AttachedFile {
-  std::string name;  // The application's.
-  std::string path;  // On the member's disk.
+  std::string name;  // Chosen by the application.
+  std::string path;  // The file's location on the member's disk.
 };
 
 // The files that an application wants attached. They stay at their paths while `owner` lives.
@@ -62,24 +62,24 @@ struct AttachedFiles {
   std::shared_ptr<const void> owner = nullptr;
 };
 
-// A snapshot that has verified, for an application that asks for its blocks one by one.
+// A verified snapshot, from which the application pulls the blocks one by one.
 struct SnapshotContents {
-  std::function<Result<std::string>()> next_block;  // It returns an empty one after the last.
+  std::function<Result<std::string>()> next_block;  // Returns an empty string after the last block.
   std::vector<AttachedFile> files = {};
 };
 
-// Takes what a snapshot holds. Calls come one at a time and in the file's order, but from any thread. A function may be
-// empty: the default sink only has the blocks checked.
+// Receives the contents of a snapshot. Calls come one at a time and in file order, but from any thread. Any function
+// may be empty. With the default sink, the blocks are only verified.
 struct SnapshotSink {
-  // Before the first block, and again if the blocks of a damaged file have to be forgotten.
+  // Called before the first block, and again to discard the blocks of a file that turned out to be damaged.
   std::function<void()> reset = nullptr;
-  // A block holds whole items. Returns how many. It also gets empty blocks while attachments are read.
+  // Takes a block of whole items and returns their count. Also called with empty blocks while attachments are read.
   std::function<Result<std::uint64_t>(ByteView block)> block = nullptr;
-  // After the last block. An error makes the file a damaged one, and the older one is tried.
+  // Called after the last block. On error the file counts as damaged, and the previous snapshot is tried.
   std::function<Result<void>()> finish = nullptr;
-  // After finish(): whether the sink needs all blocks, and then finish(), once more.
+  // Called after finish(). Returns whether the sink needs another pass over all blocks, followed by finish().
   std::function<bool()> repeats = nullptr;
-  // Last of all, when every block and every attachment has verified. Its error is that of the load.
+  // Called last, once every block and attachment is verified. If it fails, the load fails with its error.
   std::function<Result<void>(const SnapshotContents& contents)> pull = nullptr;
 };
 

@@ -12,7 +12,7 @@ namespace quorate::formats {
 
 namespace {
 
-// Ascending, each id once.
+// Returns whether the list is strictly ascending.
 template <class List, class Projection = std::identity>
 bool is_set(const List& list, Projection projection = {}) {
   return std::ranges::adjacent_find(list, std::greater_equal(), projection) == list.end();
@@ -47,7 +47,7 @@ void pass_fields(auto& io, Is<paxos::Proposal> auto& proposal) {
   io.blob(proposal.value);
 }
 
-// ---- The decree's messages.
+// ---- Paxos messages.
 
 void pass_fields(auto& io, Is<paxos::Prepare> auto& message) {
   pass_fields(io, message.ballot);
@@ -71,7 +71,7 @@ void pass_fields(auto& io, Is<paxos::Chosen> auto& message) {
   io.blob(message.value);
 }
 
-// ---- Founding's.
+// ---- Bootstrap messages.
 
 void pass_fields(auto& io, Is<paxos::Ask> auto& ask) {
   io.fixed(ask.nonce);
@@ -91,7 +91,7 @@ void pass_restore_state(auto& io, Is<paxos::RestoreState> auto& state) {
   });
 }
 
-// The cluster is in the form in which the decree decides it, with a version of its own.
+// The cluster has the same encoding here as in the Paxos value. That encoding has its own version.
 void pass_cluster(FieldWriter& io, const std::optional<paxos::Cluster>& cluster) {
   io.blob(cluster ? paxos::encode_cluster(*cluster) : Blob());
 }
@@ -153,7 +153,7 @@ void pass_fields(auto& io, Is<paxos::LossNote> auto& note) {
 
 void pass_fields(auto& io, Is<paxos::Deliberation> auto& deliberation);
 
-// A variant: the number of its alternative, then that one's fields.
+// A variant is encoded as the index of its alternative, followed by that alternative's fields.
 template <class... Alternatives>
 void pass_variant(FieldWriter& io, const std::variant<Alternatives...>& variant) {
   io.number(static_cast<std::uint8_t>(variant.index()));

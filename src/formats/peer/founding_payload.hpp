@@ -1,7 +1,7 @@
 #pragma once
 
-// The contents of the frames on founding lanes (docs/internals/founding.md): what servers say to each other of which
-// one may be in no cluster yet. docs/internals/formats/peer.md has the bytes.
+// The payloads of frames on the bootstrap lane (docs/internals/founding.md), which also connects servers that are not
+// in a cluster yet. docs/internals/formats/peer.md specifies the format.
 
 #include <optional>
 #include <string>
@@ -16,11 +16,12 @@ namespace quorate::formats {
 // Appends a whole frame.
 void encode_founding_message(std::string& out, const paxos::FoundingMessage& message, FrameCounter& counter);
 
-// Errors, after which the connection is closed (S-301): corrupt, for bytes that do not decode or say what no server can
-// mean; unsupported, for a cluster that only a newer version knows.
+// Errors: corrupt for malformed bytes or invalid values; unsupported for a cluster description from a newer version.
+// The connection is closed after an error (S-301).
 Result<paxos::FoundingMessage> decode_founding_message(const Frame& frame);
 
-// The part of an answer that the bootstrap record stores too. nullopt: the bytes are malformed.
+// The restore state is part of both paxos::Answer and the bootstrap record. Decoding returns nothing if the bytes are
+// malformed.
 void encode_restore_state(std::string& out, const paxos::RestoreState& state);
 [[nodiscard]] std::optional<paxos::RestoreState> decode_restore_state(ByteView bytes);
 

@@ -26,7 +26,7 @@ Result<ListedServers> decode_listed_servers(const Frame& frame) {
     return std::ranges::adjacent_find(ids, std::greater_equal<>()) == ids.end();
   };
   ListedServers listed;
-  // A file always lists a voter. An empty list would count as a report that nobody is wanted.
+  // A configuration file always lists a voter. An empty list would be taken as a wish to retire every member.
   bool is_valid = read_ids(listed.ids) && !listed.ids.empty();
   if (is_valid && !reader.finished()) {
     std::vector<NodeId>& observers = listed.observers.emplace();

@@ -16,7 +16,7 @@ inline constexpr std::uint16_t listed_servers_version = 2;
 // The first version in which the frame may name the observers.
 inline constexpr std::uint16_t listed_observers_version = 7;
 
-// Appends a whole frame, with what a peer that speaks `version` can read. The ids are not empty.
+// Appends a whole frame, omitting fields that a peer of `version` cannot read. listed.ids must not be empty.
 void encode_listed_servers(std::string& out, const ListedServers& listed, std::uint16_t version, FrameCounter& counter);
 
 // Errors: corrupt, if the payload does not decode or the ids are missing or out of order.

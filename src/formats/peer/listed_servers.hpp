@@ -7,11 +7,11 @@
 
 namespace quorate::formats {
 
-// What a server reports of the server lines in its configuration file. The leader retires members and changes their
-// roles by these reports (node/members/listings.hpp).
+// A server's report of the server lines in its configuration file. The leader uses these reports to retire members and
+// change their roles (node/members/listings.hpp).
 struct ListedServers {
-  std::vector<NodeId> ids = {};                       // Ascending. Empty: there is no report.
-  std::optional<std::vector<NodeId>> observers = {};  // Those of `ids`. An older release does not report them.
+  std::vector<NodeId> ids = {};                       // Ascending. Empty if there is no report.
+  std::optional<std::vector<NodeId>> observers = {};  // A subset of `ids`. An older release does not report it.
 
   friend bool operator==(const ListedServers&, const ListedServers&) = default;
 };

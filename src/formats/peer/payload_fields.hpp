@@ -1,8 +1,8 @@
 #pragma once
 
-// The fields of peer messages. Each message has one function, pass_fields(), that passes every field to a FieldWriter
-// or to a FieldReader, in the order in which they stand in the payload: so the two directions cannot differ. Private to
-// this room.
+// Encodes and decodes the fields of peer messages. Each message has one function, pass_fields(), which passes its
+// fields in wire order to either a FieldWriter or a FieldReader. Encoding and decoding therefore cannot disagree. This
+// header is private to the module.
 
 #include <concepts>
 #include <cstddef>
@@ -22,14 +22,14 @@
 
 namespace quorate::formats {
 
-// T, or const T: what a description takes, so that it serves both directions.
+// Matches `Of` and `const Of`, so that one pass_fields() can both read and write a message.
 template <class T, class Of>
 concept Is = std::same_as<std::remove_const_t<T>, Of>;
 
 template <class T>
 concept IdOrNumber = std::is_enum_v<T> || std::unsigned_integral<T>;
 
-// In place of a one-byte server id: the id follows as a varint.
+// This value in place of a one-byte server id means that the id follows as a varint.
 inline constexpr std::uint8_t extended_id_follows = 255;
 
 class FieldWriter {
@@ -38,7 +38,7 @@ class FieldWriter {
 
   void number(IdOrNumber auto value) { packer_.write_varint(static_cast<std::uint64_t>(value)); }
   void positive(IdOrNumber auto value) { number(value); }
-  // For numbers that are large more often than not.
+  // Writes eight bytes, which suits numbers that are usually large.
   void fixed(IdOrNumber auto value) { packer_.write_fixed64(static_cast<std::uint64_t>(value)); }
   void flag(bool value) { packer_.write_byte(value ? 1 : 0); }
   void server(NodeId id) {
@@ -75,7 +75,7 @@ class FieldWriter {
   Packer packer_;
 };
 
-// Sticky, as the Unpacker that it is made of. Blobs are slices of the payload.
+// Reads the fields that FieldWriter writes. Failure is sticky, as in Unpacker. Blobs are slices of the payload.
 class FieldReader {
  public:
   explicit FieldReader(const Blob& payload) : payload_(payload), unpacker_(payload.view()) {}
@@ -103,7 +103,7 @@ class FieldReader {
     id = NodeId{first == extended_id_follows ? unpacker_.read_varint() : std::uint64_t{first}};
     require(is_server(id) && is_extended(id) == (first == extended_id_follows));
   }
-  // Nothing stands before the first entry, and every entry has a term.
+  // Term and index are either both zero, which is the position before the first entry, or both positive.
   void position(raft::LogId& id) {
     number(id.term);
     number(id.index);
@@ -129,14 +129,14 @@ class FieldReader {
       each(*this, value.emplace());
     }
   }
-  // What no server can mean fails the whole message (S-301).
+  // Fails the whole message unless the condition holds (S-301).
   void require(bool holds) {
     if (!holds) {
       unpacker_.fail();
     }
   }
 
-  // All that is left, for what has a form of its own.
+  // Consumes and returns the rest of the payload, for contents that have their own encoding.
   [[nodiscard]] Blob rest() {
     const std::size_t start = unpacker_.position();
     const std::size_t length = unpacker_.read_raw(unpacker_.remaining()).size();

@@ -18,12 +18,12 @@ constexpr std::size_t payload_bytes_at = 8;
 constexpr std::size_t type_at = 12;
 constexpr std::size_t sequence_at = 16;
 
-constexpr std::size_t small = 256;  // A dozen numbers.
+constexpr std::size_t small = 256;  // Enough for a dozen integer fields.
 constexpr std::size_t founding_bytes_max = 512U << 10;
 constexpr std::size_t listed_bytes_max = 8U << 10;
 constexpr std::size_t application_bytes_max = 64U << 10;
 
-constexpr std::size_t idle_bytes_max = 1U << 20;  // Of a reader's buffer.
+constexpr std::size_t idle_bytes_max = 1U << 20;  // The largest buffer that an idle FrameReader keeps.
 
 constexpr std::array rules{
     FrameRule{.type = FrameType::ping, .lane = Lane::control, .payload_bytes_max = 0},
@@ -94,10 +94,10 @@ std::size_t begin_frame(std::string& out) {
 }
 
 void finish_frame(std::string& out, std::size_t begun, FrameType type, FrameCounter& counter) {
-  ensure(begun + frame_header_bytes <= out.size(), "a frame was begun there");
+  ensure(begun + frame_header_bytes <= out.size(), "the offset comes from begin_frame()");
   const std::size_t payload_bytes = out.size() - begun - frame_header_bytes;
   const FrameRule* const rule = find_frame_rule(type);
-  ensure(rule != nullptr && payload_bytes <= rule->payload_bytes_max, "a message keeps within its frame (R-308)");
+  ensure(rule != nullptr && payload_bytes <= rule->payload_bytes_max, "a message fits into its frame (R-308)");
   char* const at = out.data() + begun;
   put_little(at + payload_bytes_at, static_cast<std::uint32_t>(payload_bytes));
   put_little(at + type_at, static_cast<std::uint32_t>(type));
@@ -113,11 +113,11 @@ std::span<char> FrameReader::room(std::size_t bytes_min) {
   if (begin_ == end_) {
     begin_ = end_ = 0;
     if (buffer_.size() > std::max(bytes_min, idle_bytes_max)) {
-      buffer_ = std::string();  // What one large message needed is not kept for the small ones.
+      buffer_ = std::string();  // Frees the memory that a large message needed.
     }
   }
   if (buffer_.size() - end_ < bytes_min) {
-    // Moved to the front, and doubled only if that is not enough: what is there was received.
+    // Moves the unconsumed bytes to the front. Any growth is in proportion to the bytes actually received.
     const std::size_t waits = end_ - begin_;
     std::copy_n(buffer_.begin() + static_cast<std::ptrdiff_t>(std::exchange(begin_, 0)), waits, buffer_.begin());
     end_ = waits;
@@ -128,7 +128,7 @@ std::span<char> FrameReader::room(std::size_t bytes_min) {
 }
 
 void FrameReader::received(std::size_t bytes) {
-  ensure(bytes <= buffer_.size() - end_, "bytes come where there was room for them");
+  ensure(bytes <= buffer_.size() - end_, "the received bytes fit into the buffer");
   end_ += bytes;
 }
 
@@ -161,8 +161,8 @@ Result<std::optional<Frame>> FrameReader::next() {
   return Frame{.type = rule->type, .payload = take_payload(payload_bytes)};
 }
 
-// A payload that fills most of the buffer takes the buffer with it; a small one is copied, so that an entry that stays
-// in memory keeps no more than its message alive.
+// A payload that fills most of the buffer takes ownership of it. A smaller one is copied, so that an entry kept in
+// memory does not pin a much larger buffer.
 Blob FrameReader::take_payload(std::size_t bytes) {
   const std::size_t start = begin_ + frame_header_bytes;
   begin_ = start + bytes;

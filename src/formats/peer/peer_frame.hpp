@@ -1,8 +1,8 @@
 #pragma once
 
-// What goes over a link between servers once they have met (peer_hello.hpp): frames, each with its length, type, number
-// and checksum. docs/internals/formats/peer.md has the bytes; peer_payload.hpp and founding_payload.hpp have
-// the contents.
+// After the handshake (peer_hello.hpp), servers exchange frames. Each frame has a length, a type, a sequence number and
+// a checksum. docs/internals/formats/peer.md specifies the format. peer_payload.hpp and founding_payload.hpp
+// encode the payloads.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,12 +17,13 @@
 
 namespace quorate::formats {
 
-// The numbers are final. 16 and up stand for the alternatives of raft::Message, 32 and up for those of PeerMessage.
+// These numbers must never change. The alternatives of raft::Message start at 16, and the other alternatives of
+// PeerMessage at 32.
 enum class FrameType : std::uint8_t {
-  ping = 1,            // Either side's question whether the other one lives; empty.
-  pong = 2,            // Its answer; empty.
-  listed_servers = 3,  // listed_payload.hpp.
-  status = 4,          // For the console; admin/cluster/report_codec.hpp has the contents.
+  ping = 1,            // A liveness probe that either side may send. It has no payload.
+  pong = 2,            // The answer to a ping. It has no payload.
+  listed_servers = 3,  // See listed_payload.hpp.
+  status = 4,          // A status report for the console. See admin/cluster/report_codec.hpp.
   founding = 8,
   vote_request = 16,
   vote_reply = 17,
@@ -49,15 +50,15 @@ enum class FrameType : std::uint8_t {
 
 struct FrameRule {
   FrameType type{};
-  Lane lane{};  // The only one that it may come on; pings come on each.
+  Lane lane{};  // The only lane that may carry this type. Pings and pongs may use any lane.
   std::size_t payload_bytes_max = 0;
-  std::uint16_t version_min = 0;  // A peer that speaks an older version would close the link on it.
+  std::uint16_t version_min = 0;  // A peer with an older protocol version closes the link if it gets this type.
 };
-// nullptr: no such type.
+// Returns nullptr for an unknown type.
 [[nodiscard]] const FrameRule* find_frame_rule(FrameType type);
 
 inline constexpr std::size_t frame_header_bytes = 24;
-// The largest payload: as many entries or commands as make a batch, each with a header of its own, and a few numbers.
+// The largest payload holds a full batch of entries or commands, a header for each of them, and a few integer fields.
 inline constexpr std::size_t frame_payload_bytes_max = limits::batch_bytes_max + (1U << 20) + 256;
 static_assert(frame_payload_bytes_max < (std::size_t{1} << 31));
 
@@ -73,16 +74,16 @@ inline constexpr std::uint16_t early_commit_version = 5;
 // The first version that has the loss note among the bootstrap messages.
 inline constexpr std::uint16_t loss_note_version = 6;
 
-// One direction of one connection.
+// Numbers the frames in one direction of one connection.
 struct FrameCounter {
-  std::uint64_t connection = 0;  // Hello::connection, of the side that connected.
+  std::uint64_t connection = 0;  // The Hello::connection that the dialing server sent.
   std::uint64_t next = 1;        // The number of the next frame.
 };
 
 // Appends a frame whose payload the caller writes between the two calls.
 [[nodiscard]] std::size_t begin_frame(std::string& out);
 void finish_frame(std::string& out, std::size_t begun, FrameType type, FrameCounter& counter);
-// For those whose type says it all.
+// Appends a frame without a payload.
 void encode_empty_frame(std::string& out, FrameType type, FrameCounter& counter);
 
 struct Frame {
@@ -90,16 +91,16 @@ struct Frame {
   Blob payload;
 };
 
-// Puts what a connection delivers together into frames. Memory grows with what was received, not with what a length
-// claims (S-103).
+// Reassembles a connection's bytes into frames. The buffer grows only with the bytes actually received, regardless of
+// what a length field claims (S-103).
 class FrameReader {
  public:
   FrameReader(Lane lane, std::uint64_t connection) : lane_(lane), counter_{.connection = connection} {}
 
-  // Where the next bytes may be put, at least `bytes_min` of room; then how many came.
+  // room() returns a buffer of at least `bytes_min` bytes to read into. Pass the number of bytes read to received().
   [[nodiscard]] std::span<char> room(std::size_t bytes_min);
   void received(std::size_t bytes);
-  // The next whole frame; nullopt: more has to come. Errors: corrupt, the connection has to be closed.
+  // Returns the next frame, or nothing if it is incomplete. After an error (corrupt), close the connection.
   Result<std::optional<Frame>> next();
 
   // Returns whether bytes have arrived that next() has not handed out.
@@ -111,7 +112,7 @@ class FrameReader {
 
   Lane lane_;
   FrameCounter counter_;
-  std::string buffer_;  // What came and was not taken stands from begin_ to end_.
+  std::string buffer_;  // The unconsumed bytes are at [begin_, end_).
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
 };

@@ -10,21 +10,21 @@ namespace quorate::formats {
 
 namespace {
 
-// Mark, checksum and length keep their places in every version; fields are only ever added behind the last one.
+// The mark, checksum and length have the same offsets in every version. New fields are only added at the end.
 constexpr std::string_view hello_mark = "QUORPEER";
 constexpr std::string_view answer_mark = "QUORHERE";
 constexpr std::size_t checksum_at = 8;
 constexpr std::size_t checked_from = 16;
 constexpr std::size_t length_end = 20;
-constexpr std::size_t identity_bytes = 52;  // What both have, from length_end on.
+constexpr std::size_t identity_bytes = 52;  // The fields that both messages share. They start at length_end.
 constexpr std::size_t hello_bytes = length_end + identity_bytes + 13;
 constexpr std::size_t answer_bytes = length_end + identity_bytes + 1;
-constexpr std::size_t origin_bytes = 17;  // Optional, behind either.
+constexpr std::size_t origin_bytes = 17;  // An optional trailer of either message.
 constexpr unsigned origin_is_bound = 1;
 constexpr unsigned origin_is_copy = 2;
 constexpr unsigned origin_has_had_leader = 4;
 
-// A greeting that names an extended id has these versions, which nobody speaks, and stand-ins for its ids. A server of
+// A handshake with an extended id (0 or above 254) carries this unused version range and placeholder ids. A server of
 // feature level 1 therefore refuses it and asks for an upgrade. The real versions and ids follow the fixed fields.
 constexpr VersionRange extended_mark{.lowest = UINT16_MAX, .highest = UINT16_MAX};
 constexpr std::size_t extension_bytes = 4 + 8 + 8;
@@ -33,7 +33,7 @@ void write_versions(Packer& packer, VersionRange versions) {
   packer.write_fixed32(versions.lowest | (std::uint32_t{versions.highest} << 16));
 }
 
-// The id itself if it is short, else a short one that differs from `other`.
+// Returns `id` unless it is extended. In that case, returns a placeholder id that differs from `other`.
 std::uint32_t short_form(NodeId id, NodeId other) {
   const std::uint64_t stand_in = other == NodeId{short_id_max} ? short_id_max - 1 : short_id_max;
   return static_cast<std::uint32_t>(is_extended(id) ? stand_in : encoded(id));
@@ -100,7 +100,7 @@ PeerIdentity read_identity(Unpacker& unpacker) {
   return identity;
 }
 
-// False: the extension is cut short, or an extended id stands in a short field.
+// Returns false if the extension is truncated, or if an extended id appears without the extension.
 bool read_extension(Unpacker& unpacker, VersionRange& versions, NodeId& sender, NodeId& receiver) {
   if (versions != extended_mark) {
     return !is_extended(sender) && !is_extended(receiver);
@@ -118,7 +118,7 @@ bool is_possible(VersionRange versions, const PeerIdentity& identity) {
 
 bool is_possible(const Hello& hello) {
   const bool has_lane = hello.lane >= Lane::founding && hello.lane <= Lane::bulk;
-  // A member belongs to a cluster.
+  // Only the bootstrap lane is open to a server without a cluster.
   const bool fits = hello.lane == Lane::founding || hello.sender.cluster != paxos::ClusterId{};
   return is_possible(hello.versions, hello.sender) && is_server(hello.receiver) &&
          hello.receiver != hello.sender.server && has_lane && fits && hello.connection >= 1;
@@ -134,7 +134,7 @@ std::unexpected<Error> corrupt(const char* what) {
   return failure(ErrorCode::corrupt, std::string("peer connection: ") + what);
 }
 
-// The length of the greeting that begins here, once it is wholly there; nullopt: more has to come.
+// Verifies the handshake message at the start of `bytes` and returns its length, or nothing if it is incomplete.
 Result<std::optional<std::size_t>> whole_bytes(ByteView bytes, std::string_view mark, std::size_t bytes_min) {
   const std::size_t marked = std::min(bytes.size(), mark.size());
   if (bytes.substr(0, marked) != mark.substr(0, marked)) {
@@ -219,7 +219,7 @@ std::string describe(const PeerIdentity& identity) {
 }
 
 void encode_hello(std::string& out, const Hello& hello) {
-  ensure(is_possible(hello), "a hello says what can be");
+  ensure(is_possible(hello), "only a valid hello is encoded");
   const std::size_t start = out.size();
   out.append(hello_mark);
   Packer packer(out);
@@ -236,11 +236,11 @@ void encode_hello(std::string& out, const Hello& hello) {
   const std::size_t optional_bytes = write_origin(packer, hello.origin);
   finish(out, start);
   ensure(out.size() - start == hello_bytes + (has_extension ? extension_bytes : 0) + optional_bytes,
-         "a hello has one length");
+         "a hello has the expected length");
 }
 
 void encode_hello_answer(std::string& out, const HelloAnswer& answer) {
-  ensure(is_possible(answer.versions, answer.sender), "an answer says what can be");
+  ensure(is_possible(answer.versions, answer.sender), "only a valid answer is encoded");
   const std::size_t start = out.size();
   out.append(answer_mark);
   Packer packer(out);
@@ -255,7 +255,7 @@ void encode_hello_answer(std::string& out, const HelloAnswer& answer) {
   const std::size_t optional_bytes = write_origin(packer, answer.origin);
   finish(out, start);
   ensure(out.size() - start == answer_bytes + (has_extension ? extension_bytes : 0) + optional_bytes,
-         "an answer has one length");
+         "an answer has the expected length");
 }
 
 Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {

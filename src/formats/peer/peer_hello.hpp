@@ -1,8 +1,8 @@
 #pragma once
 
-// How two servers meet: whoever connects says who it is and whom it means, and the answer says who is
-// there, and welcome or why not. docs/internals/formats/peer.md has the bytes. Both can be read by every version, older
-// and newer.
+// The handshake between two servers. The dialing server sends its identity and the id that it wants to
+// reach. The other server answers with its own identity, and accepts or gives a reason for refusing. Every version,
+// older or newer, can read both messages. docs/internals/formats/peer.md specifies the format.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,15 +18,16 @@
 
 namespace quorate::formats {
 
-// What a connection is for. Members have two, so that no bulk delays a heartbeat.
+// The purpose of a connection. Members use separate control and bulk lanes, so that large transfers cannot delay
+// heartbeats.
 enum class Lane : std::uint8_t {
-  founding = 1,  // Between servers of which one may be in no cluster yet: paxos::FoundingMessage and nothing else.
-  control = 2,   // Votes, heartbeats and all that is small.
+  founding = 1,  // Only paxos::FoundingMessage. The servers need not be in a cluster yet.
+  control = 2,   // Votes, heartbeats and other small messages.
   bulk = 3,      // Appends, forwarded writes, parts of snapshots.
 };
 [[nodiscard]] std::string_view name_of(Lane lane);
 
-// Versions of the frames that a server can speak, both included. The highest common one is spoken.
+// The inclusive range of protocol versions that a server supports. Peers use their highest common version.
 struct VersionRange {
   std::uint16_t lowest = 1;
   std::uint16_t highest = 1;
@@ -34,12 +35,12 @@ struct VersionRange {
   friend bool operator==(const VersionRange&, const VersionRange&) = default;
 };
 inline constexpr VersionRange known_versions{.lowest = 1, .highest = 7};
-// nullopt: they have none in common.
+// Returns the highest version in both ranges, or nothing if they do not overlap.
 [[nodiscard]] std::optional<std::uint16_t> common_version(VersionRange a, VersionRange b);
 
-// Who a server is: its cluster, its id and its data directory's incarnation, and which of its starts this is.
+// Identifies a server process by its cluster, server id, data directory incarnation and start counter.
 struct PeerIdentity {
-  paxos::ClusterId cluster = {};  // 0, 0: in none yet.
+  paxos::ClusterId cluster = {};  // Zero if the server is not in a cluster yet.
   NodeId server{};
   paxos::Incarnation incarnation = {};
   std::uint64_t start = 0;  // Rises with every start of the process.
@@ -48,14 +49,14 @@ struct PeerIdentity {
 };
 [[nodiscard]] std::string describe(const PeerIdentity& identity);
 
-// What a server says about where it runs, so that others can tell its restart from a copy of its data directory
-// (F-706). All zero in the greeting of a version that does not send it.
+// Describes where a server runs, so that peers can tell a restarted server from one that runs on a copy of its data
+// directory (F-706). All fields are zero if the peer's version does not send them.
 struct Origin {
-  std::uint64_t address = 0;    // address_digest() of its own server line; 0: unknown, or a wildcard.
-  Index last_index{};           // Of its log when it started.
-  bool is_bound = false;        // It listens on exactly that address, so no other process does.
-  bool is_copy = false;         // Its data directory is a file copy, and it has had no leader since.
-  bool has_had_leader = false;  // In this start.
+  std::uint64_t address = 0;    // address_digest() of the server's own line, or 0 if unknown or a wildcard.
+  Index last_index{};           // The last index in the server's log at startup.
+  bool is_bound = false;        // The server listens on exactly that address, so no other process does.
+  bool is_copy = false;         // The data directory was copied, and the server has had no leader since.
+  bool has_had_leader = false;  // The server has had a leader since this process started.
 
   friend bool operator==(const Origin&, const Origin&) = default;
 };
@@ -64,12 +65,12 @@ struct Origin {
 
 struct Hello {
   VersionRange versions = known_versions;
-  std::uint32_t feature_level = known_feature_level();  // The highest that the sender can read.
+  std::uint32_t feature_level = known_feature_level();  // The highest level that the sender can read.
   PeerIdentity sender = {};
-  NodeId receiver{};  // Whom the sender means to reach.
+  NodeId receiver{};  // The server that the sender wants to reach.
   Lane lane = Lane::control;
-  // Rises with every connection that this start of the sender makes: of two with the same lane the later one counts,
-  // and it seeds the frames' checksums, so that no frame of another connection verifies.
+  // Increases with every connection that the sending process opens. A later connection replaces an earlier one on the
+  // same lane. The number also seeds the frame checksums, so a frame from another connection fails to verify.
   std::uint64_t connection = 0;
   Origin origin = {};
 
@@ -78,20 +79,20 @@ struct Hello {
 
 enum class Verdict : std::uint8_t {
   welcome = 0,
-  version = 1,          // No common version of the frames.
+  version = 1,          // The servers have no protocol version in common.
   feature_level = 2,    // One of the two cannot read what the other's cluster writes.
   wrong_receiver = 3,   // Another server id answers at this address (F-702).
   foreign_cluster = 4,  // They belong to different clusters (F-703, K-06).
-  no_cluster = 5,       // One of the two is in no cluster yet: only a founding lane makes sense.
-  removed = 6,          // Its data directory was removed from the cluster.
-  incarnation = 7,      // The member of this id has another data directory, and is connected (F-702).
-  outdated = 8,         // A later start, or a later connection, of the sender is known.
+  no_cluster = 5,       // One server is not in a cluster yet, so only the bootstrap lane is allowed.
+  removed = 6,          // The sender's data directory was removed from the cluster.
+  incarnation = 7,      // A member with this id but another data directory is connected (F-702).
+  outdated = 8,         // The receiver has seen a later start or connection of the sender.
   busy = 9,             // Too many connections; try again.
-  wanted_anew = 10,     // Its data directory was removed, and the cluster asks for its server again.
-  contested = 11,       // An earlier start of the sender is connected, and may be alive; try again soon.
-  copy = 12,            // It runs on a copy of a member's data directory, and must rejoin as a new incarnation.
+  wanted_anew = 10,     // The sender's data directory was removed, and it should rejoin with an empty one.
+  contested = 11,       // An earlier process of the sender is connected and may be alive; try again soon.
+  copy = 12,            // The sender runs on a copied data directory, and must rejoin as a new incarnation.
 };
-// In plain words, for the logs of both: "it belongs to another cluster".
+// Returns a description of the verdict for the logs of both servers.
 [[nodiscard]] std::string_view describe(Verdict verdict);
 
 struct HelloAnswer {
@@ -104,7 +105,7 @@ struct HelloAnswer {
   friend bool operator==(const HelloAnswer&, const HelloAnswer&) = default;
 };
 
-// Both are as long as their sender's version makes them, and no longer than this.
+// The maximum size of a Hello or HelloAnswer. The actual size depends on the sender's version.
 inline constexpr std::size_t hello_bytes_max = 1024;
 
 void encode_hello(std::string& out, const Hello& hello);
@@ -113,11 +114,11 @@ void encode_hello_answer(std::string& out, const HelloAnswer& answer);
 template <class T>
 struct Greeting {
   T value;
-  std::size_t bytes = 0;  // That it took.
+  std::size_t bytes = 0;  // The encoded size.
 };
 
-// What stands at the start of `bytes`; nullopt: more has to come. Errors: corrupt, for what is no hello or cannot be
-// one; known as early as its bytes allow.
+// These decode the message at the start of `bytes`, or return nothing if it is incomplete. They fail with `corrupt` as
+// soon as the bytes received show that it is invalid.
 Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes);
 Result<std::optional<Greeting<HelloAnswer>>> decode_hello_answer(ByteView bytes);
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// What servers say to each other beside the consensus core's own messages (design chapters 5, 6 and 10). The sender is
-// known from the link that delivered a message; the link's frames are peer_frame.hpp's.
+// The peer messages other than Raft's own (design chapters 5, 6 and 10). They do not name their sender, because the
+// link identifies it. See peer_frame.hpp for the framing.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,8 +17,8 @@
 
 namespace quorate::formats {
 
-// Writes of the sender's clients, for the leader of `term` and nobody else: commands as encode_command()
-// made them, contiguous in the stream from `first` on.
+// Client writes that a server forwards to the leader. Only the leader of `term` may accept them. The
+// commands come from encode_command(), and have consecutive stream numbers starting at `first`.
 struct StreamWrites {
   Term term{};
   StreamId stream;
@@ -28,7 +28,7 @@ struct StreamWrites {
   friend bool operator==(const StreamWrites&, const StreamWrites&) = default;
 };
 
-// The leader's answer to writes that do not follow what its log has of the stream: the number that it takes next.
+// The leader's reply to forwarded writes that are out of sequence. It gives the number that the leader expects next.
 struct StreamExpected {
   Term term{};
   StreamId stream;
@@ -37,14 +37,16 @@ struct StreamExpected {
   friend bool operator==(const StreamExpected&, const StreamExpected&) = default;
 };
 
-// What a follower's application tells that of the leader of `term`. It is not replicated, and may be lost.
+// A message from the application on a follower to the application on the leader of `term`. It is not replicated, and
+// may be lost.
 struct ApplicationMessage {
   Term term{};
   Blob bytes;
   friend bool operator==(const ApplicationMessage&, const ApplicationMessage&) = default;
 };
 
-// The digest of the sender's state behind the entry at `index`, for whoever has one of the same index.
+// The digest of the sender's state after applying the entry at `index`. The receiver compares it with its own digest
+// for that index, if it has one.
 struct StateDigest {
   Index index{};
   std::uint64_t digest = 0;

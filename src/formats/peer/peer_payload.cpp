@@ -12,7 +12,7 @@ namespace quorate::formats {
 
 namespace {
 
-// ---- One list of the fields of each message, for both directions.
+// ---- The fields of each message, for both encoding and decoding.
 
 void pass_fields(auto& io, Is<raft::VoteRequest> auto& message) {
   io.positive(message.term);
@@ -22,7 +22,7 @@ void pass_fields(auto& io, Is<raft::VoteRequest> auto& message) {
   io.flag(message.is_transfer);
 }
 
-// A server that has seen no term yet refuses a pre-vote with none.
+// The term is 0 if a server refuses a pre-vote before it has seen any term.
 void pass_fields(auto& io, Is<raft::VoteReply> auto& message) {
   io.number(message.term);
   io.fixed(message.campaign);
@@ -94,7 +94,7 @@ void pass_fields(auto& io, Is<raft::ReadReply> auto& message) {
   io.flag(message.is_refused);
 }
 
-// A server that has seen no term yet has none.
+// The term is 0 if the sender has not seen any term yet.
 void pass_fields(auto& io, Is<raft::LogReport> auto& message) {
   io.number(message.term);
   io.fixed(message.attempt);
@@ -176,7 +176,7 @@ void pass_fields(auto& io, Is<ClockReading> auto& message) {
   io.require(message.skips.size() <= ClockReading::skips_max);
 }
 
-// ---- Types of frames: in the order of the variants' alternatives.
+// ---- Frame types, in the order of the variants' alternatives.
 
 constexpr std::array raft_types = {
     FrameType::vote_request,   FrameType::vote_reply,      FrameType::append_request, FrameType::append_reply,
@@ -193,7 +193,7 @@ std::unexpected<Error> impossible() {
   return failure(ErrorCode::corrupt, "peer message: malformed or invalid");
 }
 
-// The batches that end an append.
+// Decodes the batches at the end of an append request.
 Result<raft::Entries> decode_entries(Blob batches) {
   std::vector<raft::Entry> entries;
   while (batches.size() > 0) {

@@ -13,28 +13,28 @@
 
 namespace quorate::formats {
 
-// The newest entries that were encoded: a leader sends the same ones to every follower, so they are encoded once.
+// Caches the most recently encoded entries, because a leader sends the same entries to every follower.
 class EncodedEntries {
  public:
-  // Batches (batch.hpp), the very bytes of the log. Valid until the next call.
+  // Returns the entries as batches (batch.hpp), exactly as in the log. The view is valid until the next call.
   ByteView encode(const raft::Entries& entries);
-  // Gives the entries and their bytes up. Once a turn: nobody asks for them again.
+  // Empties the cache. Called once per event loop iteration, after which the same entries are not requested again.
   void clear();
 
  private:
-  raft::Entries entries_;  // Held, so that no others can stand in their place.
+  raft::Entries entries_;  // Kept alive because their address is the cache key and must not be reused.
   std::string bytes_;
 };
 
 [[nodiscard]] FrameType frame_type_of(const PeerMessage& message);
 
-// Appends a whole frame. The message keeps within frame_payload_bytes_max: appends by raft::Limits, forwarded writes by
-// closing them at limits::batch_bytes_soft or limits::batch_entries_max.
+// Appends a whole frame. The message must fit into frame_payload_bytes_max. raft::Limits ensures this for appends.
+// Forwarded writes are split at limits::batch_bytes_soft or limits::batch_entries_max.
 void encode_peer_message(std::string& out, const PeerMessage& message, FrameCounter& counter, EncodedEntries& entries);
 
-// Blobs and entries are slices of the payload. Errors, after which the connection is closed (S-301): corrupt, for bytes
-// that do not decode or say what no server can mean; unsupported, for an entry that only a newer version knows.
-// What contradicts the receiver's own state is the core's to refuse.
+// Decodes a frame. Blobs and entries in the result are slices of the payload. Errors: corrupt for malformed bytes or
+// invalid values; unsupported for an entry from a newer version. The connection is closed after an error
+// (S-301). Checks against the receiver's own state are left to the Raft core.
 Result<PeerMessage> decode_peer_message(const Frame& frame);
 
 }  // namespace quorate::formats

@@ -42,7 +42,7 @@ inline std::string random_bytes(Prng& prng, std::size_t length) {
   return bytes;
 }
 
-// Numbers of every magnitude, the borders among them.
+// Returns a number of random bit width, so that all magnitudes and boundary values occur.
 inline std::uint64_t random_number(Prng& prng) {
   const std::uint64_t bits = prng.below(65);
   return bits == 0 ? 0 : prng.next_u64() >> (64 - bits);
