@@ -10,7 +10,7 @@ namespace {
 
 __extension__ using Wide = unsigned __int128;
 
-// Multiplies to 128 bits and folds: two words become one at the price of one multiplication.
+// Mixes two words into one, by XORing the halves of their 128-bit product.
 std::uint64_t fold(std::uint64_t a, std::uint64_t b) {
   const Wide product = Wide{a} * b;
   return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);

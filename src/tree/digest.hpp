@@ -1,7 +1,8 @@
 #pragma once
 
-// The terms of the state's digest (I-301): a sum modulo 2^64, so that a change costs what it touches and order does not
-// matter. Content goes in, never a slot, an ACL id or anything else that differs between replicas.
+// The state's digest (I-301) is the sum, modulo 2^64, of the terms below. A change therefore updates only the terms
+// that it touches, in any order. Terms hash only content, never slots, ACL ids or other values that differ between
+// replicas.
 
 #include <cstdint>
 
@@ -12,12 +13,12 @@
 
 namespace quorate::tree {
 
-// Key of the root's path; all others follow from it.
+// Returns the key (the keyed path hash) of the root. All other keys are derived from it.
 [[nodiscard]] std::uint64_t root_key(std::uint64_t hash_secret);
 // Key of the child `name` of the znode whose key is `parent_key`.
 [[nodiscard]] std::uint64_t child_key(std::uint64_t parent_key, std::string_view name);
 
-// What the first term of a znode covers.
+// The fields of a znode that stat_term() hashes.
 struct DigestStat {
   std::uint64_t key = 0;
   Zxid czxid{};

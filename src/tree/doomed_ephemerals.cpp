@@ -13,7 +13,7 @@ DoomedEphemerals::DoomedEphemerals(const TreeState& state, SessionId session) {
   }
 }
 
-// In three stages, because each reads what the one before has loaded.
+// Prefetches in three stages, because each stage follows pointers that the previous one has loaded.
 void DoomedEphemerals::prefetch_beyond(const TreeState& state, std::size_t place) const {
   asm volatile("");  // GCC otherwise finds that the function has no effect, and removes calls to it.
   constexpr std::size_t stage = 4;
@@ -81,7 +81,7 @@ void DoomedEphemerals::sort(std::size_t first, std::size_t end) {
     }
   }
   const auto is_earlier = [this](const Item& a, const Item& b) { return precedes(a, b); };
-  if (!std::ranges::is_sorted(run, is_earlier)) {  // Sequential znodes are.
+  if (!std::ranges::is_sorted(run, is_earlier)) {  // Sequential znodes are already sorted.
     std::ranges::sort(run, is_earlier);
   }
 }

@@ -1,4 +1,4 @@
-// Telling the fronts' watch tables what changed (protocol 7.4).
+// Reports changes of the tree to the attached watch tables (protocol 7.4).
 
 #include <algorithm>
 #include <string>
@@ -13,7 +13,7 @@ bool TreeState::has_watchers() const {
   return std::ranges::any_of(watch_tables, [](const WatchTable* table) { return !table->empty(); });
 }
 
-// The events of a multi wait until all of it has succeeded; ids of ACLs stay valid until then (see commit).
+// The events of a multi are queued until the whole multi succeeds. Their ACL ids stay valid until then (see commit()).
 void TreeState::announce(EventType type, std::string_view path, AclId acl, AclId parent_acl, Zxid zxid) {
   if (has_watchers()) {
     announce_to_watchers(type, path, acl, parent_acl, zxid);

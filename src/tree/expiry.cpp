@@ -1,4 +1,4 @@
-// Containers and TTL nodes (protocol 9): which may go, and their internal deletion (protocol 3.17).
+// Finds and deletes expired container and TTL znodes (protocol 9 and 3.17).
 
 #include <algorithm>
 #include <string>
@@ -14,7 +14,7 @@ namespace quorate::tree {
 
 namespace {
 
-// One call looks at no more than this many beyond its limit, so it stays well below a millisecond.
+// find_expired() examines at most its `limit` plus this many znodes, so that it takes well below a millisecond.
 constexpr std::size_t steps_beyond_limit = 1024;
 
 bool has_outlived_ttl(const Extra& extra, std::int64_t age_ms) {
@@ -28,7 +28,7 @@ bool is_deletable(const Extra& extra, std::int64_t age_ms, std::int64_t containe
   if (extra.owner != container_owner) {
     return has_outlived_ttl(extra, age_ms);
   }
-  const bool was_used = extra.create_counter != 0;  // It wraps.
+  const bool was_used = extra.create_counter != 0;  // The counter can wrap to negative values.
   return was_used || (container_never_used_ms != 0 && age_ms > container_never_used_ms);
 }
 
@@ -59,8 +59,8 @@ Tree::ExpiryLook Tree::find_expired(WallTime now, std::int64_t container_never_u
   return ExpiryLook{.looked = step, .listed = state.expirable.count};
 }
 
-// Besides the rule of protocol 3.17 it re-validates what the leader saw when it proposed: only a container, or a TTL
-// node whose time is over, goes (Appendix B: nobody deletes an ordinary leaf this way).
+// Applies protocol 3.17, and also checks again that the znode is a container or an expired TTL znode, as it was when
+// the leader proposed the deletion. An ordinary leaf can never be deleted this way (Appendix B).
 Status Tree::delete_container(const ApplyContext& context, std::string_view path) {
   TreeState& state = *state_;
   if (!path.starts_with('/') || is_protected(path)) {

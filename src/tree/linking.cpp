@@ -1,7 +1,7 @@
-// The end of loading: znodes that were read one by one become a tree, and what does not hold together is refused
-// (I-303): unknown parents, wrong keys, doubled names, cycles, ephemerals without session, unknown ACLs, a digest that
-// differs. A big tree is mostly cache misses and hashing here, so the steps are cut into tasks that do not touch each
-// other's memory. SnapshotChecker has to refuse the same.
+// The last step of loading a snapshot links the separately loaded znodes into a tree. It rejects an inconsistent
+// snapshot (I-303): unknown parents, wrong keys, duplicate names, cycles, ephemerals without a session, unknown ACLs or
+// a wrong digest. SnapshotChecker must reject the same snapshots. For a large tree the time goes into cache misses and
+// hashing, so the work is split into parallel tasks on disjoint memory.
 
 #include <algorithm>
 #include <cstddef>
@@ -16,14 +16,15 @@ namespace quorate::tree {
 
 namespace {
 
-constexpr std::size_t stretch_znodes = 1U << 13;  // A task's share: about half a millisecond.
+constexpr std::size_t stretch_znodes = 1U << 13;  // Znodes per task: about half a millisecond of work.
 
-// From an image's slot to its place among the loaded znodes. Slots are dense in spots, so it is a table of pages.
+// Maps a snapshot's slot numbers to indexes of loaded znodes. The table is paged, because slot numbers come in dense
+// clusters with gaps between them.
 class SlotTable {
  public:
   static constexpr std::uint32_t nowhere = 0xFFFFFFFF;
 
-  // False if the slot was taken.
+  // Returns false if the slot is already present.
   bool insert(std::uint32_t slot, std::uint32_t place) {
     const std::size_t page = slot / page_entries;
     if (page >= pages_.size()) {
@@ -75,9 +76,9 @@ class Linker {
   }
 
  private:
-  // What a stretch of the loaded znodes adds up to.
+  // The totals for one task's range of the loaded znodes.
   struct Sum {
-    Result<void> fault;  // The first one: what follows it is not looked at.
+    Result<void> fault;  // The first error, at which the task stops.
     std::uint64_t digest = 0;
     std::int64_t data_size = 0;
   };
@@ -97,7 +98,7 @@ class Linker {
     return state_.root == no_slot ? Result<void>(corrupt("it has no root")) : Result<void>{};
   }
 
-  // Each znode for itself, stretches side by side.
+  // Validates each znode on its own, in parallel tasks.
   Result<void> judge_all() {
     std::vector<Sum> sums((loaded_.size() + stretch_znodes - 1) / stretch_znodes);
     std::vector<std::function<void()>> tasks;
@@ -122,7 +123,7 @@ class Linker {
     return {};
   }
 
-  // Changes nothing but the znode's parent.
+  // Validates one znode and adds it to `sum`. The only write to the tree is to the znode's parent field.
   Result<void> judge(const LoadedZnode& loaded, Sum& sum) {
     Znode& znode = state_.znodes.at(loaded.slot);
     if (!state_.acls.contains(znode.acl)) {
@@ -154,7 +155,7 @@ class Linker {
     return {};
   }
 
-  // The index and the families: neither writes what the other one reads.
+  // Builds the index and the child lists in parallel. Neither task writes what the other reads.
   Result<void> join_all() {
     Result<void> indexed;
     Result<void> joined;
@@ -167,12 +168,12 @@ class Linker {
 
   Result<void> fill_index() {
     state_.index.reserve(loaded_.size());
-    constexpr std::size_t ahead = 16;  // The index is met at random: its misses overlap.
+    constexpr std::size_t ahead = 16;  // Index accesses are random, so prefetch to overlap their cache misses.
     for (std::size_t i = 0; i < loaded_.size(); ++i) {
       if (i + ahead < loaded_.size()) {
         state_.index.prefetch(loaded_[i + ahead].key);
       }
-      // Znodes are looked at only where keys are equal.
+      // The search for a duplicate reads a znode only if its hash matches.
       const SlotNumber slot = loaded_[i].slot;
       const auto is_twin = [this, slot](SlotNumber other) {
         return state_.znodes.at(other).parent == state_.znodes.at(slot).parent &&
@@ -203,7 +204,7 @@ class Linker {
       state_.join_siblings(family, loaded.slot);
       family.child_count += 1;
       family.child_name_bytes += state_.znodes.name(loaded.slot).size();
-      family.below_bytes += state_.znodes.data_length(loaded.slot);  // The children's own; the rest comes from below.
+      family.below_bytes += state_.znodes.data_length(loaded.slot);  // count_descendants() adds the deeper levels.
       if (Result<void> result = adopt_owner(loaded.slot); !result) {
         return result;
       }
@@ -222,10 +223,10 @@ class Linker {
     return {};
   }
 
-  // Upwards from the parents of leaves: a parent is done when all its children that are parents are. What never gets
-  // done stands in a cycle.
+  // Sums the subtree totals bottom-up. A parent is processed once all its non-leaf children are. A parent that is never
+  // processed is part of a cycle.
   Result<void> count_descendants() {
-    std::vector<std::uint32_t> waiting_for;  // By the Extra's number.
+    std::vector<std::uint32_t> waiting_for;  // The number of unprocessed non-leaf children, indexed by Znode::extra.
     const auto waiting = [&](SlotNumber slot) -> std::uint32_t& {
       const std::uint32_t number = state_.znodes.at(slot).extra;
       if (number >= waiting_for.size()) {
@@ -248,7 +249,7 @@ class Linker {
       if (slot == state_.root) {
         continue;
       }
-      // A name stands in the paths of all its descendants, too.
+      // A znode's name also counts in the path length of each of its descendants.
       state_.data_size +=
           std::int64_t{extra.descendants} * static_cast<std::int64_t>(state_.znodes.name(slot).size() + 1);
       const SlotNumber parent = state_.znodes.at(slot).parent;
@@ -265,7 +266,7 @@ class Linker {
   const std::vector<LoadedZnode>& loaded_;
   const Executor& executor_;
   SlotTable places_;
-  std::vector<SlotNumber> parents_;  // Whoever has children, once.
+  std::vector<SlotNumber> parents_;  // Every znode that has children, listed once.
 };
 
 }  // namespace

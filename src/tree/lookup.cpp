@@ -1,5 +1,6 @@
-// From paths to znodes and back. A path's key is a chain of keyed hashes over its components, computed without touching
-// memory; what the index then offers is verified name by name up to the root, so equal keys never give a wrong answer.
+// Maps paths to znodes and back. A path's key is a chain of keyed hashes over its components, so computing it reads no
+// znode. Each candidate from the index is verified name by name up to the root, so a hash collision cannot give a wrong
+// answer.
 
 #include <algorithm>
 #include <bit>
@@ -15,7 +16,7 @@
 namespace quorate::tree {
 namespace {
 
-// The length of the name that starts at `start`. Most names are too short to pay for a call of memchr.
+// Returns the length of the name that starts at `start`. Most names are too short for memchr to be faster.
 std::size_t name_bytes_at(std::string_view path, std::size_t start) {
   constexpr std::uint64_t ones = 0x0101010101010101;
   if (std::endian::native != std::endian::little || path.size() < sizeof ones) {
@@ -61,7 +62,7 @@ bool TreeState::hash_path(std::string_view path, PathHint& hashed) const {
   return is_possible;
 }
 
-// The path is well-formed, or empty, or "/".
+// Returns whether the znode in `slot` has this path, which must be well-formed, empty or "/".
 bool TreeState::stands_at(SlotNumber slot, std::string_view path) const {
   if (path == "/") {
     path = {};

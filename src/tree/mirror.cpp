@@ -147,7 +147,7 @@ Status Mirror::open_session(const Session& session) {
     state_.session_digest += session_term(known);
     return Status::ok;
   }
-  // No znode has this owner yet, so the switch changes the kind of none.
+  // No znode has this owner yet, so setting the switch cannot turn an existing TTL znode into an ephemeral.
   state_.switches.has_ff_sessions = state_.switches.has_ff_sessions || is_ttl_owner(id);
   state_.sessions.insert(session);
   state_.mark_new_session(session.id);

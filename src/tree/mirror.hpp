@@ -1,8 +1,8 @@
 #pragma once
 
-// Changes a tree as another system has changed its own, for a live migration (M-204). Each call states a result and not
-// a request, so no ACL, version or quota is checked. A call that would leave the tree inconsistent returns an error and
-// changes nothing, whatever its arguments are.
+// Replays ZooKeeper's changes on a tree during a live migration (M-204). ZooKeeper has already accepted each change, so
+// no ACL, version or quota is checked. Any call that would leave the tree inconsistent returns an error and changes
+// nothing.
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@ namespace quorate::tree {
 
 struct StoredZnode {
   ByteView data;  // Valid until the next change of the tree.
-  AclView acl;    // Likewise. Empty: world:anyone with all permissions.
+  AclView acl;    // Valid as long as `data`. Empty means world:anyone with all permissions.
   StoredStat stat;
 };
 
@@ -28,8 +28,8 @@ class Mirror {
   // Moves the tree's clock forward without using a zxid.
   void advance_time(WallTime time);
 
-  // Adds a znode of a snapshot, or overwrites one of the four that every tree has. Its parent and the quota statistics
-  // stay as they are, and no watch fires.
+  // Adds a znode from a snapshot, or overwrites one of the four built-in znodes. The parent's stat and the quota
+  // statistics stay unchanged, and no watch fires.
   Status load(std::string_view path, const StoredZnode& znode);
   // Adds the session, or sets its timeout if it exists.
   Status open_session(const Session& session);

@@ -1,5 +1,5 @@
-// Multi: operations apply directly, one after the other, so that each sees the effects of the earlier ones; the
-// primitives log how to take each change back, and the first refusal takes all of them back (protocol 3.14, I-305).
+// A multi applies its operations directly and in order, so each sees the effects of the earlier ones. Every change is
+// recorded in an undo log, and the first failure rolls all of them back (protocol 3.14, I-305).
 
 #include <iterator>
 #include <span>
@@ -16,7 +16,7 @@
 namespace quorate::tree {
 namespace {
 
-// A child that is put back gets its old place, because a listing in pages continues from there (S-225).
+// A rollback returns a deleted child to its old position, because a paged listing may resume from there (S-225).
 void move_last_child_before(ZnodeStore& znodes, Extra& family, SlotNumber successor) {
   if (successor == no_slot) {
     return;
@@ -50,7 +50,7 @@ void TreeState::commit() {
     announce(event.type, event.path, event.acl, event.parent_acl, event.zxid);
   }
   pending_events.clear();
-  // Only now may go what the events still named.
+  // The events referred to these znodes and ACLs, so they can be freed only now.
   for (const Undo& entry : undo_log) {
     if (entry.kind == Undo::Kind::erased) {
       acls.release(znodes.at(entry.slot).acl);
@@ -95,7 +95,7 @@ void TreeState::undo(const Undo& entry) {
       break;
     }
     case Undo::Kind::erased: {
-      // Later changes have been taken back, so the sibling that followed it is there.
+      // Later changes are already undone, so the znode's former next sibling exists.
       const SlotNumber successor = znodes.at(entry.slot).next;
       link(entry.slot, entry.key, entry.parent);
       move_last_child_before(znodes, znodes.extra(entry.parent), successor);
@@ -140,7 +140,7 @@ struct RunOne {
   OperationResult operator()(const Check& operation) const { return state.check(context, operation); }
 };
 
-// Protocol 3.14: zeros before the failing operation, its code, "not attempted" after it.
+// Operations before the failed one report ok, and those after it report runtime_inconsistency (protocol 3.14).
 void report_failure(std::size_t failed, Status status, std::size_t count, std::vector<OperationResult>& results) {
   results.assign(count, {});
   results[failed].status = status;
@@ -184,7 +184,7 @@ void Tree::multi(const ApplyContext& context, std::span<const Operation> operati
   }
   state.commit();
   std::string_view paths = state.multi_paths;
-  for (OperationResult& result : results) {  // Only their lengths are still valid.
+  for (OperationResult& result : results) {  // The old path views dangle, but their lengths are right.
     result.path = {paths.data(), result.path.size()};
     paths.remove_prefix(result.path.size());
   }

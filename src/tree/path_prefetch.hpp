@@ -21,7 +21,7 @@ class PathPrefetch {
   // A smaller tree stays in the processor's caches, so prefetching would gain nothing.
   [[nodiscard]] static bool is_worthwhile(const Tree& tree) { return tree.znode_count() >= znodes_min; }
   [[nodiscard]] std::size_t size() const { return hints_.size(); }
-  // For the path that was added as number `at`, counted from 0. Null if there is none.
+  // Returns the hint for the path with index `at`, in the order of add(), or nullptr if there is none.
   [[nodiscard]] const PathHint* hint(std::size_t at) const { return at < hints_.size() ? &hints_[at] : nullptr; }
 
   // Starts loading the path's place in the index. Paths beyond `paths_max` are ignored.

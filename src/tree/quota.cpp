@@ -32,7 +32,7 @@ QuotaText::QuotaText(ByteView text) {
     const std::size_t end = text.find_first_of(",;");
     const std::string_view item = text.substr(0, end);
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    // `bytes=3=` is how text with hard limits is written: only what stands between the first two signs counts.
+    // Text with hard limits has an extra '=', as in `bytes=3=`. The value ends at that second '='.
     const std::size_t sign = item.find('=');
     if (sign == std::string_view::npos || sign == 0) {
       continue;
@@ -66,7 +66,7 @@ std::string QuotaText::text() const {
     if (key == "count" || key == "bytes") {
       continue;
     }
-    text += first ? "=;" : ";";  // The stray sign keeps parsers of 3.4 alive (protocol 11).
+    text += first ? "=;" : ";";  // ZooKeeper 3.4's parser needs the extra '=' (protocol 11).
     first = false;
     text += key + "=" + std::to_string(number);
   }

@@ -1,6 +1,6 @@
 #pragma once
 
-// The text of quota nodes and the paths around them (protocol 11). Pure functions over text; the tree applies them.
+// The text format and the paths of quota znodes (protocol 11). Nothing here accesses the tree.
 
 #include <cstdint>
 #include <functional>
@@ -16,10 +16,10 @@ inline constexpr std::string_view quota_root_path = "/zookeeper/quota";
 inline constexpr std::string_view quota_limits_name = "zookeeper_limits";
 inline constexpr std::string_view quota_stats_name = "zookeeper_stats";
 
-// `count=<n>,bytes=<n>` with further keys; -1 stands for absent and unlimited.
+// The text `count=<n>,bytes=<n>`, optionally with more keys. A value of -1 means absent or unlimited.
 class QuotaText {
  public:
-  // Tolerant: what does not parse counts as absent (Appendix B).
+  // A value that does not parse counts as absent (Appendix B).
   explicit QuotaText(ByteView text);
   QuotaText(std::int64_t count, std::int64_t bytes);
 
@@ -27,7 +27,7 @@ class QuotaText {
   [[nodiscard]] std::int64_t bytes() const { return value("bytes"); }
   [[nodiscard]] std::int64_t count_hard_limit() const { return value("countHardLimit"); }
   [[nodiscard]] std::int64_t byte_hard_limit() const { return value("byteHardLimit"); }
-  // Counts as ZooKeeper does, with 64-bit wrap.
+  // Adds to both values. They wrap at 64 bits, as in ZooKeeper.
   void add(std::int64_t count, std::int64_t bytes);
 
   // Count first, bytes second, then the other keys, sorted.
@@ -39,8 +39,8 @@ class QuotaText {
   std::map<std::string, std::int64_t, std::less<>> values_;
 };
 
-// The subtree that the limits or stats node below `parent` is about: "/a" for "/zookeeper/quota/a". A null view if
-// `parent` is not inside /zookeeper/quota; "/" for /zookeeper/quota itself.
+// Returns the subtree that the quota znodes under `parent` apply to: "/a" for "/zookeeper/quota/a", and "/" for
+// "/zookeeper/quota". Returns a null view if `parent` is outside /zookeeper/quota.
 [[nodiscard]] std::string_view quota_subject(std::string_view parent);
 
 }  // namespace quorate::tree

@@ -1,4 +1,4 @@
-// Quotas in the tree (protocol 11): which paths are quota roots, their stats nodes, and the limits where enforced.
+// Quota accounting (protocol 11): tracks the quota roots, updates their stats znodes, and enforces hard limits.
 
 #include <string>
 #include <string_view>
@@ -22,7 +22,7 @@ std::string book_path(std::string_view subject, std::string_view name) {
 
 }  // namespace
 
-// One hash a component, so a long path costs its length and nothing more.
+// Hashes each path component once, so the cost is linear in the length of the path.
 std::string_view TreeState::find_quota_root(std::string_view path) const {
   std::string_view deepest;
   if (quota_roots.empty() || path.size() < 2) {
@@ -106,7 +106,7 @@ void TreeState::quota_changed(std::string_view path, std::int64_t count, std::in
   }
 }
 
-// In place: no version, no mzxid, no watch.
+// Updates the stats znode of the quota that covers `path`. Its version and mzxid do not change, and no watch fires.
 [[gnu::noinline]] void TreeState::book(std::string_view path, std::int64_t count, std::int64_t bytes) {
   const std::string_view subject = find_quota_root(path);
   if (is_null(subject)) {
@@ -124,7 +124,8 @@ void TreeState::quota_changed(std::string_view path, std::int64_t count, std::in
   }
 }
 
-// What is not refused is told (protocol 11). A write that could have passed either limit is told of the count's.
+// Records, for the log, that an accepted write exceeded a limit (protocol 11). If both the count and the byte limit are
+// exceeded, the count is reported.
 void TreeState::note_excess(std::string_view subject, const QuotaText& used, bool counts) {
   const SlotNumber limits_slot = find(book_path(subject, quota_limits_name)).slot;
   if (limits_slot == no_slot) {
@@ -162,7 +163,7 @@ void TreeState::count_into_stats(std::string_view subject) {
              znodes.data_length(top.slot) + (family == nullptr ? 0 : family->below_bytes));
   }
   const Located stats = find(book_path(subject == "/" ? std::string_view{} : subject, quota_stats_name));
-  ensure(stats.slot != no_slot, "it was created a moment ago");
+  ensure(stats.slot != no_slot, "the stats znode has just been created");
   replace_data(stats, text.text());
 }
 

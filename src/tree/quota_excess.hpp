@@ -5,10 +5,10 @@
 
 namespace quorate::tree {
 
-// The newest write that left a subtree beyond a limit of its quota without being refused: ZooKeeper logs it (protocol
-// 11). A figure for the log, no part of the replicated state.
+// The latest accepted write that left a subtree over its quota. It is kept to be logged, as in ZooKeeper (protocol 11),
+// and is not part of the replicated state.
 struct QuotaExcess {
-  std::uint64_t count = 0;  // How many writes did so far; 0: the rest says nothing.
+  std::uint64_t count = 0;  // The number of such writes so far. If it is 0, the other fields are unset.
   std::string path;         // The quota's root.
   bool is_of_bytes = false;
   bool is_hard = false;

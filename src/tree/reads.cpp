@@ -1,4 +1,4 @@
-// What readers ask; const, so that any thread under the reader lock may.
+// The tree's read functions. They are const, so any thread that holds the reader lock may call them.
 
 #include <array>
 #include <cstddef>
@@ -17,7 +17,7 @@
 namespace quorate::tree {
 namespace {
 
-// Names by bucket, those of one bucket by age; in linear time, for lists are read often.
+// Visits the children ordered by hash bucket, and then by age. It uses a counting sort, because listings are frequent.
 template <class Visit>
 void visit_in_order(const ZnodeStore& znodes, const Extra& family, const Visit& visit) {
   std::array<std::uint8_t, ordered_children_max> buckets{};
@@ -42,7 +42,7 @@ void visit_in_order(const ZnodeStore& znodes, const Extra& family, const Visit& 
   }
 }
 
-// In the order of child_order.hpp, until a visit returns false.
+// Visits the children in the order defined in child_order.hpp, until `visit` returns false.
 template <class Visit>
 void visit_child_slots(const ZnodeStore& znodes, const Extra& family, const Visit& visit) {
   if (family.child_count > 1 && family.child_count <= ordered_children_max) {
@@ -77,7 +77,7 @@ std::optional<ZnodeView> Tree::find(std::string_view path) const {
   state_->index.prefetch(hint.key);
 }
 
-// Whatever stands under the hint's tag is fetched, right or wrong.
+// Prefetches the first znode whose hash matches, without verifying its path.
 [[gnu::flatten]] void Tree::prefetch(const PathHint& hint) const {
   const SlotNumber slot = state_->index.find(hint.key, [](SlotNumber) { return true; });
   if (slot != no_slot) {
@@ -203,7 +203,7 @@ std::vector<HighCounter> Tree::high_counters(CredentialsView credentials) const 
       break;
     }
     if (is_ephemeral_owner(state.owner_of(slot))) {
-      continue;  // Only foreign data can have this. Once its session has ended, its parent may be gone.
+      continue;  // Only imported ephemerals have counters. After the session ends, their parent may be gone.
     }
     bool is_visible = true;
     for (SlotNumber at = slot; is_visible && at != state.root;) {
@@ -220,7 +220,8 @@ const QuotaExcess& Tree::quota_excess() const {
 }
 
 namespace {
-constexpr std::size_t session_bytes = sizeof(Session) + 96;  // Both views' own parts, about.
+// Includes the approximate overhead of SessionTable's two maps.
+constexpr std::size_t session_bytes = sizeof(Session) + 96;
 }  // namespace
 
 std::size_t Tree::live_bytes() const {

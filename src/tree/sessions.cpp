@@ -15,8 +15,8 @@ namespace quorate::tree {
 std::optional<SessionId> Tree::create_session(const ApplyContext& context, NodeId server, std::int32_t timeout_ms,
                                               const Password& password) {
   TreeState& state = *state_;
-  // The zxid makes the id unique. The top byte only hints at the server: 0 there marks read-only sessions, and 255 TTL
-  // owners (protocol 1.6), so extended ids are folded into 1 to 254.
+  // The zxid makes the id unique, so the top byte is only a hint of the server. Extended server ids are mapped into 1
+  // to 254, because a top byte of 0 marks a read-only session and 255 marks a TTL (protocol 1.6).
   const std::uint64_t top = is_extended(server) ? raw(server) % short_id_max + 1 : raw(server);
   const std::uint64_t low = static_cast<std::uint64_t>(raw(context.zxid)) & ((std::uint64_t{1} << 56) - 1);
   const auto number = static_cast<std::int64_t>((top << 56) | low);
@@ -41,7 +41,7 @@ Status Tree::resume_session(const ApplyContext& /*context*/, SessionId id, const
   }
   state.before_session_change(id);
   Session* session = state.sessions.find_mutable(id);
-  ensure(session != nullptr, "its password matched");
+  ensure(session != nullptr, "a session whose password matched exists");
   state.session_digest -= session_term(*session);
   session->owner = server;
   session->timeout_ms = timeout_ms;
@@ -50,7 +50,7 @@ Status Tree::resume_session(const ApplyContext& /*context*/, SessionId id, const
   return Status::ok;
 }
 
-// The history gets the ephemerals in the order of their paths, because replicas do not agree on that of the list.
+// Ephemerals are reported to the history in path order, because the order of a session's list differs between replicas.
 Status Tree::close_session(const ApplyContext& context, SessionId id, std::size_t at_once_max) {
   constexpr std::size_t leftover_sessions_max = 256;
   TreeState& state = *state_;

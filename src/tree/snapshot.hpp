@@ -1,7 +1,7 @@
 #pragma once
 
-// What a snapshot consists of, as values: the tree knows no bytes (design chapter 2), formats/disk/snapshot_format
-// encodes these.
+// The items of a snapshot, as plain values. The tree does no encoding (design chapter 2): see
+// wire/disk/snapshot_items.hpp for that.
 
 #include <cstdint>
 #include <string_view>
@@ -14,11 +14,11 @@
 
 namespace quorate::tree {
 
-// Slots name znodes inside one snapshot; the root's parent is itself.
+// Identifies a znode within one snapshot. The root is its own parent.
 enum class Slot : std::uint32_t {};
 
-// One znode exactly as it was at the snapshot's index. Stored counters, not the visible ones: the create counter of
-// protocol 4.2 in place of cversion and numChildren.
+// One znode as it was at the snapshot's index. It holds the create counter (protocol 4.2) instead of cversion and
+// numChildren, which are derived.
 struct ZnodeImage {
   Slot slot{};
   Slot parent{};
@@ -34,7 +34,7 @@ struct ZnodeImage {
   std::int32_t version = 0;
   std::int32_t aversion = 0;
   std::int32_t create_counter = 0;
-  std::int64_t owner = 0;  // Session id, or the container or TTL marker of protocol 9; 0: persistent.
+  std::int64_t owner = 0;  // A session id, a container or TTL marker (protocol 9), or 0 if persistent.
 };
 
 struct AclImage {
@@ -50,7 +50,7 @@ struct SessionImage {
   std::uint32_t generation = 0;
 };
 
-// Everything small, copied at the snapshot's index.
+// The tree's scalar state at the snapshot's index.
 struct StateImage {
   Zxid last_zxid{};
   WallTime last_time{};

@@ -1,7 +1,8 @@
 #pragma once
 
-// What stands behind Tree's door, for this room's own files: the data, and the few primitive changes from which every
-// operation is made. A primitive keeps all books (index, sibling lists, digest, counters, undo log, running snapshot).
+// The implementation of Tree, private to this module: its data, and the primitive changes from which all operations are
+// built. Each primitive updates the index, the sibling lists, the digest, the counters, the undo log and any running
+// snapshot.
 
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
@@ -35,7 +36,7 @@
 
 namespace quorate::tree {
 
-// Owner markers (protocol 9).
+// Special values of a znode's owner field that mark containers and TTL znodes (protocol 9).
 inline constexpr std::int64_t container_owner = INT64_MIN;
 inline constexpr std::int64_t ttl_bits = (std::int64_t{1} << 40) - 1;
 constexpr bool is_ttl_owner(std::int64_t owner) {
@@ -51,20 +52,20 @@ constexpr std::int64_t ttl_owner(std::int64_t ttl) {
 struct NewZnode {
   Located parent;
   std::uint64_t key = 0;
-  std::string_view path;  // The final one.
+  std::string_view path;  // Includes any sequence number.
   std::string_view name;
   ByteView data;
-  AclId acl{};  // One use of it passes to the znode.
+  AclId acl{};  // The znode takes over one reference to this ACL.
   std::int64_t owner = 0;
   Zxid zxid{};
   WallTime time{};
-  const Stat* imported = nullptr;  // As in Create.
+  const Stat* imported = nullptr;  // See Create::imported.
 };
 
-// -1 means "any" in requests, so no change makes it a version (protocol 4.4).
+// Increments a version. It skips -1, which means "any version" in requests (protocol 4.4).
 [[nodiscard]] std::int32_t next_version(std::int32_t version);
 
-// What takes one primitive change back.
+// The information needed to undo one primitive change.
 struct Undo {
   enum class Kind : std::uint8_t { created, erased, data, acl, counter, quota_added, quota_removed };
   Kind kind{};
@@ -72,11 +73,11 @@ struct Undo {
   SlotNumber slot = no_slot;
   SlotNumber parent = no_slot;
   std::uint64_t key = 0;
-  Zxid zxid{};  // The parent's pzxid, or the znode's mzxid, before.
+  Zxid zxid{};  // The old pzxid of the parent, or the old mzxid of the znode.
   WallTime mtime{};
-  std::int32_t counter = 0;  // The parent's create counter, the version, or the aversion, before.
+  std::int32_t counter = 0;  // The old create counter, version or aversion, depending on `kind`.
   AclId acl{};
-  std::size_t text_at = 0;  // Data, or a quota root's path, in TreeState::undo_texts.
+  std::size_t text_at = 0;  // The offset in TreeState::undo_texts of the old data or of a quota root's path.
   std::size_t text_bytes = 0;
 };
 
@@ -95,27 +96,28 @@ struct PendingEvent {
   Zxid zxid{};
 };
 
-// A running snapshot (design chapter 7). Znodes before the cursor are written; those ahead of it are written unless
-// they carry the epoch: written early, because they were about to change, or created since. Every walk also computes
-// the digest of what it passes anew.
+// The progress of a running snapshot (design chapter 7). A cursor moves over all znodes and writes them. It skips
+// znodes marked with the current epoch: those were written early because they were about to change, or were created
+// after the snapshot began. The walk also recomputes the digest.
 struct SnapshotWalk {
   std::function<void(const SnapshotItem&)> write;  // Empty in a walk that only checks.
-  std::uint64_t terms_left = 0;                    // The digest at the beginning, less the terms that were passed.
+  std::uint64_t terms_left = 0;                    // The initial digest minus the terms visited so far.
   std::size_t acl = 0;                             // ACLs below this id have been checked.
-  bool has_found_fault = false;                    // This walk or an earlier one.
+  bool has_found_fault = false;                    // This walk or an earlier one has found corruption.
   bool running = false;
   std::size_t chunk = 0;
   std::uint32_t position = 0;
   std::size_t chunk_end = 0;
-  std::uint32_t epoch = 1;  // 1 to 15; 0 is never current.
+  std::uint32_t epoch = 1;  // From 1 to 15. An unmarked znode has epoch 0.
   bool sessions_done = true;
   bool sessions_started = false;
-  SessionId session_cursor{};                                // Sessions up to here are written.
-  std::unordered_map<std::int64_t, bool> sessions_excepted;  // Ahead of it: written early, or created since.
-  std::size_t bare_abandons = 0;                             // Abandoned since marks were last known to be clean.
+  SessionId session_cursor{};  // Sessions up to here are written.
+  // Sessions to skip, because they were written early or are new.
+  std::unordered_map<std::int64_t, bool> sessions_excepted;
+  std::size_t bare_abandons = 0;  // The number of walks abandoned since all epoch marks were last cleared.
 };
 
-// An znode read from a snapshot, until finish_loading.
+// A znode that was read from a snapshot and that finish_loading() has yet to link.
 struct LoadedZnode {
   SlotNumber slot = no_slot;
   std::uint32_t image_slot = 0;
@@ -127,16 +129,17 @@ struct Loading {
   bool active = false;
   bool has_state = false;
   StateImage state;
-  std::vector<TimeCorrection> corrections;  // In the order of their items.
+  std::vector<TimeCorrection> corrections;  // In the order in which they were read.
   std::vector<LoadedZnode> znodes;
 };
 
-// What is said of a snapshot that cannot be a tree's (I-303).
+// Returns the error for an inconsistent snapshot (I-303).
 [[nodiscard]] std::unexpected<Error> corrupt(const std::string& what);
-// Checks what can be said of a znode without the others.
+// Validates a znode's name and size, which needs no other znodes.
 [[nodiscard]] Result<void> check_shape(const ZnodeImage& image);
 struct TreeState;
-// Checks the state record against the `znodes` and the sessions that were loaded, and takes over its contents.
+// Checks the counts in the snapshot's state record against the loaded znodes and sessions, and copies the record into
+// `state`.
 [[nodiscard]] Result<void> adopt_loaded_state(TreeState& state, std::uint64_t znodes);
 
 struct TreeTime {
@@ -152,16 +155,16 @@ struct TreeState {
   [[nodiscard]] Located find(std::string_view path) const;
   [[nodiscard]] Located find_by_key(std::string_view path, std::uint64_t key) const;
   [[nodiscard]] SlotNumber find_child(SlotNumber parent, std::uint64_t key, std::string_view name) const;
-  // The path's key, or false if no znode can have this path.
+  // Computes the path's key. Returns false if no znode can have this path.
   [[nodiscard]] bool key_of_path(std::string_view path, std::uint64_t& key) const;
-  [[nodiscard]] bool hash_path(std::string_view path, PathHint& hashed) const;  // The same, with its parent's key.
+  [[nodiscard]] bool hash_path(std::string_view path, PathHint& hashed) const;  // Also computes the parent's key.
   [[nodiscard]] bool stands_at(SlotNumber slot, std::string_view path) const;
   [[nodiscard]] std::string path_of(SlotNumber slot) const;
   [[nodiscard]] std::size_t path_length_of(SlotNumber slot) const;  // 0 for the root.
   [[nodiscard]] std::uint64_t key_of(SlotNumber slot) const;
 
-  // The imported session ids of ZooKeeper 3.4.5 and of server 255 look like TTL markers. Such a session exists
-  // before its ephemerals do, and they are deleted before it is, so the answer for a znode never changes.
+  // Session ids imported from ZooKeeper 3.4.5 or from server 255 look like TTL markers, so this looks them up in the
+  // session table. A session outlives its ephemerals, so the answer for a znode never changes.
   [[nodiscard]] bool is_ephemeral(std::int64_t owner) const {
     return is_ephemeral_owner(owner) ||
            (switches.has_ff_sessions && is_ttl_owner(owner) && sessions.find(SessionId{owner}) != nullptr);
@@ -177,9 +180,9 @@ struct TreeState {
 
   SlotNumber insert(const NewZnode& znode);
   void erase(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path, Zxid zxid);
-  // The data alone: quota bookkeeping (protocol 11).
+  // Replaces the data without changing version, mzxid or mtime, as quota statistics require (protocol 11).
   void replace_data(const Located& znode, ByteView data);
-  // Data with version, mzxid and mtime.
+  // Replaces the data, and sets version, mzxid and mtime.
   void write_data(const Located& znode, ByteView data, std::int32_t version, Zxid zxid, WallTime mtime);
   void log_data(SlotNumber slot);
   void replace_acl(const Located& znode, AclId acl);
@@ -188,7 +191,7 @@ struct TreeState {
 
   void count_below(SlotNumber parent, std::int32_t znodes_more, std::int64_t bytes_more);
   void exchange_data(SlotNumber slot, ByteView data);
-  void join_siblings(Extra& family, SlotNumber slot);  // As the youngest.
+  void join_siblings(Extra& family, SlotNumber slot);  // Appends the znode as the last child.
   void leave_siblings(Extra& family, SlotNumber slot);
   void link(SlotNumber slot, std::uint64_t key, SlotNumber parent);
   void unlink(SlotNumber slot, std::uint64_t key);
@@ -206,16 +209,16 @@ struct TreeState {
   void undo(const Undo& entry);
   void log_undo(const Undo& entry, std::string_view text);
 
-  // --- events: fired at once, or after a multi has succeeded.
+  // --- events.cpp: events fire at once, or in a multi only after it has succeeded.
   void announce(EventType type, std::string_view path, AclId acl, AclId parent_acl, Zxid zxid);
   void announce_to_watchers(EventType type, std::string_view path, AclId acl, AclId parent_acl, Zxid zxid);
   void fire(const Change& change);
   [[nodiscard]] bool has_watchers() const;
 
-  // --- writes.cpp: what the single operations and multi share. Every replica runs create() and set_data() for most
-  // entries, so all that they call is inlined, except for the rare paths that are marked `noinline`.
+  // --- writes.cpp: the operations, used both alone and in a multi. create() and set_data() are the hot path, so their
+  // callees are inlined, except for rare paths marked `noinline`.
   [[nodiscard]] bool allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const;
-  // The ACL of a request: open_acl without work for what nearly everybody sends, else normalised into acl_scratch.
+  // Validates a request's ACL. Sets `open` for the common open ACL, and normalises any other into acl_scratch.
   [[nodiscard]] Status judge_acl(AclView acl, CredentialsView credentials, bool& open);
   [[nodiscard]] AclId take_acl(bool open);
   OperationResult create(const ApplyContext& context, const Create& operation);
@@ -227,7 +230,7 @@ struct TreeState {
   OperationResult raise_counter(const ApplyContext& context, const RaiseCounter& operation);
   OperationResult check(const ApplyContext& context, const Check& operation) const;
   [[nodiscard]] Status evaluate(CredentialsView credentials, const Check& operation) const;
-  // The effect of a deletion whose checks are done: quota and events included.
+  // Deletes a znode that has passed all checks, updates its quota and fires the events.
   void remove_checked(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path,
                       const ApplyContext& context);
   // Passes `change`, with the present state of the znode, to the context's sink.
@@ -248,12 +251,12 @@ struct TreeState {
   void add_quota_root(std::string_view path);
   void remove_quota_root(std::string_view path);
   void rebuild_quota_roots();
-  // The next znode of a walk through the subtree of `top`, parents first; no_slot at the end.
+  // Returns the next znode in a preorder traversal of the subtree of `top`, or no_slot at the end.
   [[nodiscard]] SlotNumber next_in_subtree(SlotNumber slot, SlotNumber top) const;
 
   // --- snapshot_walk.cpp
   [[nodiscard]] bool is_ahead(SlotNumber slot) const;
-  // Called before anything of a znode changes.
+  // Must be called before a znode changes, so that a running snapshot can write its old state first.
   void before_change(SlotNumber slot) {
     if (walk.running && is_ahead(slot) && znodes.epoch(slot) != walk.epoch) {
       write_early(slot);
@@ -292,20 +295,21 @@ struct TreeState {
   std::uint64_t session_digest = 0;
   std::size_t znode_count = 0;
   std::size_t ephemeral_count = 0;
-  std::int64_t data_size = 0;  // Path lengths and data lengths.
+  std::int64_t data_size = 0;  // The total length of all paths and data.
 
-  bool undoing = false;  // A multi runs: primitives write the log below.
+  bool undoing = false;  // True during a multi, when the primitives record their changes in undo_log.
   std::vector<Undo> undo_log;
   std::string undo_texts;
-  boost::unordered_flat_set<SlotNumber> undone_data;  // Whose data stands there already. Kept only for a large log.
+  // Znodes whose old data is already in undo_texts. Tracked only once that is large.
+  boost::unordered_flat_set<SlotNumber> undone_data;
   std::uint64_t digest_before_multi = 0;
   std::int64_t data_size_before_multi = 0;
   std::vector<PendingEvent> pending_events;
   RemovalBudget multi_removals;  // What the running multi may still delete recursively.
 
   std::vector<AclEntry> acl_scratch;
-  std::string result_path;  // Of the last create.
-  std::string multi_paths;  // Of the last multi.
+  std::string result_path;  // Backs the result path of the last create.
+  std::string multi_paths;  // Backs the result paths of the last multi.
 
   SnapshotWalk walk;
   Loading loading;

@@ -105,7 +105,8 @@ std::uint64_t TreeState::terms_of(SlotNumber slot, std::uint64_t key) const {
   return stat_term_of(slot, key) + data_term(key, znodes.data(slot));
 }
 
-// Kept up the chain, whose znodes the lookup has just met: so nobody ever walks a subtree to count it.
+// Updates the subtree totals of `parent` and all its ancestors, so that counting never needs a traversal. The lookup
+// has just brought these znodes into the cache.
 void TreeState::count_below(SlotNumber parent, std::int32_t znodes_more, std::int64_t bytes_more) {
   for (SlotNumber at = parent;; at = znodes.at(at).parent) {
     Extra& extra = znodes.extra(at);
@@ -117,7 +118,7 @@ void TreeState::count_below(SlotNumber parent, std::int32_t znodes_more, std::in
   }
 }
 
-// The one place where a znode's data is exchanged: ancestors count its length.
+// All data changes go through here, so that the ancestors' byte totals stay correct.
 void TreeState::exchange_data(SlotNumber slot, ByteView data) {
   const std::int64_t delta = static_cast<std::int64_t>(data.size()) - znodes.data_length(slot);
   znodes.set_data(slot, data);
@@ -147,10 +148,10 @@ void TreeState::leave_siblings(Extra& family, SlotNumber slot) {
     family.first_child = znode.next;
   } else {
     Znode& before = znodes.at(znode.previous);
-    ensure(before.next == slot, "siblings know each other");
+    ensure(before.next == slot, "sibling links are consistent");
     before.next = znode.next;
   }
-  // After the last comes the first again.
+  // The `previous` links are circular: the first child points to the last.
   const SlotNumber after = znode.next != no_slot ? znode.next : family.first_child;
   if (after != no_slot) {
     znodes.at(after).previous = znode.previous;
@@ -175,7 +176,7 @@ void TreeState::link(SlotNumber slot, std::uint64_t key, SlotNumber parent) {
 }
 
 void TreeState::detach(Extra& family, SlotNumber slot, std::uint64_t key) {
-  ensure(slot != root && child_count(slot) == 0, "only leaves go");
+  ensure(slot != root && child_count(slot) == 0, "only leaves are detached");
   leave_siblings(family, slot);
   family.child_count -= 1;
   family.child_name_bytes -= znodes.name(slot).size();
@@ -208,7 +209,7 @@ void TreeState::list_remove(ZnodeList& list, SlotNumber slot) {
   if (extra.list_previous != no_slot) {
     znodes.extra(extra.list_previous).list_next = extra.list_next;
   } else {
-    ensure(list.first == slot, "the first of a list has nobody before it");
+    ensure(list.first == slot, "only the head of a list has no predecessor");
     list.first = extra.list_next;
   }
   if (extra.list_next != no_slot) {
@@ -235,7 +236,7 @@ void TreeState::delist(SlotNumber slot, std::int64_t owner) {
     return;
   }
   const auto list = ephemerals.find(owner);
-  ensure(list != ephemerals.end(), "an ephemeral stands in its owner's list");
+  ensure(list != ephemerals.end(), "an ephemeral is in its owner's list");
   list_remove(list->second, slot);
   list->second.path_bytes -= path_length_of(slot);
   if (list->second.count == 0) {
@@ -279,8 +280,8 @@ SlotNumber TreeState::insert(const NewZnode& fresh) {
   return slot;
 }
 
-// The znode's memory and its use of the ACL stay until the caller has announced the deletion (see remove_checked), or,
-// in a multi, until it has succeeded.
+// This does not free the znode or release its ACL. remove_checked() does so after firing the events, or commit() in a
+// multi.
 void TreeState::erase(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path, Zxid zxid) {
   before_change(slot);
   before_change(parent.slot);
@@ -296,7 +297,8 @@ void TreeState::erase(SlotNumber slot, std::uint64_t key, const Located& parent,
   data_size -= static_cast<std::int64_t>(path.size()) + znodes.data_length(slot);
 }
 
-// A multi that sets one large znode many times must not keep a copy of each value. Its first one is what comes back.
+// A rollback needs only a znode's original data. Once the undo log is large, later values are not saved, so a multi
+// that sets one large znode many times does not copy each value.
 [[gnu::flatten, gnu::noinline]] void TreeState::log_data(SlotNumber slot) {
   constexpr std::size_t unchecked_bytes_max = 64U << 10;
   if (undo_texts.size() > unchecked_bytes_max && !is_first_mention(undone_data, slot)) {

@@ -15,8 +15,8 @@ namespace quorate::tree {
 struct TreeState;
 struct ApplyContext;
 
-// What the recursive deletes of one log entry may remove in total (KE-304). An entry cannot be applied in slices, and
-// its events hold every path in memory. The values decide results, so changing them needs a new feature level.
+// Limits the total that the recursive deletes of one log entry may remove (KE-304), because an entry is applied in one
+// step and its events hold every path in memory. The limits affect results, so changing them needs a new feature level.
 struct RemovalBudget {
   std::size_t znodes = 100'000;
   std::size_t path_bytes = 16U << 20;
@@ -30,8 +30,8 @@ class SubtreeRemoval {
   // `top` is not the root.
   SubtreeRemoval(TreeState& state, SlotNumber top) : state_(state), top_(top) {}
 
-  // not_empty if the subtree has more than `limit` znodes or exceeds `budget`, from which it is deducted otherwise.
-  // no_auth if a znode does not grant DELETE.
+  // Deducts the subtree from `budget`. Returns not_empty if the subtree exceeds the budget or has more than `limit`
+  // znodes, and no_auth if a znode does not grant DELETE.
   [[nodiscard]] Status prepare(std::uint32_t limit, CredentialsView credentials, RemovalBudget& budget);
   // Deletes children before their parents, with the events of single deletes. Only after prepare() returned ok.
   void execute(const ApplyContext& context);
@@ -44,7 +44,7 @@ class SubtreeRemoval {
     std::string path;
   };
 
-  // False if the paths take more than `path_bytes`, from which they are deducted.
+  // Fills znodes_ and deducts the total path length from `path_bytes`. Returns false if the paths exceed that budget.
   bool list(std::size_t& path_bytes);
   [[nodiscard]] bool is_permitted(CredentialsView credentials) const;
 

@@ -12,7 +12,7 @@ namespace quorate::tree {
 
 namespace {
 
-// A znode that no request created: it counts in nobody's create counter and all its stamps are zero (protocol 4.1).
+// Adds a built-in znode. Its zxids and times are zero, and its parent's create counter is unchanged (protocol 4.1).
 void add_founding_znode(TreeState& state, std::string_view parent_path, std::string_view name, AclView acl,
                         std::int32_t aversion) {
   const Located parent = state.find(parent_path);
@@ -28,7 +28,7 @@ void add_founding_znode(TreeState& state, std::string_view parent_path, std::str
   state.data_size += static_cast<std::int64_t>((parent.slot == state.root ? 0 : parent_path.size()) + 1 + name.size());
 }
 
-// Gives an existing znode everything of `wanted` but its ACL.
+// Overwrites an existing znode with `wanted`, except for the ACL.
 void overwrite_znode(TreeState& state, const Located& znode, const ZnodeState& wanted) {
   state.replace_data(znode, wanted.data);
   state.znode_digest -= state.stat_term_of(znode.slot, znode.key);
@@ -136,7 +136,7 @@ Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
   state.replace_acl(znode, wanted.acl.empty() ? state.take_acl(true) : state.acls.intern(wanted.acl));
   overwrite_znode(state, znode, wanted);
   if (is_new) {
-    state.quota_created(path, delta);  // It comes last, because it replaces the data of a quota's statistics.
+    state.quota_created(path, delta);  // Must come last, because it overwrites the data of a quota stats znode.
   } else {
     state.quota_changed(path, 0, delta);
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// The replicated state machine's data: znodes, sessions with their ephemerals, ACLs, quotas, clock, switches, streams.
-// Deterministic: results depend on state and operation alone. One writer; const functions are the readers'.
+// The replicated state: znodes, sessions and their ephemerals, ACLs, quotas, the clock and the switches. Results depend
+// only on the state and the operation. There is one writer thread, and readers may call only const functions.
 
 #include <cstddef>
 #include <cstdint>
@@ -30,22 +30,22 @@
 
 namespace quorate::tree {
 
-// What Tree::prefetch() has worked out about a path. It is valid for that tree, while the path's bytes stay unchanged.
+// The hashes that Tree::prefetch() has computed for a path. They are valid for that tree while the path is unchanged.
 struct PathHint {
-  std::string_view path;  // Empty if no znode but the root can have it.
+  std::string_view path;  // Empty if the path is the root or malformed.
   std::uint64_t key = 0;
-  std::size_t parent_bytes = 0;  // Of the text before the last slash.
+  std::size_t parent_bytes = 0;  // The length of the text before the last slash.
   std::uint64_t parent_key = 0;
 };
 
-// What stands around an operation when it is applied.
+// The context in which an operation is applied.
 struct ApplyContext {
   Zxid zxid{};
   WallTime time{};  // The cluster time.
   SessionId session{};
   CredentialsView credentials;
-  ChangeSink* changes = nullptr;   // Null: nobody keeps a history.
-  const PathHint* hint = nullptr;  // Saves hashing again if it views the very bytes of the operation's path.
+  ChangeSink* changes = nullptr;   // Null if no history is kept.
+  const PathHint* hint = nullptr;  // Saves hashing the path, if it points to the same memory as the operation's path.
 };
 
 using Operation = std::variant<Create, Delete, SetData, SetAcl, Check, RaiseCounter>;
@@ -54,8 +54,8 @@ using Operation = std::variant<Create, Delete, SetData, SetAcl, Check, RaiseCoun
 struct OperationResult {
   Status status = Status::ok;
   bool is_no_op = false;  // A conditional create or delete that succeeded without changing anything.
-  std::string_view path;  // create: the final path, with its sequence number.
-  Stat stat;              // create2 and its kin, setData, setACL: as of right after the operation.
+  std::string_view path;  // The created path, including any sequence number.
+  Stat stat;              // The znode's Stat right after a create, setData or setACL.
 };
 
 // A znode as readers see it; views are valid until the next change of the tree.
@@ -63,13 +63,13 @@ struct ZnodeView {
   ByteView data;
   Stat stat;
   AclId acl{};
-  std::uint64_t child_name_bytes = 0;  // Of all children's names.
+  std::uint64_t child_name_bytes = 0;  // The total length of the children's names.
 };
 
-// Why the server itself may delete a znode, which its Stat does not show.
+// Says whether a znode is a container or has a TTL. Its Stat shows neither.
 struct Expiry {
   bool is_container = false;
-  std::int64_t ttl_ms = 0;  // 0: it has none.
+  std::int64_t ttl_ms = 0;  // 0 if the znode has no TTL.
 };
 
 // A child as Tree::for_each_child_after() shows it; views are valid until the next change of the tree.
@@ -80,58 +80,60 @@ struct ChildView {
   bool has_children = false;
 };
 
-// Where clients read who the members are, and change it by reconfig (protocol 12).
+// The znode from which clients read the membership. They change it with reconfig (protocol 12).
 inline constexpr std::string_view members_path = "/zookeeper/config";
 
-struct TreeState;  // tree/state.hpp, this room's own.
+struct TreeState;  // Defined in tree/state.hpp, which is private to this module.
 
 class Tree {
  public:
-  // A fresh store: /, /zookeeper, /zookeeper/quota, /zookeeper/config (protocol 4.1). `hash_secret` keys the path hash
-  // (S-205); it is part of the state and equal on all replicas.
+  // Creates a tree with /, /zookeeper, /zookeeper/quota and /zookeeper/config (protocol 4.1). `hash_secret` keys the
+  // path hash (S-205). It is part of the state, and equal on all replicas.
   explicit Tree(std::uint64_t hash_secret);
   ~Tree();
   Tree(Tree&&) noexcept;
   Tree& operator=(Tree&&) noexcept;
 
-  // Writes. Each does every check of its table in protocol 3 from "session" on, in that order, then its effect, then
-  // fires the attached watch tables. On any other status than ok nothing has changed.
+  // Writes. Each runs the checks that protocol 3 lists for it, in order from the session check on. It then applies the
+  // change and fires the attached watch tables. Nothing changes unless the status is ok.
   OperationResult create(const ApplyContext& context, const Create& operation);
   OperationResult remove(const ApplyContext& context, const Delete& operation);
   OperationResult set_data(const ApplyContext& context, const SetData& operation);
   OperationResult set_acl(const ApplyContext& context, const SetAcl& operation);
   OperationResult raise_counter(const ApplyContext& context, const RaiseCounter& operation);
-  // All or nothing (protocol 3.14): results has one entry per operation; on failure the codes of protocol 3.14 and
-  // nothing changed, nothing fired. Result paths are valid until the next change.
+  // Applies all operations or none, and gives one result for each. On failure no watch fires, and the results hold the
+  // codes of protocol 3.14. Result paths are valid until the next change.
   void multi(const ApplyContext& context, std::span<const Operation> operations, std::vector<OperationResult>& results);
-  // Internal deletion of a container or expired TTL node (protocol 3.17), re-validated against the clock in `context`.
+  // Deletes an empty container or expired TTL znode (protocol 3.17). The TTL is checked again against context.time.
   Status delete_container(const ApplyContext& context, std::string_view path);
 
-  // Writes the members' text into members_path (protocol 12.1), whose version stays -1.
+  // Writes the membership text to the znode members_path, whose version stays -1 (protocol 12.1).
   Stat publish_members(const ApplyContext& context, ByteView text);
 
-  // For a restore to another point in time (H-507), on a tree that serves nobody. put_back() creates or overwrites a
-  // znode that is not ephemeral, and never lowers its counter. Errors: no_node (the znode or its parent), not_empty,
-  // no_children_for_ephemerals, bad_arguments.
+  // These serve a point-in-time restore (H-507), on a tree without clients. put_back() creates or overwrites a
+  // non-ephemeral znode, and never lowers its create counter. take_out() deletes a znode. Errors: no_node (the znode or
+  // its parent), not_empty, no_children_for_ephemerals, bad_arguments.
   Status put_back(std::string_view path, const ZnodeState& wanted);
   Status take_out(std::string_view path);
-  // Its views are valid until the next change.
+  // The views in the result are valid until the next change.
   [[nodiscard]] std::optional<ZnodeState> state_of(std::string_view path) const;
 
   // Sessions (protocol 8; ).
-  // The id is `server` in the top byte and the low 56 bits of context.zxid (design chapter 5); nullopt if it is taken.
+  // The new id has `server` in its top byte, followed by the low 56 bits of context.zxid (design chapter 5). Returns
+  // nothing if that id is in use.
   std::optional<SessionId> create_session(const ApplyContext& context, NodeId server, std::int32_t timeout_ms,
                                           const Password& password);
-  // Sets owner and timeout and raises the generation: the new one, or session_expired if unknown or the password is
-  // wrong.
+  // Sets the session's owner and timeout, and increments its generation. Returns session_expired if the session is
+  // unknown or the password is wrong.
   Status resume_session(const ApplyContext& context, SessionId id, const Password& password, NodeId server,
                         std::int32_t timeout_ms);
-  // Removes the session and all its ephemerals under one zxid. session_expired if there is none.
-  // More than `at_once_max` ephemerals are gone as well, but leave work for reclaim(), and their changes are deferred.
+  // Removes the session and all its ephemerals under one zxid. Returns session_expired for an unknown session. If there
+  // are more than `at_once_max` ephemerals, they still disappear at once, but freeing them and reporting them to the
+  // history is left to reclaim().
   Status close_session(const ApplyContext& context, SessionId id, std::size_t at_once_max = SIZE_MAX);
-  // Works off about so many znodes of ended sessions (S-213), which changes no result. `changes` is their sink.
+  // Frees about `znodes` ephemerals of closed sessions (S-213), and reports them to `changes`. Clients see no effect.
   void reclaim(std::size_t znodes, ChangeSink* changes);
-  // While this holds, no snapshot may begin, and digest() is slow.
+  // Returns whether reclaim() has work left. Until it is done, no snapshot may begin and digest() is slow.
   [[nodiscard]] bool has_leftovers() const;
   [[nodiscard]] const SessionTable& sessions() const;
 
@@ -139,57 +141,56 @@ class Tree {
 
   // Reads (any thread that holds the reader lock).
   [[nodiscard]] std::optional<ZnodeView> find(std::string_view path) const;
-  // Start loading the memory that an operation on `path` will touch, for batches whose paths are known ahead: first
-  // prefetch(path) for each of them, then prefetch(hint) for each, then the operations. Only hints: any may be left
-  // out, and changes in between do no harm.
+  // These prefetch the memory for a batch of operations. Call the first overload for each path, then the second for
+  // each hint, and then run the operations. Any call may be omitted, and the tree may change in between.
   void prefetch(std::string_view path, PathHint& hint) const;
   void prefetch(const PathHint& hint) const;
-  // Calls visit with each child's name, in the order of child_order.hpp (creation is a snapshot's order after loading);
-  // the number of children, or nullopt without the znode.
+  // Calls `visit` with each child's name, in the order defined in child_order.hpp. After loading a snapshot, its order
+  // counts as the creation order. Returns the number of children, or nothing if the znode does not exist.
   std::optional<std::size_t> for_each_child(std::string_view path,
                                             const std::function<void(std::string_view name)>& visit) const;
-  // For walks in slices: visits the children that follow the child named `after`, or all if that is empty, until a
-  // visit returns false. New children come last. False: the znode or that child does not exist.
+  // Visits the children after the one named `after`, or all children if `after` is empty, until `visit` returns false.
+  // New children come last, so a listing can be resumed. Returns false if the znode or that child does not exist.
   bool for_each_child_after(std::string_view path, std::string_view after,
                             const std::function<bool(const ChildView&)>& visit) const;
-  // Like for_each_child(), with each child's contents, until a visit returns false. Nothing is visited without the
-  // znode.
+  // Like for_each_child(), but also passes each child's contents, and stops when `visit` returns false. Does nothing if
+  // the znode does not exist.
   using ChildVisitor = std::function<bool(std::string_view name, const ZnodeView& child)>;
   void visit_children(std::string_view path, const ChildVisitor& visit) const;
   // The result that the check would have inside a multi of a live session.
   [[nodiscard]] Status check(CredentialsView credentials, const Check& operation) const;
-  // Descendants at any depth, the znode itself not counted (protocol 3.19). Kept or counted within the 1 ms rule.
+  // Returns the number of descendants at any depth, excluding the znode itself (protocol 3.19). It needs no traversal.
   [[nodiscard]] std::optional<std::int64_t> count_descendants(std::string_view path) const;
   [[nodiscard]] Expiry expiry_of(std::string_view path) const;
-  // skipACL, then AclTable::allows.
+  // Returns true if skipACL is set or AclTable::allows() grants the permission.
   [[nodiscard]] bool allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const;
   [[nodiscard]] const AclTable& acls() const;
-  // Paths of the session's ephemerals, until a visit returns false.
+  // Visits the paths of the session's ephemerals, until `visit` returns false.
   void for_each_ephemeral(SessionId id, const std::function<bool(std::string_view path)>& visit) const;
-  // Containers and TTL nodes that may be deleted at the log time `now` (protocol 9), at most `limit` of them, resuming
-  // where the last call stopped so that no call walks far: a caller that wants them all goes on until it `looked` at
-  // all `listed`.
+  // find_expired() collects up to `limit` containers and TTL znodes that may be deleted at the log time `now` (protocol
+  // 9). Each call does bounded work and resumes where the last one stopped. For a full pass, call it until the sum of
+  // `looked` reaches `listed`.
   struct ExpiryLook {
-    std::size_t looked = 0;  // How many this call looked at ...
-    std::size_t listed = 0;  // ... of how many containers and TTL nodes.
+    std::size_t looked = 0;  // The number of znodes that this call examined.
+    std::size_t listed = 0;  // The total number of containers and TTL znodes.
   };
   ExpiryLook find_expired(WallTime now, std::int64_t container_never_used_ms, std::size_t limit,
                           std::vector<std::string>& paths, std::span<const TimeSkip> skips = {});
 
-  // Watches of each front are told of every change before the call that made it returns.
+  // An attached table is notified of each change before the call that made the change returns.
   void attach(WatchTable& table);
   void detach(WatchTable& table);
 
-  // Replicated state beside the znodes.
+  // Replicated state other than the znodes.
   [[nodiscard]] const Switches& switches() const;
   void set_switches(const Switches& switches);
-  [[nodiscard]] Zxid last_zxid() const;      // Of the newest applied entry, failed ones included.
-  [[nodiscard]] WallTime last_time() const;  // Its log time.
+  [[nodiscard]] Zxid last_zxid() const;      // The last applied entry's zxid, even if it failed.
+  [[nodiscard]] WallTime last_time() const;  // The last applied entry's log time.
   [[nodiscard]] WallTime last_cluster_time() const { return WallTime{raw(last_time()) - corrections().shift_ms()}; }
   [[nodiscard]] const TimeCorrections& corrections() const;
   // Makes `wanted` the cluster time of the newest entry; see TimeCorrections::correct().
   [[nodiscard]] bool correct_time(WallTime wanted, WallTime since);
-  // For a restore to a point after corrections that the backup lacks.
+  // Used by a point-in-time restore, if the time was corrected after the backup was taken.
   void set_corrections(TimeCorrections corrections);
   // Every applied entry calls this once, before its operation: the zxid and clock move even if the operation fails.
   void advance(Zxid zxid, WallTime time);
@@ -207,38 +208,39 @@ class Tree {
   [[nodiscard]] std::size_t ephemeral_count(SessionId owner) const;
   // The total length of the paths of the session's ephemerals. O(1).
   [[nodiscard]] std::size_t ephemeral_path_bytes(SessionId owner) const;
-  [[nodiscard]] std::int64_t approximate_data_size() const;  // Path lengths and data lengths.
+  [[nodiscard]] std::int64_t approximate_data_size() const;  // The total length of all paths and data.
   [[nodiscard]] std::size_t memory_bytes() const;            // Walks over all ACLs.
-  // What znodes, ACLs and sessions hold, about: the same but for memory that deletes left and creates will take. O(1),
-  // for a budget (S-206).
+  // Estimates the memory in use by znodes, ACLs and sessions, for the memory budget (S-206). Unlike memory_bytes(), it
+  // excludes freed memory that awaits reuse. O(1).
   [[nodiscard]] std::size_t live_bytes() const;
-  // The memory that deletes have left and that has not gone back to the system. O(1).
+  // The memory that deletes have freed but that has not been returned to the system. O(1).
   [[nodiscard]] std::size_t idle_bytes() const;
-  // Gives some of that back, in a few milliseconds at most. It changes nothing that a reader of the tree can see.
+  // Returns some idle memory to the system, in a few milliseconds at most. Readers see no change.
   void trim_memory();
   [[nodiscard]] std::size_t expirable_count() const;  // Containers and TTL znodes.
   // The znodes whose sequence counters are at least HighCounter::warning_from (S-240): how many there are, and the
   // HighCounter::listed_max highest in descending order. Neither walks the tree.
   [[nodiscard]] std::size_t high_counter_count() const;
   [[nodiscard]] std::vector<HighCounter> high_counters(CredentialsView credentials = {}) const;
-  // Since this object was made; for the log.
+  // The quota violations since this object was constructed, for logging.
   [[nodiscard]] const QuotaExcess& quota_excess() const;
 
   // Snapshots: see snapshot.hpp. At most one runs at a time.
-  // Freezes the state as of now; nothing is copied but what is small. `write` gets every image exactly once, in any
-  // order: from step(), and from changing operations that touch a znode that was not yet written.
+  // Starts a snapshot of the current state, without copying the tree. `write` receives every item exactly once, in any
+  // order. It is called by step_snapshot(), and by any operation that is about to change a znode not yet written.
   void begin_snapshot(std::function<void(const SnapshotItem&)> write);
-  // Writes up to `items` more; true when everything was written and the snapshot has ended.
+  // Writes up to `items` more items. Returns true once the snapshot is complete.
   bool step_snapshot(std::size_t items);
   void abandon_snapshot();
   [[nodiscard]] bool snapshot_running() const;
-  // Continues or begins a walk that writes nothing, by up to `items`; true when it has ended. It waits for a snapshot.
+  // Checks up to `items` more items against the digest, and returns true when a pass is complete. Does nothing while a
+  // snapshot runs.
   bool step_check(std::size_t items);
-  // False once either kind of walk has found that the contents do not match the digest.
+  // Returns false once a snapshot or check has found that the contents do not match the digest.
   [[nodiscard]] bool is_intact() const;
 
-  // Loading: items in any order into an empty tree made by for_loading(); then finish_loading links and checks the
-  // structure (I-303), side by side where the executor can, and refuses what does not hold together.
+  // To load a snapshot, create a tree with for_loading() and pass the items to load() in any order. finish_loading()
+  // then links the znodes, in parallel if the executor allows, and rejects an inconsistent snapshot (I-303).
   static Tree for_loading();
   Result<void> load(const SnapshotItem& item);
   Result<void> finish_loading(const Executor& executor = {});

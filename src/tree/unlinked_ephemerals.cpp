@@ -17,8 +17,8 @@ UnlinkedEphemerals::UnlinkedEphemerals(TreeState& state, DoomedEphemerals doomed
   state.ephemeral_count -= doomed_.items().size();
 }
 
-// Takes the items from `first` on that have its parent, and returns the place behind them. The parent's digest term,
-// the ancestors' totals and the quota change once for all of them.
+// Unlinks consecutive items that share a parent, starting at `first`, and returns the index after them. The parent's
+// digest term, the ancestors' totals and the quota are updated once for the whole group.
 std::size_t UnlinkedEphemerals::unlink_siblings(TreeState& state, std::size_t first, Zxid zxid) {
   const std::span<const DoomedEphemerals::Item> items = doomed_.items();
   const Located parent = items[first].parent;

@@ -10,21 +10,21 @@
 
 namespace quorate::tree {
 
-// The ephemeral znodes of a large session that has ended (S-213). One short pass takes them all out of the tree, so no
-// reader or later entry can find any of them. What nobody can observe follows in slices: their digest terms, their
-// records in the history in the order of their paths, and their memory.
+// The ephemeral znodes of a large session that has ended (S-213). The constructor unlinks them all in one short pass,
+// so no reader or later entry can find them. reclaim() then does the invisible work in small steps: it subtracts their
+// digest terms, reports them to the history in path order, and frees their memory.
 class UnlinkedEphemerals {
  public:
-  // Has every effect of deleting the znodes that a client can see, and fires their watches.
+  // Applies every client-visible effect of deleting the znodes, and fires their watches.
   UnlinkedEphemerals(TreeState& state, DoomedEphemerals doomed, SessionId owner, Zxid zxid);
 
-  // Works off about so many znodes. Returns true when none is left.
+  // Processes about `znodes` znodes. Returns true when none is left.
   bool reclaim(TreeState& state, std::size_t znodes, ChangeSink* changes);
-  // What the tree's running digest still holds of them. It takes time in proportion to their number.
+  // Returns the sum of these znodes' terms that are still in the tree's digest. It takes linear time.
   [[nodiscard]] std::uint64_t remaining_terms(const TreeState& state) const;
 
  private:
-  // Items that are sorted among themselves, of which those from `next` on are left.
+  // A sorted range of items. Those in [next, end) have not been released yet.
   struct Run {
     std::size_t next = 0;
     std::size_t end = 0;
@@ -36,7 +36,7 @@ class UnlinkedEphemerals {
 
   DoomedEphemerals doomed_;
   SessionId owner_;
-  std::size_t sorted_ = 0;  // The items before it are in runs, and out of the digest.
+  std::size_t sorted_ = 0;  // Items below this index are sorted into runs and subtracted from the digest.
   std::vector<Run> runs_;   // A heap, with the smallest path on top.
 };
 

@@ -1,5 +1,5 @@
-// The operations that change znodes: the checks of protocol 3, in its order, then the effect. Multi runs the very same
-// functions (protocol 3.14).
+// The operations that change znodes. Each runs the checks of protocol 3 in the specified order, and then applies the
+// change. A multi calls the same functions (protocol 3.14).
 
 #include <array>
 #include <charconv>
@@ -34,12 +34,12 @@ bool has_slash_and_no_nul(std::string_view path) {
   return (path.starts_with('/') || path.contains('/')) && path.find('\0') == std::string_view::npos;
 }
 
-// As written: the text before the last '/', where the empty text is the root (protocol 3.1 and 3.2).
+// Returns the text before the last '/'. Unlike parent_of(), it gives "" for the root (protocol 3.1 and 3.2).
 std::string_view written_parent(std::string_view path) {
   return path.substr(0, path.rfind('/'));
 }
 
-// The context's hint, if it was made from these very bytes.
+// Returns the context's hint if it points to the same memory as `path`, and nullptr otherwise.
 const PathHint* hint_for(const ApplyContext& context, std::string_view path) {
   const PathHint* hint = context.hint;
   return hint != nullptr && !path.empty() && hint->path.data() == path.data() && hint->path.size() == path.size()
@@ -61,7 +61,7 @@ const PathHint* hint_for(const ApplyContext& context, std::string_view path) {
   path.append(digits.data(), length);
 }
 
-// Protocol 3.1, checks 2 to 4.
+// Validates the create mode and the TTL (protocol 3.1, checks 2 to 4).
 Status judge_mode(const Create& operation, const Switches& switches) {
   if (std::to_underlying(operation.mode) < 0 || operation.mode > CreateMode::container_sequential) {
     return Status::bad_arguments;
@@ -94,7 +94,7 @@ bool version_matches(std::int32_t expected, std::int32_t actual) {
   return expected == -1 || expected == actual;
 }
 
-// KE-305.
+// An expected field of -1 matches any value (KE-305).
 bool stat_matches(const Stat& expected, const Stat& actual) {
   const auto matches = [&]<class Field>(Field Stat::* field) {
     return expected.*field == Field{-1} || expected.*field == actual.*field;
@@ -171,7 +171,7 @@ AclId TreeState::take_acl(bool open) {
   const std::string_view name = path.substr(above.size() + 1);
   const std::uint64_t key = hint && !is_sequential(operation.mode) ? hint->key : child_key(parent.key, name);
   if (name.empty() || find_child(parent.slot, key, name) != no_slot) {
-    // The one valid path without a name is the root's.
+    // An empty name means that the path is "/", which always exists.
     return operation.if_absent ? no_op(path) : refused(Status::node_exists);
   }
   if (is_ephemeral(owner_of(parent.slot))) {
@@ -302,7 +302,7 @@ void TreeState::remove_checked(SlotNumber slot, std::uint64_t key, const Located
 Stat TreeState::publish_members(const ApplyContext& context, ByteView text) {
   constexpr std::int32_t version_for_ever = -1;  // Protocol 12.1.
   const Located znode = find(members_path);
-  ensure(znode.slot != no_slot, "nobody can delete it (protocol 5.2)");
+  ensure(znode.slot != no_slot, "/zookeeper/config cannot be deleted (protocol 5.2)");
   const std::int64_t delta = static_cast<std::int64_t>(text.size()) - znodes.data_length(znode.slot);
   report(context, znode.slot,
          {.type = ChangeType::data, .path = members_path, .data = text, .number = version_for_ever});
@@ -360,7 +360,8 @@ OperationResult TreeState::raise_counter(const ApplyContext& context, const Rais
   if (present.kind == ZnodeKind::ephemeral) {
     return refused(Status::no_children_for_ephemerals);
   }
-  if (present.counter < 0 || present.counter >= operation.counter) {  // A negative one has passed them all.
+  // A negative counter has wrapped, so it is already past any requested value.
+  if (present.counter < 0 || present.counter >= operation.counter) {
     return no_op();
   }
   report(context, znode.slot, {.type = ChangeType::counter, .path = operation.path, .number = operation.counter});

@@ -19,7 +19,7 @@ namespace {
 constexpr std::array<AclEntry, 1> open_entries{
     AclEntry{.permissions = permission::all, .identity = {.scheme = "world", .id = "anyone"}}};
 
-// Stored ids are small and dense (they are reused), so a stored id beyond this is not one that we wrote.
+// Ids are reused and so stay small. A larger id in a snapshot must be corrupt.
 constexpr std::size_t restored_ids_max = std::size_t{1} << 26;
 
 bool is_world_anyone(const Identity& identity) {
@@ -30,12 +30,12 @@ bool is_super(CredentialsView credentials) {
   return std::ranges::any_of(credentials, [](const Identity& one) { return one.scheme == "super"; });
 }
 
-// What `auth` stands for: credentials that somebody proved (protocol 6.4). An address proves nothing.
+// Returns whether the scheme `auth` expands to this credential (protocol 6.4). An IP address does not count.
 bool is_authenticated(const Identity& credential) {
   return credential.scheme == "digest" || credential.scheme == "sasl" || credential.scheme == "x509";
 }
 
-// Order and equality that tell null from empty, as the wire does.
+// Orders ACL entries, and distinguishes null from empty strings as the wire format does.
 struct ExactLess {
   bool operator()(const AclEntry* a, const AclEntry* b) const { return key(*a) < key(*b); }
   static std::tuple<std::int32_t, bool, std::string_view, bool, std::string_view> key(const AclEntry& entry) {
@@ -44,13 +44,13 @@ struct ExactLess {
   }
 };
 
-// Which entries were seen. Comparing all pairs is fastest for the lists of one or two that everybody writes; a set
-// keeps a frame full of entries from holding the loop (S-208).
+// Detects duplicate ACL entries. Comparing all pairs is fastest for the usual short lists. Long lists use a set, so
+// that a huge ACL cannot stall the event loop (S-208).
 class Seen {
  public:
   explicit Seen(AclView acl) : acl_(acl) {}
 
-  // Whether this entry equals an earlier one; asked for each index in turn.
+  // Returns whether this entry equals an earlier one. Call it once for each index, in order.
   bool again(std::size_t index) {
     const AclEntry& entry = acl_[index];
     if (acl_.size() > pairs_max) {
@@ -66,10 +66,11 @@ class Seen {
   std::set<const AclEntry*, ExactLess> set_;
 };
 
-// What expansion may add: a short frame of `auth` entries times many credentials must not fill the memory (S-204).
+// Limits the expansion of `auth` entries. A small request could otherwise fill the memory, because each entry is
+// multiplied by the number of credentials (S-204).
 constexpr std::size_t expansion_bytes_max = limits::frame_bytes_default;
 
-// Replaces an `auth` entry; false if there is nobody to stand for it, or if the list outgrows the bound.
+// Expands an `auth` entry. Returns false if no credential is authenticated, or if the expansion exceeds the limit.
 bool expand_auth(std::int32_t permissions, CredentialsView credentials, std::size_t& expanded_bytes,
                  std::vector<AclEntry>& into) {
   const std::size_t before = into.size();
@@ -176,7 +177,7 @@ bool looks_at_id(std::string_view scheme) {
     }
     into.push_back(entry);
   }
-  ensure(!into.empty(), "every entry that is not refused leaves one behind, but for a duplicate of an earlier one");
+  ensure(!into.empty(), "a valid ACL is not empty after normalisation");
   return Status::ok;
 }
 
@@ -253,7 +254,7 @@ bool AclTable::allows_open(std::int32_t wanted, CredentialsView credentials) {
                              [&](const Identity& credential) { return admits(rules, wanted, credential); });
 }
 
-// A multi may ask tens of thousands of times, so no text is parsed here but the credential's.
+// A multi may call this tens of thousands of times, so the ACL's networks are parsed in advance.
 bool AclTable::admits(const List& rules, std::int32_t wanted, const Identity& credential) {
   const std::optional<Address> address = credential.scheme == "ip" ? parse_address(credential.id) : std::nullopt;
   auto network = rules.networks.begin();
@@ -273,7 +274,7 @@ void AclTable::thaw() {
   ensure(frozen_, "only a frozen table thaws");
   frozen_ = false;
   for (const AclId id : frozen_free_) {
-    // It may have found users again meanwhile, or stand here twice.
+    // The ACL may have been referenced again since, or be in this list twice.
     if (contains(id) && lists_[std::to_underlying(id)]->users == 0) {
       forget(id);
     }
@@ -346,7 +347,7 @@ const AclTable::List& AclTable::list(AclId id) const {
   return *lists_[std::to_underlying(id)];
 }
 
-// permissions, scheme, id of each entry; lengths before the texts, so that no two lists share an encoding.
+// Encodes each entry's permissions, scheme and id into scratch_. Length prefixes make the encoding unambiguous.
 void AclTable::encode(AclView acl) {
   scratch_.clear();
   for (const AclEntry& entry : acl) {
@@ -377,7 +378,8 @@ void AclTable::place(AclId id, AclView acl) {
     const std::string_view name = take(entry.identity.id);
     created->entries.push_back({.permissions = entry.permissions, .identity = {.scheme = scheme, .id = name}});
     if (scheme == "ip") {
-      created->networks.push_back(parse_address_prefix(name).value_or(AddressPrefix{}));  // That one covers nobody.
+      // An unparsable id becomes the default prefix, which matches no address.
+      created->networks.push_back(parse_address_prefix(name).value_or(AddressPrefix{}));
     }
     created->anyone |= is_world_anyone(entry.identity) ? entry.permissions : 0;
   }

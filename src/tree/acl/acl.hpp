@@ -17,68 +17,69 @@
 
 namespace quorate::tree {
 
-inline constexpr AclId open_acl{0};  // world:anyone, all permissions: what nearly every znode has.
+inline constexpr AclId open_acl{0};  // world:anyone with all permissions, which nearly every znode has.
 
-// Schemes that look at the id fail on a null one before they judge it: -5 (protocol 6.4). The others are unknown, or
-// expand, whatever the id is.
+// Returns whether the scheme validates its id. A null id then fails with marshalling_error (protocol 6.4). Unknown
+// schemes and `auth` ignore the id.
 [[nodiscard]] bool looks_at_id(std::string_view scheme);
 
-// Owns the distinct ACLs and counts their users. Ids are small and reused, but not while a snapshot runs (design 7).
-// open_acl is always there and is not counted. An id without users is gone, unless the table is frozen.
+// Stores each distinct ACL once, with a reference count. Ids are small, and are freed for reuse when their count drops
+// to zero, except while the table is frozen for a snapshot (design 7). open_acl always exists and is not counted.
 class AclTable {
  public:
   AclTable();
 
-  // Protocol 6.4: removes duplicates, expands `auth` from the credentials, checks each id. ok, invalid_acl, or
-  // marshalling_error (a null id where text is needed). A list that expansion would blow up beyond 1 MiB is invalid_acl
-  // (S-204). On ok the result waits in `into`, as views of what the
-  // arguments view.
+  // Removes duplicates, expands `auth` from the credentials, and validates each id (protocol 6.4). On success, `into`
+  // holds the result as views into the arguments. Returns marshalling_error if a required id is null, and invalid_acl
+  // for an invalid list or an expansion beyond 1 MiB (S-204).
   [[nodiscard]] static Status normalise(AclView acl, CredentialsView credentials, std::vector<AclEntry>& into);
 
-  // The id of this list, with one use counted. Logarithmic in the number of lists, whatever their contents (S-208).
+  // Returns the ACL's id and adds a reference. The time is logarithmic in the number of ACLs, even for crafted ones
+  // (S-208).
   AclId intern(AclView acl);
   void retain(AclId id);
   void release(AclId id);
-  // Valid until the list's last user has gone.
+  // The view is valid until the ACL's last reference is released.
   [[nodiscard]] AclView entries(AclId id) const;
 
-  // Protocol 6.2, without skipACL (the tree's switch). What world:anyone may do is answered without a look at any text.
+  // Checks a permission (protocol 6.2). The caller handles skipACL. Permissions of world:anyone need no string
+  // comparison.
   [[nodiscard]] bool allows(AclId id, std::int32_t wanted, CredentialsView credentials) const {
     return id == open_acl ? allows_open(wanted, credentials) : allows_listed(id, wanted, credentials);
   }
 
   // Hash of the list's contents, equal on every replica; the digest uses it in place of the id.
   [[nodiscard]] std::uint64_t content_hash(AclId id) const;
-  // False if the list's text no longer has that hash. An id that is not in use is intact.
+  // Returns false if the ACL's bytes no longer match its content hash. An unused id counts as intact.
   [[nodiscard]] bool is_intact(AclId id) const;
 
-  // While frozen, ids that fall out of use are kept aside (a snapshot may still write znodes that name them).
+  // While the table is frozen, unreferenced ids are not freed, because a snapshot may still write znodes that use them.
   void freeze();
   void thaw();
 
-  // For snapshots: every list in use (or frozen) with its id, ascending; open_acl is among them.
+  // Visits every stored ACL in ascending id order, for a snapshot. This includes open_acl and those kept by freeze().
   void for_each(const std::function<void(AclId, AclView)>& visit) const;
-  // And the way back, before any znode is loaded; each znode then calls retain(). False if the snapshot does not hold
-  // together: the id or the list was there already, or the id is beyond reason.
+  // Adds an ACL from a snapshot, without references. Call retain() afterwards for each znode that uses it. Returns
+  // false if the id or the ACL is a duplicate, or if the id is implausibly large.
   [[nodiscard]] bool restore(AclId id, AclView acl);
-  // Whether `id` names a list; for ids that come from stored data.
+  // Returns whether an ACL has this id. Use it to validate ids from stored data.
   [[nodiscard]] bool contains(AclId id) const;
-  // After the last znode was loaded: gives up what was restored and found no user.
+  // Frees the restored ACLs that no znode uses. Call it after the last znode is loaded.
   void finish_restore();
 
-  // Every id in use is below it.
+  // Returns an exclusive upper bound of the ids in use.
   [[nodiscard]] std::size_t id_end() const { return lists_.size(); }
   [[nodiscard]] std::size_t size() const { return by_text_.size(); }
   [[nodiscard]] std::size_t bytes() const;       // Memory held.
-  [[nodiscard]] std::size_t live_bytes() const;  // The same, about, without a walk.
+  [[nodiscard]] std::size_t live_bytes() const;  // An O(1) estimate of bytes().
 
  private:
-  // `text` is the list's canonical encoding: equal lists have equal texts; the entries are views into it.
+  // `text` is the ACL's canonical encoding, so equal ACLs have equal texts. The entries are views into it.
   struct List {
     std::unique_ptr<char[]> text;
     std::size_t text_bytes = 0;
     std::vector<AclEntry> entries;
-    std::vector<AddressPrefix> networks;  // Of the entries of scheme ip, in their order.
+    std::vector<AddressPrefix> networks;  // The parsed ids of the `ip` entries, in order.
     std::uint64_t hash = 0;
     std::uint64_t users = 0;
     std::int32_t anyone = 0;  // The union of world:anyone's permissions.
@@ -93,7 +94,7 @@ class AclTable {
   void forget(AclId id);
 
   std::vector<std::unique_ptr<List>> lists_;   // By id; null where the id is free.
-  std::map<std::string_view, AclId> by_text_;  // Ordered, so that no choice of contents makes it slow.
+  std::map<std::string_view, AclId> by_text_;  // A tree, so that crafted ACLs cannot cause hash collisions.
   std::vector<AclId> free_;
   std::vector<AclId> frozen_free_;
   std::string scratch_;  // The encoding of the list that is looked up.
@@ -105,8 +106,8 @@ class AclTable {
 // prefix for `ip`).
 [[nodiscard]] bool matches(const Identity& acl_identity, const Identity& credential);
 
-// Whether `id` may stand in an ACL under `scheme` (protocol 6.3). Entries of sasl and x509 need a permit, and are
-// judged by scheme_ids.hpp.
+// Returns whether `id` is valid in an ACL entry of `scheme` (protocol 6.3). For sasl and x509, which must be enabled,
+// see scheme_ids.hpp instead.
 [[nodiscard]] bool is_valid_acl_id(std::string_view scheme, std::string_view id);
 
 }  // namespace quorate::tree

@@ -8,8 +8,7 @@
 namespace quorate::tree {
 namespace {
 
-// A number from 0 to `limit` as Java's parseInt reads it, which is what ZooKeeper's addresses go through: leading zeros
-// and a sign are taken.
+// Parses a number from 0 to `limit`. It accepts leading zeros and a sign, because ZooKeeper uses Java's parseInt.
 std::optional<std::uint32_t> parse_decimal(std::string_view text, std::uint32_t limit) {
   const bool is_negative = text.starts_with('-');
   if (is_negative || text.starts_with('+')) {
@@ -35,7 +34,7 @@ bool parse_quad(std::string_view text, std::uint8_t* into) {
   return true;
 }
 
-// Bytes of one side of a "::": groups with ':' between them, the last one possibly an IPv4 address.
+// The parsed bytes on one side of an IPv6 "::". The last of the colon-separated groups may be an IPv4 address.
 struct Groups {
   std::array<std::uint8_t, 16> bytes{};
   std::size_t size = 0;

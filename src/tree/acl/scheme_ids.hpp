@@ -1,7 +1,7 @@
 #pragma once
 
-// ACL entries of the schemes that a configuration enables: sasl and x509 (protocol 6.3). These rules decide logged
-// writes, so changing what they accept needs a new feature level.
+// Validates ACL entries of the schemes sasl and x509, which the configuration must enable (protocol 6.3). These rules
+// determine the results of replicated writes, so changing them needs a new feature level.
 
 #include <string_view>
 
@@ -13,13 +13,14 @@ namespace quorate::tree {
   return scheme == "sasl" || scheme == "x509";
 }
 
-// The credential with which a write may name `scheme` in an ACL. The client's server adds it; no client can.
+// Returns the internal credential that allows a write to use `scheme` in an ACL. Only a server can add it, not a
+// client.
 [[nodiscard]] constexpr Identity scheme_permit(std::string_view scheme) {
   return {.scheme = "quorate", .id = scheme};
 }
 
-// The permit with this prefix and a name as its id matches the ACL entry sasl:name. A server with letAnySaslUserDoX
-// adds it to every SASL login. Unlike a sasl credential, it is not part of what `auth` stands for.
+// An internal credential with the id "any-sasl-user:NAME" matches the ACL entry sasl:NAME. A server with
+// letAnySaslUserDoX adds it to every SASL login. Unlike a sasl credential, it is left out when `auth` is expanded.
 inline constexpr std::string_view any_sasl_user_prefix = "any-sasl-user:";
 [[nodiscard]] constexpr bool is_any_sasl_user_permit(const Identity& credential) {
   return credential.scheme == "quorate" && credential.id.starts_with(any_sasl_user_prefix);

@@ -11,7 +11,7 @@
 
 namespace quorate::tree {
 
-// The numbers of these three are stored in the journal and sent to clients.
+// The values of these three enums are stored in the journal and sent to clients.
 enum class ChangeType : std::uint8_t { created = 1, deleted = 2, data = 3, acl = 4, counter = 5 };
 enum class ChangeCause : std::uint8_t { request, session_closed, session_expired, cleanup, membership };
 enum class ZnodeKind : std::uint8_t { persistent, ephemeral, container, ttl };
@@ -34,10 +34,11 @@ struct ZnodeState {
 struct ZnodeChange {
   ChangeType type{};
   std::string_view path{};
-  ZnodeState znode{};  // After a create, and before any other change.
+  ZnodeState znode{};  // The new state for a create, and the old state for any other change.
   ByteView data{};     // The new data.
   AclView acl{};       // The new ACL, as in ZnodeState.
-  // By type: the parent's new counter, nothing, the new version, the new aversion, or the new counter.
+  // The parent's new create counter for `created`, the new version for `data`, the new aversion for `acl`, and the new
+  // counter for `counter`. Unused for `deleted`.
   std::int32_t number = 0;
 };
 
@@ -49,13 +50,13 @@ struct ChangeAuthor {
   std::uint64_t cluster_secret = 0;  // Keys the fingerprints of digest logins (H-205).
 };
 
-// Hears of every applied entry, in order. No outcome may depend on it (H-201).
+// Receives the changes of every applied entry, in order. It must not influence any result (H-201).
 class ChangeSink {
  public:
   virtual ~ChangeSink() = default;
 
   virtual void begin_entry(Zxid zxid, WallTime time) = 0;
-  // It precedes the entry's changes. The views stay valid until end_entry().
+  // Called before the entry's changes. The views stay valid until end_entry().
   virtual void set_author(const ChangeAuthor& author) = 0;
   virtual void add(const ZnodeChange& change) = 0;
   // A multi has failed, so the entry has changed nothing.
@@ -63,9 +64,10 @@ class ChangeSink {
   virtual void end_entry() = 0;
   // The entry erases the history before it, so later changes must be stored apart from earlier ones (H-312).
   virtual void separate_later_entries() = 0;
-  // The entry has reported no change yet. All of them follow through add_deferred(), while later entries are applied.
+  // Announces that all changes of the current entry will arrive through add_deferred(), while later entries are
+  // applied.
   virtual void defer_changes() = 0;
-  // These concern the oldest entry whose deferred changes have not ended.
+  // These apply to the oldest deferred entry for which end_deferred() has not been called.
   virtual void add_deferred(const ZnodeChange& change) = 0;
   virtual void end_deferred() = 0;
   // A snapshot has replaced the state with that of a later entry.

@@ -16,7 +16,7 @@ struct HighCounter {
 
   std::string path;
   std::uint32_t creates = 0;  // The counter as an unsigned number, so that it keeps rising when it wraps.
-  bool is_visible = false;    // The credentials that asked may list each of the znode's ancestors.
+  bool is_visible = false;    // Whether the requester may list all of the znode's ancestors.
 };
 
 }  // namespace quorate::tree

@@ -35,8 +35,9 @@ constexpr bool is_continuation(std::string_view text, std::size_t index) {
   return index < text.size() && (byte_at(text, index) & 0xC0U) == 0x80U;
 }
 
-// The length of the character that starts at `index` if a path may contain it, else 0. Four-byte characters would be
-// surrogates in Java; overlong forms, encoded surrogates and stray bytes become U+FFFD there: none of them may stand.
+// Returns the length of the multibyte character at `index`, or 0 if a path may not contain it. Four-byte characters are
+// rejected because Java sees them as surrogates. Overlong forms, encoded surrogates and stray bytes are rejected
+// because Java decodes them as U+FFFD.
 std::size_t allowed_multibyte(std::string_view text, std::size_t index) {
   const std::uint32_t lead = byte_at(text, index);
   if (lead >= 0xC2 && lead <= 0xDF) {
@@ -59,7 +60,7 @@ bool is_valid_component(std::string_view name) {
   return !name.empty() && name != "." && name != "..";
 }
 
-// Not zero unless the eight bytes are printable ASCII in which no slash is followed by a slash or a dot.
+// Returns zero only if the eight bytes are printable ASCII and contain neither "//" nor "/.".
 std::uint64_t unusual_bits(const char* bytes) {
   constexpr std::uint64_t ones = 0x0101010101010101;
   std::uint64_t word = 0;
@@ -70,7 +71,8 @@ std::uint64_t unusual_bits(const char* bytes) {
   return (word | (word + ones) | (word - ones * 0x20) | (pairs - ones)) & (ones * 0x80);
 }
 
-// Recognizes most valid paths, eight bytes at a time. The words overlap, so that every two neighbors share one.
+// A fast path that accepts most valid paths, eight bytes at a time. The words overlap by a byte, so that every pair of
+// adjacent bytes is checked.
 bool is_ordinary_path(std::string_view path) {
   constexpr std::size_t word_bytes = sizeof(std::uint64_t);
   if (path.size() < word_bytes || path.back() == '/') {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Path rules (protocol 5). Paths are UTF-8 as received; what Java's decoder would turn into U+FFFD is refused.
+// Path rules (protocol 5). Paths stay in UTF-8. Bytes that Java would decode as U+FFFD are rejected.
 
 #include <string_view>
 

@@ -4,11 +4,12 @@
 
 namespace quorate::tree {
 
-// Outcomes of requests; the numbers are the protocol's (protocol 13), so that nothing has to translate them.
-// Names, texts and "may be sent" stand in wire/zookeeper/errors.hpp.
+// The outcomes of requests. The values are the protocol's error codes (protocol 13), so they need no translation.
+// wire/zookeeper/errors.hpp has their names and texts, and says which may be sent.
 enum class Status : std::int32_t {
   ok = 0,
-  system_error = -1,  // A refusal that lasts. After operation_timeout, Curator and ClickHouse give up their sessions.
+  // Used for lasting refusals, because operation_timeout makes Curator and ClickHouse drop their sessions.
+  system_error = -1,
   runtime_inconsistency = -2,
   marshalling_error = -5,
   unimplemented = -6,

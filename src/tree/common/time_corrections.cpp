@@ -21,7 +21,7 @@ bool TimeCorrections::add(const TimeCorrection& correction) {
 bool TimeCorrections::correct(Zxid zxid, WallTime at, WallTime wanted, WallTime since) {
   const std::int64_t shift_ms = raw(at) - raw(wanted);
   const WallTime earliest = all_.empty() ? WallTime{} : all_.back().at;
-  // A time that was behind shows no step in the log, so nothing tells since when it was wrong.
+  // A clock that was behind leaves no jump in the log, so the start of its error is unknown and `at` is used.
   since = shift_ms > shift_ms_ ? std::min(std::max(since, earliest), at) : at;
   return add({.zxid = zxid, .at = at, .since = since, .shift_ms = shift_ms});
 }
@@ -32,7 +32,7 @@ std::int64_t TimeCorrections::shift_ms_at(Zxid zxid) const {
 }
 
 std::int64_t TimeCorrections::cluster_time_of(std::int64_t log_time) const {
-  std::int64_t latest = INT64_MAX;  // Where the later corrections begin.
+  std::int64_t latest = INT64_MAX;  // The cluster time at which the later corrections begin.
   for (const TimeCorrection& correction : std::views::reverse(all_)) {
     if (log_time >= raw(correction.since)) {
       return std::clamp<std::int64_t>(std::min(log_time, raw(wall_time_max)) - correction.shift_ms, 0, latest);
@@ -68,7 +68,7 @@ std::int64_t TimeCorrections::age_ms(Zxid mzxid, WallTime mtime, WallTime now, s
     const std::int64_t step_ms = correction.shift_ms - std::exchange(before_ms, correction.shift_ms);
     corrected_ms += step_ms > 0 && changed < raw(correction.since) ? step_ms : 0;
   }
-  // A correction may take back the very step that a skip records, which must not count twice.
+  // A correction and a skip may describe the same clock jump, which must not be subtracted twice.
   return raw(now) - changed - std::max(skipped_ms, corrected_ms);
 }
 

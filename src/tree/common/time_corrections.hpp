@@ -15,10 +15,10 @@
 namespace quorate::tree {
 
 struct TimeCorrection {
-  Zxid zxid{};                // Of its entry. Later entries stamp znodes with their time minus `shift_ms`.
-  WallTime at{};              // The log time of its entry.
-  WallTime since{};           // The log time from which on entries were wrong by this shift; at most `at`.
-  std::int64_t shift_ms = 0;  // It includes the earlier corrections.
+  Zxid zxid{};                // The correction's entry. Later entries stamp znodes with log time minus `shift_ms`.
+  WallTime at{};              // The log time of the correction's entry.
+  WallTime since{};           // The log time at which the clock error began. It is at most `at`.
+  std::int64_t shift_ms = 0;  // The total shift, including earlier corrections.
 
   friend bool operator==(const TimeCorrection&, const TimeCorrection&) = default;
 };
@@ -29,9 +29,10 @@ class TimeCorrections {
  public:
   static constexpr std::size_t count_max = 1024;
 
-  // Corrections come oldest first. False, without a change: it is out of order or of range, or the list is full.
+  // Appends a correction. Returns false and changes nothing if it is out of order or out of range, or if the list is
+  // full.
   [[nodiscard]] bool add(const TimeCorrection& correction);
-  // Adds the correction by which the log time `at` means the cluster time `wanted`. `since` is moved into its range.
+  // Adds a correction that maps the log time `at` to the cluster time `wanted`. `since` is clamped to its valid range.
   [[nodiscard]] bool correct(Zxid zxid, WallTime at, WallTime wanted, WallTime since);
 
   [[nodiscard]] std::span<const TimeCorrection> all() const { return all_; }
@@ -45,7 +46,7 @@ class TimeCorrections {
   // The latest log time whose cluster time is at most `cluster_time`.
   [[nodiscard]] std::int64_t log_time_of(std::int64_t cluster_time) const;
 
-  // The time that has passed between a znode's last change and the log time `now`, without the steps of clocks.
+  // Returns the time between a znode's last change and the log time `now`, not counting clock jumps.
   [[nodiscard]] std::int64_t age_ms(Zxid mzxid, WallTime mtime, WallTime now, std::span<const TimeSkip> skips) const;
 
   // A term of the tree's digest, which is 0 without corrections.
@@ -53,7 +54,7 @@ class TimeCorrections {
 
  private:
   std::vector<TimeCorrection> all_;
-  std::int64_t shift_ms_ = 0;  // Of the newest.
+  std::int64_t shift_ms_ = 0;  // The shift of the newest correction.
 };
 
 }  // namespace quorate::tree

@@ -15,7 +15,7 @@
 
 namespace quorate::tree {
 
-// A znode's visible state (protocol 4.1). Field order is the wire's.
+// A znode's visible state (protocol 4.1). The fields are in wire order.
 struct Stat {
   Zxid czxid{};
   Zxid mzxid{};
@@ -41,7 +41,7 @@ inline constexpr std::int32_t admin = 16;
 inline constexpr std::int32_t all = 31;
 }  // namespace permission
 
-// One (scheme, id): in an ACL entry, or a credential of a connection. Views; null views where the wire had null.
+// A scheme and an id, used in ACL entries and as a connection's credential. A null string on the wire is a null view.
 struct Identity {
   std::string_view scheme;
   std::string_view id;
@@ -64,16 +64,16 @@ enum class AclId : std::uint32_t {};
 
 using Password = std::array<char, limits::password_bytes>;
 
-// Switches on which all servers must agree: stamped into each term's no-op by its leader, replicated, kept in snapshots
-// (design 3).
+// Settings on which all servers must agree. Each leader writes them into the no-op that starts its term, and snapshots
+// store them (design 3).
 struct Switches {
   bool skip_acl = false;
   bool enforce_quota = false;
   bool extended_types = false;  // TTL nodes.
   bool reconfig_enabled = false;
-  bool leases = false;  // R-707; changes no result, but what servers promise each other.
-  // Sessions whose ids begin with 0xff own ephemerals (TreeState::is_ephemeral()). Only a migration sets it, and no
-  // term changes it.
+  bool leases = false;  // Leader leases. They affect the peer protocol, but no operation's result.
+  // Some session ids may begin with 0xff, like TTL markers (see TreeState::is_ephemeral()). Only a migration sets this,
+  // and a new term does not change it.
   bool has_ff_sessions = false;
 
   friend bool operator==(const Switches&, const Switches&) = default;
@@ -87,7 +87,7 @@ enum class CreateMode : std::int32_t {
   container = 4,
   persistent_ttl = 5,
   persistent_sequential_ttl = 6,
-  container_sequential = 7,  // No flag of the wire's: createContainer with a sequential flag (protocol 3.1).
+  container_sequential = 7,  // Not a wire value. It means createContainer with a sequential flag (protocol 3.1).
 };
 constexpr bool is_sequential(CreateMode mode) {
   return mode == CreateMode::persistent_sequential || mode == CreateMode::ephemeral_sequential ||
@@ -114,7 +114,7 @@ enum class EventType : std::int32_t {
 struct Create {
   std::string_view path;
   ByteView data;
-  AclView acl;  // A null list is an empty one: both are -114.
+  AclView acl;  // A null list is treated as empty. Both fail with invalid_acl.
   CreateMode mode = CreateMode::persistent;
   std::int64_t ttl = -1;       // Milliseconds; used by TTL modes only.
   bool stat_in_reply = false;  // create2, createContainer, createTTL.
@@ -124,7 +124,7 @@ struct Create {
 };
 enum class DeleteMode : std::uint8_t {
   plain,
-  if_possible,  // tryRemove: a missing znode, another version and children are no errors (KE-306).
+  if_possible,  // tryRemove: succeeds as a no-op if the znode is missing, has another version or has children (KE-306).
   recursive,    // removeRecursive: the whole subtree, whatever its versions (KE-304).
 };
 struct Delete {

@@ -1,5 +1,5 @@
-// From a snapshot's items back to a tree. Items come in any order, so a znode is only put into its place in memory
-// here; linking.cpp makes a tree of them all.
+// Loads a snapshot's items. They come in any order, so each znode is only stored here. linking.cpp then links the
+// znodes into a tree.
 
 #include <algorithm>
 #include <memory>
@@ -15,7 +15,7 @@
 namespace quorate::tree {
 
 std::unexpected<Error> corrupt(const std::string& what) {
-  return failure(ErrorCode::corrupt, "the snapshot does not hold together: " + what);
+  return failure(ErrorCode::corrupt, "the snapshot is inconsistent: " + what);
 }
 
 Result<void> check_shape(const ZnodeImage& image) {
@@ -51,7 +51,7 @@ Result<void> adopt_loaded_state(TreeState& state, std::uint64_t znodes) {
 
 namespace {
 
-// Whatever a snapshot says of itself, it gets no more memory at once.
+// The most znodes to reserve memory for in advance, whatever count a snapshot claims.
 constexpr std::uint64_t reserved_max = std::uint64_t{1} << 20;
 
 class Loader {

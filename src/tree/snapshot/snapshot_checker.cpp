@@ -15,7 +15,8 @@
 
 namespace quorate::tree {
 
-// What the first pass learns about the slots of a snapshot. They are dense in spots, so it is a table of pages.
+// The data that the first pass collects for each slot. The table is paged, because slot numbers come in dense clusters
+// with gaps between them.
 class SlotFacts {
  public:
   // Returns false if the slot was taken.
@@ -174,7 +175,7 @@ class SnapshotChecker::Passes {
     return {};
   }
 
-  // A walk upwards ends at the root or where an earlier walk has been, unless it runs into itself.
+  // Detects cycles. A walk up the parent links must reach the root or an earlier walk, and never one of its own znodes.
   Result<void> end_second_pass() {
     std::ranges::sort(parents_, {}, &Parent::slot);
     for (Parent& first : parents_) {
@@ -203,7 +204,7 @@ class SnapshotChecker::Passes {
   std::uint64_t znodes_ = 0;
   std::uint64_t roots_ = 0;
   std::set<std::uint64_t> repeated_keys_;
-  std::set<std::pair<Slot, std::string>> possible_twins_;  // The parents and names of the znodes with those keys.
+  std::set<std::pair<Slot, std::string>> possible_twins_;  // Parent and name of each znode with a repeated key.
   std::vector<Parent> parents_;
 };
 

@@ -18,9 +18,9 @@ class SnapshotChecker {
   SnapshotChecker(SnapshotChecker&&) noexcept;
   SnapshotChecker& operator=(SnapshotChecker&&) noexcept;
 
-  // Pass it every item and call end_pass(), until that returns false. The only error is corrupt.
+  // Pass every item to take() and then call end_pass(). Repeat while that returns true. The only error is corrupt.
   Result<void> take(const SnapshotItem& item);
-  // Returns whether it needs the items once more.
+  // Returns whether another pass is needed.
   Result<bool> end_pass();
 
   // These are known after the first pass.

@@ -1,5 +1,5 @@
-// A snapshot of one instant without a pause and without a copy of the tree (design chapter 7, R-601), and the
-// same walk as a check of the tree against its digest.
+// Writes a point-in-time snapshot without pausing or copying the tree (design chapter 7, R-601). The same traversal
+// also checks the tree against its digest.
 
 #include <functional>
 #include <utility>
@@ -12,8 +12,9 @@ namespace quorate::tree {
 
 namespace {
 
-constexpr std::uint32_t epoch_max = 15;   // What fits beside the data length.
-constexpr std::size_t steps_an_item = 8;  // Freed blocks are stepped over at this rate, so a slice stays a slice.
+constexpr std::uint32_t epoch_max = 15;  // The epoch has 4 bits in Znode::data_and_epoch.
+// The most blocks visited per requested item. It bounds the time spent on free blocks.
+constexpr std::size_t steps_an_item = 8;
 
 }  // namespace
 
@@ -80,7 +81,7 @@ void TreeState::before_session_change(SessionId id) {
   }
   if (walk.sessions_excepted.emplace(raw(id), true).second) {
     const Session* session = sessions.find(id);
-    ensure(session != nullptr, "only what exists changes");
+    ensure(session != nullptr, "a session that is about to change exists");
     write_session(*session);
   }
 }
@@ -93,14 +94,15 @@ void TreeState::mark_new_session(SessionId id) {
 
 void TreeState::begin_walk(std::function<void(const SnapshotItem&)> write) {
   ensure(!walk.running, "at most one walk runs at a time");
-  ensure(!undoing && !loading.active, "a snapshot stands between operations");
-  ensure(leftovers.empty(), "a snapshot would take unlinked znodes for part of the tree");
+  ensure(!undoing && !loading.active, "no snapshot begins during a multi or a load");
+  ensure(leftovers.empty(), "unlinked ephemerals are reclaimed before a snapshot begins");
   walk.write = std::move(write);
   walk.terms_left = znode_digest + session_digest;
   walk.running = true;
   walk.sessions_done = false;
   walk.chunk_end = znodes.chunk_count();
-  walk.epoch = static_cast<std::uint32_t>(walk.bare_abandons) + 1;  // Marks of abandoned walks are older epochs'.
+  // A new epoch makes the marks left by abandoned walks harmless.
+  walk.epoch = static_cast<std::uint32_t>(walk.bare_abandons) + 1;
   acls.freeze();
 }
 
@@ -116,7 +118,7 @@ void Tree::begin_snapshot(std::function<void(const SnapshotItem&)> write) {
   TreeState& state = *state_;
   SnapshotWalk& walk = state.walk;
   if (!snapshot_running()) {
-    abandon_snapshot();  // A check gives way.
+    abandon_snapshot();  // Cancels any running digest check.
   }
   state.begin_walk(std::move(write));
   walk.write(StateImage{.last_zxid = state.last_zxid,
@@ -154,7 +156,7 @@ bool Tree::step_snapshot(std::size_t items) {
       --items;
     }
   }
-  // Siblings often stand together, so their parent's key is computed once. No znode changes during a slice.
+  // Siblings are often adjacent in memory, so the parent's key is cached. No znode changes during this call.
   SlotNumber parent = no_slot;
   std::uint64_t parent_key = 0;
   while (walk.sessions_done && walk.chunk < walk.chunk_end && items > 0 && steps-- > 0) {
@@ -209,7 +211,7 @@ void Tree::abandon_snapshot() {
   const std::size_t abandons = state.walk.bare_abandons + 1;
   state.end_walk(abandons);
   if (abandons + 1 > epoch_max) {
-    state.sweep_marks();  // Epochs have run out: once in fifteen failures in a row, all marks are wiped.
+    state.sweep_marks();  // Fifteen abandoned walks in a row have used up the epochs, so clear all marks.
   }
 }
 

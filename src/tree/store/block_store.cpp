@@ -16,7 +16,7 @@ namespace {
 // Aligned to its own size, so that the system may back a chunk with one huge page.
 constexpr std::align_val_t chunk_alignment{BlockStore::chunk_bytes};
 
-// A free block keeps its link behind its first word: walks read whether a znode lives from elsewhere in the block.
+// A free block holds its free-list link at its start. This does not overwrite the flag that marks a znode as live.
 constexpr std::size_t link_offset = 0;
 
 }  // namespace
@@ -26,7 +26,7 @@ void BlockStore::FreeStretch::operator()(char* base) const {
 }
 
 std::size_t BlockStore::class_of(std::size_t bytes) {
-  ensure(bytes <= block_bytes_max, "larger things have memory of their own");
+  ensure(bytes <= block_bytes_max, "the size fits into a block");
   if (bytes <= block_bytes_min) {
     return 0;
   }
@@ -44,8 +44,8 @@ std::size_t BlockStore::rounded(std::size_t bytes) {
   return small_max + (size_class - small_classes + 1) * large_step;
 }
 
-// An aligned block leaves a hole beside it that is as large as a chunk, and that no other one fits into. So there are
-// few of them: each is as long as all before it, up to a limit.
+// Each aligned allocation can waste up to a chunk of address space. To keep them few, each stretch is as large as all
+// earlier ones together, up to a limit.
 char* BlockStore::new_chunk(bool advised) {
   constexpr std::size_t chunks_a_stretch_max = 32;
   if (left_ == 0) {
@@ -61,7 +61,7 @@ char* BlockStore::new_chunk(bool advised) {
   return chunk;
 }
 
-// Told of one chunk ahead, whoever can makes its pages ready before anybody waits for them.
+// Reserves and advises one chunk ahead, so that its pages can be faulted in before they are needed.
 char* BlockStore::take_ready_chunk() {
   if (ready_ == nullptr) {
     ready_ = new_chunk(true);
@@ -123,8 +123,8 @@ SlotNumber BlockStore::take_fresh(std::uint32_t chunk) {
     size_class.open_chunk = empty_.back();
     empty_.pop_back();
   } else {
-    ensure(chunks_.size() < chunks_max, "256 GiB of znodes: the machine's memory ends before, and the budget (S-206)");
-    // A class that fills chunks is worth advice; a first one may stay small.
+    ensure(chunks_.size() < chunks_max, "the memory budget keeps znodes below 256 GiB (S-206)");
+    // Only a class that has already filled a chunk gets huge pages. Its first chunk may stay nearly empty.
     char* const base = size_class.open_chunk == no_chunk ? new_chunk(false) : take_ready_chunk();
     size_class.open_chunk = static_cast<std::uint32_t>(chunks_.size());
     chunks_.push_back(Chunk{.base = base});
@@ -133,7 +133,7 @@ SlotNumber BlockStore::take_fresh(std::uint32_t chunk) {
   }
   Chunk& chunk = chunks_[size_class.open_chunk];
   chunk.block_bytes = static_cast<std::uint32_t>(block_bytes);
-  chunk.used = size_class.open_chunk == 0 ? 1 : 0;  // The very first block of all would be slot 0, which names none.
+  chunk.used = size_class.open_chunk == 0 ? 1 : 0;  // Skips slot 0, which is no_slot.
 }
 
 SlotNumber BlockStore::allocate(std::size_t bytes) {
@@ -162,7 +162,7 @@ void BlockStore::release(SlotNumber slot) {
   }
   std::memcpy(address(slot) + link_offset, &upkeep.first_free, sizeof(SlotNumber));
   upkeep.first_free = slot;
-  ensure(upkeep.live > 0, "what is released was handed out");
+  ensure(upkeep.live > 0, "a released block was allocated");
   if (--upkeep.live == 0) {
     unlink(size_class, chunk);
     size_class.open_chunk = size_class.open_chunk == chunk ? no_chunk : size_class.open_chunk;
@@ -171,7 +171,7 @@ void BlockStore::release(SlotNumber slot) {
     upkeep.idle_after_trim = 0;
     empty_.push_back(chunk);
     if (upkeep.returned_pages > 0) [[unlikely]] {
-      return_chunk(chunk);  // Its next class starts with no parked blocks.
+      return_chunk(chunk);  // The next size class to use the chunk must find no parked blocks.
     }
   }
 }
@@ -188,7 +188,7 @@ void BlockStore::push_free(std::uint32_t chunk, std::uint32_t position) {
   upkeep_[chunk].first_free = slot;
 }
 
-// A block is at most half a page long, so it touches at most two.
+// A block is at most half a page long, so it overlaps at most two pages.
 bool BlockStore::is_parked(std::uint32_t chunk, std::uint32_t position) const {
   const std::size_t begin = std::size_t{position} * chunks_[chunk].block_bytes;
   return returned_[chunk][begin / page_bytes] ||
@@ -237,7 +237,8 @@ void BlockStore::return_free_pages(std::uint32_t chunk) {
     is_free[slot & position_mask] = true;
     std::memcpy(&slot, address(slot) + link_offset, sizeof(SlotNumber));
   }
-  const std::size_t pages = std::size_t{from.used} * from.block_bytes / page_bytes;  // Fresh blocks come behind them.
+  // Later pages hold never-used blocks.
+  const std::size_t pages = std::size_t{from.used} * from.block_bytes / page_bytes;
   Pages is_needed;
   for (std::uint32_t position = 0; position < from.used; ++position) {
     if (!is_free[position] && !is_parked(chunk, position)) {
@@ -263,7 +264,8 @@ void BlockStore::return_free_pages(std::uint32_t chunk) {
   }
 }
 
-// Memory that is freed and soon used again, as in a queue, is not worth the system calls and page faults.
+// Tolerates some idle memory. If it is soon reused, as in a queue, returning it only costs system calls and page
+// faults.
 void BlockStore::trim() {
   constexpr std::size_t tolerated_bytes_min = 4U << 20;
   constexpr std::size_t worthwhile_bytes = chunk_bytes / 16;

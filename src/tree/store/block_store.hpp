@@ -1,12 +1,12 @@
 #pragma once
 
-// Blocks of memory by size class, named by 32-bit slots that never move. A slot is a chunk's number and a position in
-// it, so no table of slots is needed: a chunk holds blocks of one size, and its base and size are all that turns a slot
-// into an address. Freed blocks are reused by their own class, and a chunk without any other by all: the memory of
-// values that grow together would else be lost to each size that they leave.
+// An allocator with size classes. A block is identified by a 32-bit slot, which consists of a chunk number and a
+// position in that chunk. All blocks of a chunk have one size, so a slot's address needs no per-block table. A freed
+// block is reused within its size class. An empty chunk is reused by any class, so values that grow do not strand
+// memory in each smaller class.
 //
-// Blocks never move, so a few survivors of a cleanup can keep a chunk from other classes. trim() therefore gives the
-// pages between them back to the system. A free block that touches such a page is "parked": it is on no free list.
+// Blocks never move, so a few live blocks can pin a mostly empty chunk. trim() therefore returns the free pages between
+// them to the system. A free block that overlaps a returned page is "parked", and is on no free list.
 
 #include <array>
 #include <bitset>
@@ -17,7 +17,7 @@
 
 namespace quorate::tree {
 
-// 0 names no block.
+// Identifies a block. 0 means no block.
 using SlotNumber = std::uint32_t;
 inline constexpr SlotNumber no_slot = 0;
 
@@ -29,10 +29,10 @@ class BlockStore {
   static constexpr unsigned position_bits = 15;
   static_assert(chunk_bytes / block_bytes_min <= (std::size_t{1} << position_bits), "every position has a number");
 
-  // What a block of at least `bytes` really holds; at most block_bytes_max may be asked for.
+  // Returns the actual size of a block allocated for `bytes`, which must not exceed block_bytes_max.
   [[nodiscard]] static std::size_t rounded(std::size_t bytes);
 
-  // A block of at least `bytes`; its contents are whatever was there.
+  // Allocates an uninitialised block of at least `bytes` bytes.
   SlotNumber allocate(std::size_t bytes);
   void release(SlotNumber slot);
   // Gives some free pages back to the system, if much has been freed. It takes a few milliseconds at most. Free blocks
@@ -49,8 +49,8 @@ class BlockStore {
   }
   [[nodiscard]] std::size_t block_bytes(SlotNumber slot) const { return chunks_[slot >> position_bits].block_bytes; }
 
-  // For walks over everything: chunks are only ever added at the end; blocks below `used` were handed out at least once
-  // since the chunk was empty, and the caller knows from their contents which of them are free.
+  // These allow iterating over all blocks. New chunks are only appended. Positions below used() have been allocated at
+  // least once since the chunk was last empty. The caller must tell from a block's contents whether it is free.
   [[nodiscard]] std::size_t chunk_count() const { return chunks_.size(); }
   [[nodiscard]] std::uint32_t used(std::size_t chunk) const { return chunks_[chunk].used; }
   [[nodiscard]] static SlotNumber slot_at(std::size_t chunk, std::uint32_t position) {
@@ -59,8 +59,9 @@ class BlockStore {
   [[nodiscard]] static bool is_slot(std::size_t chunk, std::uint32_t position) { return chunk != 0 || position != 0; }
 
   [[nodiscard]] std::size_t bytes() const;  // Memory that was touched and not given back.
-  [[nodiscard]] std::size_t idle_bytes() const { return resident_bytes_ - live_bytes_; }  // Of that, in free blocks.
-  [[nodiscard]] std::size_t live_bytes() const { return live_bytes_; }  // Of blocks handed out and not released.
+  // Resident memory in free blocks.
+  [[nodiscard]] std::size_t idle_bytes() const { return resident_bytes_ - live_bytes_; }
+  [[nodiscard]] std::size_t live_bytes() const { return live_bytes_; }  // Memory in allocated blocks.
 
  private:
   static constexpr SlotNumber position_mask = (SlotNumber{1} << position_bits) - 1;
@@ -72,7 +73,7 @@ class BlockStore {
   static constexpr std::size_t small_classes = (small_max - block_bytes_min) / small_step + 1;
   static constexpr std::size_t class_count = small_classes + (block_bytes_max - small_max) / large_step;
 
-  // Memory for several chunks. Not touched until used, so that a chunk costs only what was handed out of it.
+  // Deletes a stretch, which is one allocation that holds several chunks. Its pages become resident only when used.
   struct FreeStretch {
     void operator()(char* base) const;
   };
@@ -81,20 +82,21 @@ class BlockStore {
     std::uint32_t block_bytes = 0;
     std::uint32_t used = 0;
   };
-  // What the way from a slot to its address does not need.
+  // Per-chunk bookkeeping. It is separate from Chunk because address() does not need it.
   struct Upkeep {
     std::uint32_t live = 0;
     std::uint32_t touched = 0;        // Bytes that were handed out at least once.
     SlotNumber first_free = no_slot;  // Free blocks, linked through their first bytes.
-    std::uint32_t before = no_chunk;  // Neighbours among the chunks of the class that have any.
+    std::uint32_t before = no_chunk;  // Links in the size class's list of chunks with free blocks.
     std::uint32_t behind = no_chunk;
-    std::uint32_t returned_pages = 0;   // The number of bits in its element of `returned_`.
-    std::uint32_t idle_after_trim = 0;  // Free bytes that shared their pages with live blocks.
+    std::uint32_t returned_pages = 0;  // The number of bits set in returned_[chunk].
+    // Free bytes that the last trim could not return, as their pages hold live blocks.
+    std::uint32_t idle_after_trim = 0;
   };
   using Pages = std::bitset<chunk_bytes / page_bytes>;
   struct Class {
-    std::uint32_t open_chunk = no_chunk;   // Where fresh blocks come from.
-    std::uint32_t first_spare = no_chunk;  // Chunks with free blocks.
+    std::uint32_t open_chunk = no_chunk;   // The chunk that supplies never-used blocks.
+    std::uint32_t first_spare = no_chunk;  // The head of the list of chunks with free blocks.
   };
 
   static constexpr std::uint32_t no_chunk = UINT32_MAX;
@@ -117,16 +119,16 @@ class BlockStore {
   std::vector<Chunk> chunks_;
   std::vector<Upkeep> upkeep_;        // By chunk.
   std::vector<Pages> returned_;       // By chunk: the pages below `touched` that were given back.
-  std::vector<std::uint32_t> empty_;  // Chunks that any class may have.
+  std::vector<std::uint32_t> empty_;  // Empty chunks, which any size class may take.
   std::vector<std::unique_ptr<char, FreeStretch>> stretches_;
-  char* next_ = nullptr;   // Of the last one: where the next chunk begins,
-  std::size_t left_ = 0;   // and how many are left there.
-  char* ready_ = nullptr;  // The next one, in a store that grows.
+  char* next_ = nullptr;   // The next unused chunk in the last stretch.
+  std::size_t left_ = 0;   // The number of unused chunks in the last stretch.
+  char* ready_ = nullptr;  // A chunk reserved in advance by take_ready_chunk().
   std::array<Class, class_count> classes_{};
   std::size_t live_bytes_ = 0;
   std::size_t resident_bytes_ = 0;
-  std::size_t idle_after_trim_ = 0;  // The least of idle_bytes() since the last pass over the chunks ended.
-  std::size_t chunks_to_trim_ = 0;   // A pass is under way, and has not looked at the first so many.
+  std::size_t idle_after_trim_ = 0;  // The minimum of idle_bytes() since the last trim pass ended.
+  std::size_t chunks_to_trim_ = 0;   // The current trim pass has yet to visit the chunks below this index.
 };
 
 }  // namespace quorate::tree

@@ -7,13 +7,13 @@ namespace {
 
 constexpr std::uint32_t first_capacity = 8;
 
-// Of the UTF-16 units: 31 times what came before, plus the unit. Names have no character of two units (protocol 1.2).
+// Computes Java's String.hashCode() over the name's UTF-16 units. Names contain no surrogate pairs (protocol 1.2).
 std::uint32_t hash_of(std::string_view name) {
   std::uint32_t hash = 0;
   const auto byte = [name](std::size_t at) { return std::uint32_t{static_cast<unsigned char>(name[at])}; };
   for (std::size_t at = 0; at < name.size();) {
     if (at + 4 <= name.size() && (byte(at) | byte(at + 1) | byte(at + 2) | byte(at + 3)) < 0x80U) {
-      // Four at once: a chain of multiplications would cost more than all the rest.
+      // Hashes four ASCII bytes at once, because the chain of dependent multiplications would dominate the cost.
       hash = hash * (31U * 31 * 31 * 31) + byte(at) * (31U * 31 * 31) + byte(at + 1) * (31U * 31) + byte(at + 2) * 31U +
              byte(at + 3);
       at += 4;

@@ -1,8 +1,8 @@
 #pragma once
 
-// The order of short child lists. The protocol leaves it open (3.4), but tests of clients compare lists with what
-// ZooKeeper gave them: the order of a Java HashSet made with room for 8. Quorate gives the same order while lists are
-// short enough for such comparisons.
+// The order in which children are listed. The protocol does not specify it (3.4), but client test suites expect
+// ZooKeeper's order, which is that of a Java HashSet with an initial capacity of 8. Quorate reproduces that order for
+// short lists.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,10 +12,10 @@ namespace quorate::tree {
 
 // Longer lists come in the order of creation.
 inline constexpr std::size_t ordered_children_max = 16;
-inline constexpr std::size_t ordered_buckets_max = 32;  // Of a set of so many.
+inline constexpr std::size_t ordered_buckets_max = 32;  // The bucket count of a HashSet with that many names.
 
-// The bucket of the name in a set of `count` names that never was larger; names of one bucket stand in the order of
-// creation. `name` is UTF-8; what is not gives some bucket, too.
+// Returns the name's bucket in a HashSet that has grown to `count` names. Within a bucket, names are in creation order.
+// A name that is not valid UTF-8 gets an arbitrary bucket.
 [[nodiscard]] std::uint32_t bucket_of(std::string_view name, std::size_t count);
 
 }  // namespace quorate::tree

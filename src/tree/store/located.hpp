@@ -6,7 +6,7 @@
 
 namespace quorate::tree {
 
-// A znode and its path's key, which no znode stores.
+// A znode's slot together with its path's key, because znodes do not store their keys.
 struct Located {
   SlotNumber slot = no_slot;
   std::uint64_t key = 0;

@@ -1,21 +1,22 @@
 #pragma once
 
-// What a process may do with the tree's large stretches of memory: this room knows no operating system, but a tree of
-// many znodes is walked at random, and backing it with huge pages saves the page walks (docs/performance.md).
+// Hooks through which the process can manage the tree's large allocations, since this module makes no system calls. A
+// large tree is accessed randomly, so huge pages save many page table walks (docs/performance.md).
 
 #include <cstddef>
 
 namespace quorate::tree {
 
-// Told of each stretch before it is touched, of znodes' memory one stretch ahead: aligned to its size, a power of two
-// of at least 2 MiB. A small tree has none, so huge pages never make an idle server big.
+// Called for each large region before it is first touched, and one region ahead for znode memory. The region's size is
+// a power of two of at least 2 MiB, and also its alignment. A small tree makes no calls, so huge pages do not bloat an
+// idle server.
 using MemoryAdvice = void (*)(void* start, std::size_t bytes);
 
-// For the whole process, before the first tree is made. Null, the default: nobody is told. `unneeded` is told of whole
-// pages of 4 KiB inside one chunk of a BlockStore, which it may replace with zeros.
+// Sets the process-wide hooks, which are null by default. Call it before creating the first tree. `unneeded` receives
+// whole 4 KiB pages within one BlockStore chunk, and may replace them with zeros.
 void set_memory_advice(MemoryAdvice advice, MemoryAdvice unneeded);
 
-// This room's side.
+// These call the hooks, if set.
 void advise_memory(void* start, std::size_t bytes);
 void return_memory(void* start, std::size_t bytes);
 

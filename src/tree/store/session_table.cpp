@@ -34,7 +34,7 @@ bool SessionTable::password_matches(SessionId id, const Password& password) cons
   if (session == nullptr) {
     return false;
   }
-  // Every byte is looked at whatever the earlier ones were, so that time says nothing about the secret.
+  // Compares all bytes without an early exit, so that timing reveals nothing about the password.
   unsigned difference = 0;
   for (std::size_t i = 0; i < password.size(); ++i) {
     const auto expected = static_cast<unsigned char>(session->password[i]);

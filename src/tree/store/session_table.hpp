@@ -1,7 +1,7 @@
 #pragma once
 
-// Sessions as replicated state: identity, password, timeout, owner, generation. Liveness is not here:
-// touches belong to the leader (replica/sessions/expiry).
+// The replicated state of sessions: id, password, timeout, owner and generation. Liveness is tracked
+// separately, by the leader (replica/sessions/expiry).
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +19,7 @@ struct Session {
   Password password{};
   std::int32_t timeout_ms = 0;
   NodeId owner{};                // The server that created or last resumed it.
-  std::uint32_t generation = 0;  // Raised by each resume; a write of another generation is void.
+  std::uint32_t generation = 0;  // Incremented by each resume. A write from another generation is not applied.
 
   friend bool operator==(const Session&, const Session&) = default;
 };
@@ -29,9 +29,9 @@ class SessionTable {
   [[nodiscard]] const Session* find(SessionId id) const;
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
   void for_each(const std::function<void(const Session&)>& visit) const;  // Ascending by id.
-  // The first session above `id`, or null: walks in slices.
+  // Returns the first session with an id above `id`, or nullptr. This lets an iteration be resumed.
   [[nodiscard]] const Session* find_after(SessionId id) const;
-  // The one with the lowest id, or null.
+  // Returns the session with the lowest id, or nullptr.
   [[nodiscard]] const Session* find_first() const;
   // Compares in constant time.
   [[nodiscard]] bool password_matches(SessionId id, const Password& password) const;
@@ -41,8 +41,8 @@ class SessionTable {
   Session* find_mutable(SessionId id);
 
  private:
-  std::map<SessionId, Session> sessions_;             // Ordered for walks.
-  std::unordered_map<std::int64_t, Session*> by_id_;  // Every write asks for its session; never iterated.
+  std::map<SessionId, Session> sessions_;             // Ordered, for iteration.
+  std::unordered_map<std::int64_t, Session*> by_id_;  // For the lookup that every write makes. Never iterated.
 };
 
 }  // namespace quorate::tree

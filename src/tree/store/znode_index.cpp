@@ -67,7 +67,8 @@ void ZnodeIndex::insert(std::uint64_t key, SlotNumber slot) {
   size_ += 1;
 }
 
-// Linear probing without tombstones: entries behind the gap move up as long as that brings them no farther than home.
+// Deletes by backward shifting, without tombstones. A later entry moves into the gap unless that would put it before
+// its home position.
 void ZnodeIndex::erase(std::uint64_t key, SlotNumber slot) {
   const std::uint32_t tag = tag_of(key);
   Segment& segment = *directory_[tag >> (32 - depth_)];
@@ -77,7 +78,7 @@ void ZnodeIndex::erase(std::uint64_t key, SlotNumber slot) {
     if (segment.entries[gap].slot == no_slot) {
       const auto [first, last] = crowd_.equal_range(tag);
       const auto found = std::find_if(first, last, [slot](const auto& each) { return each.second == slot; });
-      ensure(found != last, "what is erased was inserted under this key");
+      ensure(found != last, "an erased slot was inserted under this key");
       crowd_.erase(found);
       return;
     }
@@ -98,7 +99,7 @@ void ZnodeIndex::erase(std::uint64_t key, SlotNumber slot) {
 }
 
 void ZnodeIndex::double_directory() {
-  ensure(depth_ < depth_max, "a keyed hash spreads: no segment fills with one prefix of 28 bits");
+  ensure(depth_ < depth_max, "no segment fills up with hashes that share a 28-bit prefix");
   std::vector<Segment*> doubled;
   doubled.reserve(directory_.size() * 2);
   for (Segment* segment : directory_) {
@@ -124,10 +125,10 @@ void ZnodeIndex::double_directory() {
   for (const Entry& entry : entries) {
     if (entry.slot != no_slot) {
       const bool has_place = place((entry.tag & bit) != 0 ? high : low, entry);
-      ensure(has_place, "a split makes no crowd");
+      ensure(has_place, "a split causes no overflow");
     }
   }
-  // All directory entries of the old prefix: the upper half of them now names the new segment.
+  // Points the upper half of the old segment's directory entries to the new segment.
   const std::size_t span = std::size_t{1} << (depth_ - low.depth);
   const std::size_t first = ((tag & ~(bit - 1)) | bit) >> (32 - depth_);
   for (std::size_t i = 0; i < span; ++i) {
@@ -136,15 +137,15 @@ void ZnodeIndex::double_directory() {
 }
 
 void ZnodeIndex::reserve(std::size_t count) {
-  ensure(size_ == 0, "room is made before anything is inserted");
-  // As many as inserting one by one would lead to. Room to spare would save the last few splits, but a loaded tree
-  // would then often have twice the index of the tree that was saved.
+  ensure(size_ == 0, "reserve() is called on an empty index");
+  // Aims for the segment count that inserting one by one would reach. Reserving more would save a few splits, but would
+  // often make a loaded tree's index twice as large as the original's.
   const std::size_t wanted = std::bit_ceil(count / (segment_entries_full + segment_entries_full / 8) + 1);
   if (wanted < 2) {
     return;
   }
   depth_ = static_cast<std::uint32_t>(std::bit_width(wanted) - 1);
-  ensure(depth_ < depth_max, "the directory stays small beside its segments");
+  ensure(depth_ < depth_max, "the directory's depth is within its limit");
   slabs_.clear();
   segments_used_ = 0;
   directory_.clear();

@@ -1,10 +1,9 @@
 #pragma once
 
-// From a path's keyed hash to the slots that may hold it. Extendible hashing: a directory by the hash's top bits points
-// to small segments; a full segment splits in two, so growth costs one small segment at a time and never stalls on a
-// big rehash (design chapter 7). An entry keeps 32 bits of the hash, which is all that a split needs: znodes are not
-// touched. Equal hashes may coexist; who looks up verifies. More of one hash than chance explains stand apart: names
-// can be made for that, and no split would ever part them.
+// Maps a path's keyed hash to candidate slots, which the caller must verify. It uses extendible hashing: a directory,
+// indexed by the hash's top bits, points to small segments. A full segment splits in two, so growth never needs a large
+// rehash (design chapter 7). Each entry keeps 32 bits of the hash (the tag), so a split reads no znodes. Crafted names
+// could share one tag, and no split would separate them, so the excess goes to the overflow map crowd_.
 
 #include <array>
 #include <cstddef>
@@ -39,10 +38,10 @@ class ZnodeIndex {
   }
 
   void insert(std::uint64_t key, SlotNumber slot);
-  // The pair must be there.
+  // The entry must exist.
   void erase(std::uint64_t key, SlotNumber slot);
 
-  // Makes room for so many at once, so that loading splits little. Only while empty.
+  // Preallocates segments for `count` entries, so that loading causes few splits. The index must be empty.
   void reserve(std::size_t count);
 
   // Starts loading the memory that find(key) would read.
@@ -60,7 +59,7 @@ class ZnodeIndex {
     SlotNumber slot = no_slot;
   };
   static constexpr std::uint32_t segment_entries = 512;
-  static constexpr std::uint32_t segment_entries_full = 410;  // 80 per cent: then it splits.
+  static constexpr std::uint32_t segment_entries_full = 410;  // A segment splits when it is 80% full.
   static constexpr std::uint32_t depth_max = 28;
   struct Segment {
     std::array<Entry, segment_entries> entries{};
@@ -84,14 +83,14 @@ class ZnodeIndex {
     return no_slot;
   }
 
-  // False: so many of this tag are there already that it has to stand apart.
+  // Returns false if the segment already has equal_tags_max entries with this tag. The entry then belongs in crowd_.
   static bool place(Segment& segment, Entry entry);
   Segment* new_segment();
   void split(std::uint32_t tag);
   void double_directory();
 
-  std::vector<Segment*> directory_;  // Two to the power of depth_.
-  // Segments live in slabs; the first is small, so that a small index is.
+  std::vector<Segment*> directory_;  // Has 2^depth_ elements.
+  // Segments are allocated from slabs. The first slab gets no huge page, so a small index uses little memory.
   struct FreeSlab {
     void operator()(char* base) const;
   };
@@ -100,7 +99,7 @@ class ZnodeIndex {
   std::vector<std::unique_ptr<char, FreeSlab>> slabs_;
   std::size_t segments_used_ = 0;
   std::uint32_t depth_ = 1;
-  std::multimap<std::uint32_t, SlotNumber> crowd_;  // By tag.
+  std::multimap<std::uint32_t, SlotNumber> crowd_;  // Overflow entries, by tag.
   std::size_t size_ = 0;
 };
 

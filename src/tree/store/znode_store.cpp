@@ -9,7 +9,7 @@
 
 namespace quorate::tree {
 
-// A name or data is a part of one entry; both lengths must fit beside their flags. A sequence number adds 11 bytes.
+// Names and data come from one log entry, so their lengths fit their bit fields. A sequence number adds up to 11 bytes.
 static_assert(limits::entry_bytes_max + 11 < (std::size_t{1} << 27));
 
 std::size_t ZnodeStore::data_offset(const Znode& znode) {
@@ -18,11 +18,11 @@ std::size_t ZnodeStore::data_offset(const Znode& znode) {
 }
 
 SlotNumber ZnodeStore::allocate(std::string_view name, ByteView data) {
-  ensure(name.size() <= name_length_mask && data.size() <= data_length_mask, "an entry's parts fit in an entry");
+  ensure(name.size() <= name_length_mask && data.size() <= data_length_mask, "the lengths fit their bit fields");
   const bool name_outside = name.size() > name_inside_max;
   const bool data_outside = data.size() > data_inside_max;
   const std::size_t name_bytes = name_outside ? sizeof(Outside) : name.size();
-  // Data may outgrow the block later: then a reference must fit where data began.
+  // Always leaves space for an Outside reference, because the data may outgrow the block later.
   const std::size_t data_bytes = data_outside ? sizeof(Outside) : std::max(data.size(), sizeof(Outside));
   const SlotNumber slot = blocks_.allocate(sizeof(Znode) + name_bytes + data_bytes);
   Znode& znode = *new (blocks_.address(slot)) Znode{};
@@ -86,7 +86,7 @@ void ZnodeStore::set_data(SlotNumber slot, ByteView data) {
   const bool fits = data.size() <= inside;
   if ((znode.name_and_flags & data_outside_flag) != 0) {
     const Outside outside = load_outside(slot, offset);
-    // Memory of the right size is written again; anything else is given back.
+    // Reuses the outside buffer if the new data fills at least half of it, and frees it otherwise.
     if (!fits && data.size() <= outside.capacity && data.size() * 2 >= outside.capacity) {
       std::memcpy(outside_bytes(outside), data.data(), data.size());
     } else {
@@ -183,7 +183,7 @@ const char* ZnodeStore::outside_bytes(const Outside& outside) const {
                                                          : large_[outside.number].get();
 }
 
-// References stand behind a name of any length, so they are copied, never pointed at.
+// The reference may be unaligned, because it follows a name of any length. It is therefore accessed with memcpy.
 ZnodeStore::Outside ZnodeStore::load_outside(SlotNumber slot, std::size_t offset) const {
   Outside outside;
   std::memcpy(&outside, blocks_.address(slot) + offset, sizeof(Outside));

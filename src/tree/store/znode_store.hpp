@@ -1,7 +1,8 @@
 #pragma once
 
-// The memory of znodes. Header, name and small data are one block that never moves; data that outgrows it gets memory
-// of its own; what only some znodes have (children, an owner, a changed ACL) stands apart (design chapter 7).
+// Stores the znodes. A znode's header, name and small data share one block, which never moves. Data that does not fit
+// is allocated separately. Fields that only some znodes need (children, an owner, an ACL version) are in a separate
+// Extra (design chapter 7).
 
 #include <cstddef>
 #include <cstdint>
@@ -29,16 +30,16 @@ struct Znode {
   WallTime mtime{};
   std::int32_t version = 0;
   AclId acl{};
-  SlotNumber parent = no_slot;    // The root's is itself.
-  SlotNumber previous = no_slot;  // Siblings in the order of their creation, and in a snapshot's after it was loaded;
-  SlotNumber next = no_slot;      // the first one's previous is the last.
-  std::uint32_t extra = 0;        // Number of the Extra, 0: none.
+  SlotNumber parent = no_slot;       // The root is its own parent.
+  SlotNumber previous = no_slot;     // The previous sibling. The first child points to the last.
+  SlotNumber next = no_slot;         // The next sibling, in the order of creation or loading.
+  std::uint32_t extra = 0;           // The index of the znode's Extra, or 0 if it has none.
   std::uint32_t data_and_epoch = 0;  // 28 bits of data length, then the snapshot epoch.
   std::uint32_t name_and_flags = 0;  // 27 bits of name length, then flags.
 };
 static_assert(sizeof(Znode) == 64, "a header is one cache line's worth");
 
-// What only some znodes have. A znode without it has pzxid = czxid and zeros.
+// The fields that only some znodes need. Without an Extra, pzxid equals czxid and the other fields are zero.
 struct Extra {
   Zxid pzxid{};
   std::int64_t owner = 0;  // Session, or the marker of a container or TTL node (protocol 9).
@@ -47,15 +48,15 @@ struct Extra {
   std::int32_t create_counter = 0;  // Protocol 4.2. Only ZnodeStore::set_counter() changes it.
   std::int32_t aversion = 0;
   std::uint32_t descendants = 0;       // At any depth.
-  std::int64_t below_bytes = 0;        // Their data, for quotas (protocol 11).
-  std::uint64_t child_name_bytes = 0;  // Of the children alone: how long their list is.
-  SlotNumber list_previous = no_slot;  // Of the owner's ephemerals, or of what may expire.
+  std::int64_t below_bytes = 0;        // The total data length of all descendants, for quotas (protocol 11).
+  std::uint64_t child_name_bytes = 0;  // The total length of the direct children's names.
+  SlotNumber list_previous = no_slot;  // Links in the session's list of ephemerals, or in TreeState::expirable.
   SlotNumber list_next = no_slot;
 };
 
 class ZnodeStore {
  public:
-  // A live block with name and data; every other field is as in a fresh Znode.
+  // Allocates a znode with this name and data. All other fields have their default values.
   SlotNumber allocate(std::string_view name, ByteView data);
   void release(SlotNumber slot);
 
@@ -68,17 +69,17 @@ class ZnodeStore {
   [[nodiscard]] std::int32_t data_length(SlotNumber slot) const {
     return static_cast<std::int32_t>(at(slot).data_and_epoch & data_length_mask);
   }
-  // `data` must not view this znode's own.
+  // `data` must not point into this znode's current data.
   void set_data(SlotNumber slot, ByteView data);
 
   [[nodiscard]] const Extra* find_extra(SlotNumber slot) const {
     const std::uint32_t number = at(slot).extra;
     return number == 0 ? nullptr : &extras_[number / extras_a_page][number % extras_a_page];
   }
-  // The znode's Extra, made if it has none.
+  // Returns the znode's Extra, creating it if necessary.
   [[nodiscard]] Extra& extra(SlotNumber slot);
 
-  // Sets the create counter in `extra`, which is that of `slot`.
+  // Sets the create counter. `extra` must belong to the znode in `slot`.
   void set_counter(SlotNumber slot, Extra& extra, std::int32_t counter) {
     if (is_high(extra.create_counter) || is_high(counter)) [[unlikely]] {
       relist_counter(slot, extra, counter);
@@ -95,10 +96,10 @@ class ZnodeStore {
     znode.data_and_epoch = (znode.data_and_epoch & data_length_mask) | (epoch << data_length_bits);
   }
 
-  // Walks: positions run over all chunks; some hold no znode.
+  // These allow iterating over all positions of all chunks. Some positions hold no znode.
   [[nodiscard]] std::size_t chunk_count() const { return blocks_.chunk_count(); }
   [[nodiscard]] std::uint32_t used(std::size_t chunk) const { return blocks_.used(chunk); }
-  // no_slot if nothing lives there.
+  // Returns the slot at this position, or no_slot if the block is free.
   [[nodiscard]] SlotNumber live_at(std::size_t chunk, std::uint32_t position) const;
 
   void prefetch(SlotNumber slot) const {
@@ -111,7 +112,7 @@ class ZnodeStore {
   }
 
   [[nodiscard]] std::size_t bytes() const;
-  [[nodiscard]] std::size_t live_bytes() const;  // Without what was released and waits for its reuse.
+  [[nodiscard]] std::size_t live_bytes() const;  // Excludes freed memory that awaits reuse.
   [[nodiscard]] std::size_t idle_bytes() const { return blocks_.idle_bytes() + outside_.idle_bytes(); }
   void trim() {
     blocks_.trim();
@@ -129,10 +130,10 @@ class ZnodeStore {
   static constexpr std::size_t name_inside_max = 512;
   static constexpr std::size_t data_inside_max = 1024;
   static constexpr std::uint32_t extras_a_page = 1024;
-  static constexpr std::size_t high_counter_bytes = 48;  // One node of the set.
+  static constexpr std::size_t high_counter_bytes = 48;  // The size of one node of high_counters_.
 
-  // Where bytes are that do not stand in the znode's block: a block of `outside_` while `capacity` fits one, else
-  // memory of their own in `large_`.
+  // Refers to a name or data stored outside the znode's block. `number` is a slot of `outside_` if `capacity` fits into
+  // a block, and otherwise an index into `large_`.
   struct Outside {
     std::uint32_t number = 0;
     std::uint32_t capacity = 0;
@@ -155,8 +156,8 @@ class ZnodeStore {
   BlockStore blocks_;
   BlockStore outside_;
   std::vector<std::unique_ptr<Extra[]>> extras_;
-  std::uint32_t extras_used_ = 1;  // Number 0 is none.
-  std::uint32_t extras_free_ = 0;  // Free ones, linked through list_next.
+  std::uint32_t extras_used_ = 1;  // Index 0 is reserved for "no Extra".
+  std::uint32_t extras_free_ = 0;  // The head of the free list, linked through list_next.
   std::size_t extras_live_ = 0;
   std::deque<std::unique_ptr<char[]>> large_;
   std::vector<std::uint32_t> large_free_;

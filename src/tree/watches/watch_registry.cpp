@@ -8,14 +8,14 @@
 namespace quorate::tree {
 namespace {
 
-// Watchers are connections of one front; the descriptor limit is far below.
+// Each watcher is a connection, so the file descriptor limit keeps the ids far below this.
 constexpr std::uint32_t watchers_max = 1U << 24U;
 
 constexpr std::size_t index_of(WatchKind kind) {
   return static_cast<std::size_t>(kind);
 }
 
-// Protocol 7.1: which registry a kind stands in.
+// These say which registries a kind of watch belongs to (protocol 7.1).
 constexpr bool in_data_registry(WatchKind kind) {
   return kind != WatchKind::child;
 }
@@ -35,7 +35,7 @@ constexpr std::uint64_t mix(std::uint64_t a, std::uint64_t b) {
 std::size_t SlotIndex::bytes() const {
   std::size_t sum = 0;
   for (const Shard& shard : shards_) {
-    sum += shard.bucket_count() * (sizeof(Element) + 1);  // One byte of metadata an element.
+    sum += shard.bucket_count() * (sizeof(Element) + 1);  // Each element has one byte of metadata.
   }
   return sum;
 }
@@ -129,7 +129,7 @@ void WatchRegistry::set_credentials(std::uint32_t id, CredentialsView credential
   for (const Identity& one : credentials) {
     size += one.scheme.size() + one.id.size();
   }
-  copied->text.reserve(size);  // So that the views below stay.
+  copied->text.reserve(size);  // Prevents a reallocation, which would invalidate the views below.
   copied->list.reserve(credentials.size());
   const auto keep = [&](std::string_view text) {
     const std::size_t offset = copied->text.size();
@@ -206,7 +206,7 @@ std::uint32_t WatchRegistry::find(std::uint32_t watcher, std::uint32_t path, Wat
   });
 }
 
-// Slots and watcher numbers are ours, not the clients', but the secret costs nothing here.
+// Clients cannot choose slots or watcher ids, but keying this hash too costs nothing.
 std::uint64_t WatchRegistry::hash_of(std::uint32_t watcher, std::uint32_t path, WatchKind kind) const {
   const std::uint64_t pair = (std::uint64_t{path} << 32U) | watcher;
   return mix(mix(pair, secret_), index_of(kind));
@@ -292,7 +292,7 @@ void WatchRegistry::remove(std::uint32_t slot) {
   count_out(gone.watcher, gone.path, gone.kind);
 }
 
-// Called before the registration stands, as count_out() is called after it has gone: both see the pair without it.
+// count_in() runs before a registration is added, and count_out() after it is removed. Neither sees that registration.
 void WatchRegistry::count_in(std::uint32_t watcher, std::uint32_t path, WatchKind kind) {
   if (in_data_registry(kind)) {
     data_paths_ += has_data(paths_[path]) ? 0U : 1U;

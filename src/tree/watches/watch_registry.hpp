@@ -1,10 +1,10 @@
 #pragma once
 
-// Where watch registrations lie: found by (path, watcher, kind), listed by path and by watcher. Knows nothing of what
-// fires when; that is WatchTable's (protocol 7).
+// Stores watch registrations. They can be looked up by (path, watcher, kind), and listed by path or by watcher.
+// WatchTable decides which of them fire (protocol 7).
 //
-// A path is stored once and named by a slot; a registration is 28 bytes in a pool plus a few in an index. Everything
-// grows in chunks or in many small shards, so that no single registration pays for moving all the others.
+// Each path is stored once and identified by a slot. A registration takes 28 bytes in a pool and a few more in an
+// index. All containers grow in small chunks or shards, so no insertion has to move all the other registrations.
 
 #include <array>
 #include <boost/unordered/unordered_flat_set.hpp>
@@ -57,11 +57,11 @@ class SlotPool {
   std::uint32_t used_ = 0;
 };
 
-// Slots found by a 64-bit hash and a judge of equality, in shards so that no rehash is long. The stored half of the
-// hash spares a rehash the look at what the slots name.
+// A hash index of slots, with a caller-supplied equality test. It is sharded to keep each rehash short. Each element
+// stores half of its hash, so a rehash does not read the slots' contents.
 class SlotIndex {
  public:
-  // `is_it(slot)` says whether the slot names what is looked for.
+  // `is_it(slot)` returns whether the slot holds the wanted value.
   template <class IsIt>
   [[nodiscard]] std::uint32_t find(std::uint64_t hash, const IsIt& is_it) const {
     const Shard& shard = shards_[shard_of(hash)];
@@ -74,7 +74,7 @@ class SlotIndex {
   }
   void erase(std::uint64_t hash, std::uint32_t slot) {
     const std::size_t erased = shards_[shard_of(hash)].erase(Element{.hash = stored(hash), .slot = slot});
-    ensure(erased == 1, "what is erased from an index stood in it");
+    ensure(erased == 1, "an erased slot was in the index");
     --size_;
   }
   [[nodiscard]] std::size_t size() const { return size_; }
@@ -119,14 +119,14 @@ class SlotIndex {
   std::size_t size_ = 0;
 };
 
-// Hashes a path and, on the way, all its ancestors: one pass, however deep it is (S-208). Keyed (S-205).
+// Computes the keyed hashes (S-205) of a path and all its ancestors in a single pass (S-208).
 class PathHasher {
  public:
   PathHasher(std::string_view path, std::uint64_t secret) : path_(path), secret_(secret) {}
 
   // Moves past the next component; false after the last one.
   bool advance();
-  // Of the path up to where we are; the whole path once advance() has returned false.
+  // Returns the hash of prefix(), which is the whole path once advance() has returned false.
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
   [[nodiscard]] std::string_view prefix() const { return path_.substr(0, end_); }
 
@@ -152,8 +152,8 @@ class WatchRegistry {
   struct Registration {
     std::uint32_t watcher = 0;
     std::uint32_t path = no_watch;
-    Link in_path;     // The path's registrations of this kind, in the order in which they came.
-    Link in_watcher;  // All of the watcher's.
+    Link in_path;     // Links the path's registrations of this kind, oldest first.
+    Link in_watcher;  // Links all registrations of the watcher.
     WatchKind kind{};
   };
   struct Path {
@@ -162,10 +162,10 @@ class WatchRegistry {
     std::array<std::uint32_t, watch_kinds> heads{no_watch, no_watch, no_watch, no_watch};  // By kind.
     std::uint64_t hash = 0;
   };
-  // With its place in an index, and a path's with what the allocator needs for its text.
+  // Memory estimates. Both include an index entry, and a path also includes the allocator's overhead for its text.
   static constexpr std::size_t registration_cost_bytes = sizeof(Registration) + 16;
   static constexpr std::size_t path_cost_bytes = sizeof(Path) + 16 + 16;
-  // Of a first registration, beside the text.
+  // The cost of the first registration on a path, excluding the path's text.
   static constexpr std::size_t cost_bytes = registration_cost_bytes + path_cost_bytes;
   struct Credentials {
     std::string text;
@@ -174,28 +174,28 @@ class WatchRegistry {
   struct Watcher {
     std::uint32_t head = no_watch;
     std::uint32_t registrations = 0;
-    std::uint32_t data_watches = 0;  // Paths in the data registry.
-    std::size_t path_bytes = 0;      // Of all registrations.
-    std::uint64_t step = 0;          // The last step in which it was considered.
+    std::uint32_t data_watches = 0;  // The number of this watcher's paths in the data registry.
+    std::size_t path_bytes = 0;      // The total path length of this watcher's registrations.
+    std::uint64_t step = 0;          // The last WatchTable::Step that handled this watcher.
     std::unique_ptr<Credentials> credentials;
   };
 
-  // False if that registration stood already.
+  // Returns false if the registration already exists.
   bool add(std::uint32_t watcher, std::string_view path, WatchKind kind);
   [[nodiscard]] bool contains(std::uint32_t watcher, std::string_view path, WatchKind kind) const;
   bool erase(std::uint32_t watcher, std::string_view path, WatchKind kind);
-  // Removes up to `limit` of the watcher's registrations, and with the last one the watcher; how many went.
+  // Removes up to `limit` of the watcher's registrations and returns their number. Resets the watcher if none is left.
   std::size_t drop(std::uint32_t watcher, std::size_t limit);
 
   Watcher& watcher(std::uint32_t id);
   [[nodiscard]] const Watcher* find_watcher(std::uint32_t id) const;
   void set_credentials(std::uint32_t watcher, CredentialsView credentials);
 
-  // For find_path(): one pass over the whole text, cheaper than by component.
+  // Returns the hash for find_path(). It hashes the whole path at once, which is cheaper than PathHasher.
   [[nodiscard]] std::uint64_t hash_of(std::string_view path) const;
-  // Of a path that someone watches, else no_watch.
+  // Returns the slot of a watched path, or no_watch.
   [[nodiscard]] std::uint32_t find_path(std::string_view path, std::uint64_t hash) const;
-  // Of a path that someone watches recursively, else no_watch. The hash is PathHasher's.
+  // Returns the slot of a recursively watched path, or no_watch. `hash` must come from PathHasher.
   [[nodiscard]] std::uint32_t find_recursive(std::string_view path, std::uint64_t hash) const;
   [[nodiscard]] std::string_view text_of(std::uint32_t path) const;
 
@@ -211,7 +211,7 @@ class WatchRegistry {
       }
     }
   }
-  // The watcher's registrations, until a visit returns false.
+  // Visits the watcher's registrations, until `visit` returns false.
   template <class Visit>
   void for_each_watch(const Watcher& watcher, const Visit& visit) const {
     for (std::uint32_t slot = watcher.head; slot != no_watch;) {
@@ -222,10 +222,11 @@ class WatchRegistry {
       }
     }
   }
-  // Ends a path's one-shot registrations of this kind; how many they were. The path may cease to exist.
+  // Removes the path's registrations of this one-shot kind and returns their number. This may free the path's slot.
   std::size_t consume(std::uint32_t path, WatchKind kind);
 
-  // Whether this kind is the first, in the order of WatchKind, by which the watcher stands in the path's data registry.
+  // Returns whether `kind` is the watcher's first data registry watch on the path, in WatchKind order. This lets a
+  // listing show each (path, watcher) pair once.
   [[nodiscard]] bool is_first_in_data(std::uint32_t watcher, std::uint32_t path, WatchKind kind) const;
 
   [[nodiscard]] std::uint64_t secret() const { return secret_; }
@@ -239,7 +240,7 @@ class WatchRegistry {
   [[nodiscard]] std::uint32_t paths_end() const { return paths_.end(); }
   [[nodiscard]] bool is_path(std::uint32_t slot) const { return paths_[slot].text != nullptr; }
   [[nodiscard]] std::size_t bytes() const;
-  // Without what former registrations have left to the next ones.
+  // Estimates the memory in use, excluding freed slots that await reuse.
   [[nodiscard]] std::size_t live_bytes() const {
     return text_bytes_ + (path_index_.size() * path_cost_bytes) +
            (registration_index_.size() * registration_cost_bytes);
@@ -262,9 +263,9 @@ class WatchRegistry {
   SlotPool<Path> paths_;
   SlotPool<Registration> registrations_;
   SlotIndex path_index_;
-  SlotIndex recursive_;  // Of the paths with a recursive registration only.
+  SlotIndex recursive_;  // Indexes only the paths that have a recursive registration.
   SlotIndex registration_index_;
-  std::vector<Watcher> watchers_;  // By number: the front keeps them small and dense.
+  std::vector<Watcher> watchers_;  // Indexed by watcher id. The caller keeps the ids small and dense.
   std::size_t exact_ = 0;
   std::size_t data_watches_ = 0;
   std::size_t child_watches_ = 0;

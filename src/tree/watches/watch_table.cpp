@@ -13,7 +13,8 @@ namespace {
 constexpr std::array all_kinds{WatchKind::data, WatchKind::child, WatchKind::persistent,
                                WatchKind::persistent_recursive};
 
-// Protocol 3.11, with the modes of 3.9 apart: `children` and `data` are the one-shot registrations.
+// Returns whether `type` selects watches of this kind (protocol 3.11). As in ZooKeeper 3.9, `children` and `data`
+// select only one-shot watches.
 constexpr bool is_meant(WatcherType type, WatchKind kind) {
   switch (type) {
     case WatcherType::any:
@@ -49,13 +50,13 @@ std::span<const WatcherId> WatchEvents::watchers_of(const Event& event) const {
 struct WatchTable::Step {
   EventType type{};
   std::string_view path;
-  std::uint64_t hash = 0;  // Of the path, if anybody could watch exactly this path.
+  std::uint64_t hash = 0;  // The path's hash. It is computed only if non-recursive watches exist.
   Zxid zxid{};
-  std::uint64_t number = 0;  // Stamps the watchers that this step has dealt with.
+  std::uint64_t number = 0;  // Stored in each watcher that this step handles, to prevent duplicate events.
   const AclTable& acls;
   AclId acl{};
-  bool open_to_all = false;  // Nobody needs to be asked for credentials.
-  bool announced = false;    // The event stands in the batch: the first one who gets it puts it there.
+  bool open_to_all = false;  // Anyone may read the znode, so no credentials are checked.
+  bool announced = false;    // The event is in events_. It is added for its first recipient.
 };
 
 WatchTable::WatchTable(std::uint64_t hash_secret) : registry_(std::make_unique<WatchRegistry>(hash_secret)) {}
@@ -134,7 +135,7 @@ void WatchTable::fire(const Change& change, const AclTable& acls, bool skip_acl)
     return;
   }
   if (change.type == EventType::deleted) {
-    // The same step goes on: who got NodeDeleted from the data registry does not get it again.
+    // Reuses the step, so a watcher that got NodeDeleted from the data registry does not get it again.
     fire_child(own);
   }
   if (!registry_->has_child()) {
@@ -178,7 +179,7 @@ std::uint32_t WatchTable::walk_data_watches(std::uint32_t cursor, std::size_t li
       return path;
     }
     if (!registry_->is_path(path)) {
-      ++visited;  // Free slots cost a walk something too.
+      ++visited;  // Skipping a free slot takes time too, so it counts towards the limit.
       continue;
     }
     for (const WatchKind kind : all_kinds) {
@@ -232,7 +233,8 @@ void WatchTable::deliver(Step& step, std::uint32_t watcher) {
   ++events_.events.back().count;
 }
 
-// data(p) of protocol 7.4: who watches exactly this path, then recursively it or an ancestor.
+// Implements data(p) of protocol 7.4: fires the watches on exactly this path, and then the recursive watches on it and
+// its ancestors.
 void WatchTable::fire_data(Step& step) {
   const auto to = [&](std::uint32_t watcher) { deliver(step, watcher); };
   if (registry_->has_exact()) {
@@ -248,7 +250,7 @@ void WatchTable::fire_data(Step& step) {
   }
   PathHasher ancestor{step.path, registry_->secret()};
   while (ancestor.advance()) {
-    // The empty prefix before the first '/' stands for the root, which is everybody's ancestor.
+    // The empty prefix before the first '/' is the root, which is an ancestor of every path.
     const bool is_root = ancestor.prefix().empty();
     const std::uint32_t path = is_root ? registry_->find_recursive("/", PathHasher::whole("/", registry_->secret()))
                                        : registry_->find_recursive(ancestor.prefix(), ancestor.hash());
@@ -258,7 +260,7 @@ void WatchTable::fire_data(Step& step) {
   }
 }
 
-// child(p) of protocol 7.4.
+// Implements child(p) of protocol 7.4: fires the child and persistent watches on this path.
 void WatchTable::fire_child(Step& step) {
   if (!registry_->has_child()) {
     return;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The watches of one front (protocol 7): registered and dropped by its front, fired by the writer. Not replicated, not
-// tied to the session, gone with the connection.
+// The watches of one client loop (protocol 7). The loop's Front adds and removes them, and the thread that writes the
+// tree fires them. Watches are not replicated, and end with their connection rather than their session.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,10 +18,11 @@
 
 namespace quorate::tree {
 
-// A connection of the front that owns the table; the front chooses the numbers, small and dense.
+// Identifies a connection of the Front that owns the table. The Front keeps the ids small and dense.
 enum class WatcherId : std::uint32_t {};
 
-// What a request sets (protocol 7.1). One registration per (watcher, path, kind); setting it again changes nothing.
+// The kinds of watch that requests can set (protocol 7.1). Setting the same (watcher, path, kind) again changes
+// nothing.
 enum class WatchKind : std::uint8_t {
   data,                  // getData, exists, setWatches data and exist lists: one-shot, data registry.
   child,                 // getChildren(2), setWatches child list: one-shot, child registry.
@@ -29,28 +30,28 @@ enum class WatchKind : std::uint8_t {
   persistent_recursive,  // addWatch mode 1: data registry, the path and everything below it.
 };
 
-// checkWatches and removeWatches (protocol 3.11); numbers are the wire's.
+// The watch type in checkWatches and removeWatches requests, with its wire values (protocol 3.11).
 enum class WatcherType : std::int32_t { children = 1, data = 2, any = 3, persistent = 4, persistent_recursive = 5 };
 
-// How much may be registered (S-202).
+// Limits on watch registrations (S-202).
 struct WatchLimits {
-  std::size_t registrations_max = 1'000'000;  // Of a watcher.
-  std::size_t path_bytes_max = 64U << 20;     // Of a watcher; a path counts once a registration.
-  std::size_t all_bytes_max = 4UL << 30;      // Of the table: the memory that all registrations and their paths take.
+  std::size_t registrations_max = 1'000'000;  // Per watcher.
+  std::size_t path_bytes_max = 64U << 20;     // Per watcher. A path counts once for each registration.
+  std::size_t all_bytes_max = 4UL << 30;      // The memory of all registrations and paths in the table.
 };
 
-// One applied change; what fires follows from it by protocol 7.4.
+// One applied change. Protocol 7.4 defines which watches it fires.
 struct Change {
-  EventType type{};  // created, deleted or data_changed; children_changed of the parent follows by itself.
+  EventType type{};  // created, deleted or data_changed. The parent's children_changed is implied.
   std::string_view path;
-  std::string_view parent;  // Of created and deleted.
-  AclId acl{};              // The znode's ACL (of a deleted one: its last).
+  std::string_view parent;  // Set only for created and deleted.
+  AclId acl{};              // The znode's ACL, or its last ACL if it was deleted.
   AclId parent_acl{};
   Zxid zxid{};
 };
 
-// Events in the order in which they were fired, each with everyone who gets it: a front encodes a frame once for all of
-// them. Plain buffers, handed over by a swap and reused.
+// Events in firing order. Each lists all its recipients, so that its frame is encoded only once. The buffers are handed
+// over by swapping, and reused.
 struct WatchEvents {
   struct Event {
     EventType type{};
@@ -80,52 +81,53 @@ class WatchTable {
   WatchTable(WatchTable&&) noexcept;
   WatchTable& operator=(WatchTable&&) noexcept;
 
-  // A watcher exists from here, or from its first registration, to drop(). Its credentials (views are copied) filter
-  // what it gets; they only grow.
+  // Copies the watcher's credentials, which determine the events that it may see. A connection only ever gains
+  // credentials. A watcher exists from this call or its first registration until drop().
   void set_credentials(WatcherId watcher, CredentialsView credentials);
-  // Costs what its own registrations cost. Events that nobody took yet no longer name it, so the number may be reused.
-  // At most `limit` of its registrations a call; true when it is gone.
+  // Removes up to `limit` of the watcher's registrations, in time proportional to their number. Returns true when none
+  // is left. The watcher is then also removed from pending events, so its id may be reused.
   bool drop(WatcherId watcher, std::size_t limit = SIZE_MAX);
 
   void set_limits(const WatchLimits& limits) { limits_ = limits; }
-  // False: it does not fit, and nothing has changed. What stands already always fits.
+  // Returns false and changes nothing if a limit would be exceeded. Repeating an existing registration always succeeds.
   bool add(WatcherId watcher, std::string_view path, WatchKind kind);
   // Whether this watcher has a registration of the type for exactly this path. `data` and `children` mean one-shot
   // registrations; `any` means all kinds (protocol 3.11).
   [[nodiscard]] bool has(WatcherId watcher, std::string_view path, WatcherType type) const;
-  // Removes what matches; false if nothing did.
+  // Removes the matching registrations. Returns false if there were none.
   bool remove(WatcherId watcher, std::string_view path, WatcherType type);
 
-  // Called by the tree while it applies. Delivers at most one event per watcher and step, in the order of protocol 7.4;
-  // a filtered one-shot watch is consumed all the same. `skip_acl` as the replicated switch says. Within a step the
-  // watchers come in the order of their registrations: one-shot, then persistent, then recursive from the root down.
+  // The tree calls this for each change. It runs the steps of protocol 7.4 in order, and a watcher gets at most one
+  // event per step. Within a step, one-shot watches fire first, then persistent ones, then recursive ones from the root
+  // down, each in registration order. A one-shot watch is consumed even if the ACL hides its event. `skip_acl` is
+  // Switches::skip_acl.
   void fire(const Change& change, const AclTable& acls, bool skip_acl);
 
-  // Events fired since the last take, in order. The caller's buffers are reused.
+  // Moves the events fired since the last call to `into`, whose old buffers are reused.
   void take_events(WatchEvents& into);
   [[nodiscard]] bool has_events() const { return !events_.empty(); }
 
-  // Costs nothing when nothing is watched: the tree asks before it builds a Change.
+  // The tree checks this first, to avoid building a Change when nothing is watched.
   [[nodiscard]] bool empty() const { return registrations_ == 0; }
 
-  // For wchs, wchc, wchp, mntr. "Data" counts the data registry only (operations 2.8). A (watcher, path) pair counts
-  // once for each registry, however many modes it has there.
+  // Counts for wchs, wchc, wchp and mntr. The data_ functions cover only the data registry (operations 2.8). A
+  // (watcher, path) pair counts once per registry, however many kinds of watch it has there.
   [[nodiscard]] std::size_t watch_count() const;                   // Both registries.
-  [[nodiscard]] std::size_t watch_count(WatcherId watcher) const;  // Its registrations, for limits (S-202).
+  [[nodiscard]] std::size_t watch_count(WatcherId watcher) const;  // One watcher's registrations (S-202).
   [[nodiscard]] std::size_t data_watch_count() const;
   [[nodiscard]] std::size_t data_path_count() const;
   [[nodiscard]] std::size_t data_watcher_count() const;
-  // Visits each (path, watcher) of the data registry once, in slices, so that nobody holds the loop: start with cursor
-  // 0, go on with what it returns until that is 0 again. Visits a path's watchers together and stops after the path
-  // that fills `limit`. What changes between the slices may be seen or not.
+  // Visits each (path, watcher) pair of the data registry once, over several calls so as not to stall the event loop.
+  // Start with cursor 0, and pass each result to the next call until it is 0 again. A call finishes the current path
+  // after reaching `limit` pairs. Changes between calls may or may not be seen.
   std::uint32_t walk_data_watches(std::uint32_t cursor, std::size_t limit,
                                   const std::function<void(std::string_view path, WatcherId)>& visit) const;
-  // One watcher's registrations of every kind, until a visit returns false.
+  // Visits all registrations of one watcher, until `visit` returns false.
   void for_each_watch(WatcherId watcher, const std::function<bool(std::string_view path, WatchKind)>& visit) const;
   [[nodiscard]] std::size_t bytes() const;
 
  private:
-  // One step of protocol 7.4 under way: one event, who got it and who may see it.
+  // The state of delivering one event, which is one step of protocol 7.4.
   struct Step;
 
   void deliver(Step& step, std::uint32_t watcher);
