@@ -1,6 +1,6 @@
 #pragma once
 
-// The small parts of ZooKeeper's formats: those that all formats are built from, and ACL schemes and switches.
+// Encoding helpers for the ZooKeeper layer: the primitives of formats/packing.hpp, plus ACL schemes and switches.
 
 #include <array>
 #include <cstddef>
@@ -28,11 +28,11 @@ using formats::varint_bytes;
 using formats::varint_bytes_max;
 using formats::zigzag;
 
-// Schemes take one byte in our formats: a code of one table, or 0 and the text. The codes are final. The text of a
-// scheme that has a code is read as well: a code that is added later must not make older files unreadable. A code that
-// is not in the table is a newer version's: unsupported.
+// Writes an ACL scheme as its one-byte code in well_known_schemes, or as 0 followed by its name. The decoder accepts
+// the name even for a scheme that has a code, so adding a code keeps older files readable. An unknown code comes from a
+// newer version, and fails as unsupported.
 void pack_scheme(Packer& packer, std::string_view scheme);
-// The position is the code. 0 stands for "the text follows". New schemes are appended, and none is ever moved.
+// A scheme's index is its code, and 0 means that the name follows. Only append to this table.
 inline constexpr std::array<std::string_view, 8> well_known_schemes = {"",     "ip",   "digest", "super",
                                                                        "sasl", "x509", "world",  "auth"};
 [[nodiscard]] inline std::uint8_t scheme_code(std::string_view scheme) {
@@ -55,7 +55,8 @@ inline constexpr std::array<std::string_view, 8> well_known_schemes = {"",     "
   return well_known_schemes[code];
 }
 
-// Switches are bits of one varint. One that this binary does not know would change results unseen: unsupported.
+// The switches are the bits of one varint. An unknown bit fails as unsupported, because ignoring it would silently
+// change results.
 void pack_switches(Packer& packer, const tree::Switches& switches);
 [[nodiscard]] tree::Switches unpack_switches(Unpacker& unpacker);
 

@@ -4,7 +4,7 @@
 
 namespace quorate::wire {
 
-// ZooKeeper's log entries and snapshots, as the replicated log sees them.
+// The functions with which the replicated log validates the ZooKeeper layer's entries and snapshots.
 extern const formats::ContentFormat content_format;
 
 }  // namespace quorate::wire

@@ -15,10 +15,10 @@ constexpr std::string_view journal_magic = "QJNL";
 constexpr std::uint32_t journal_version = 2;  // Version 1 has no packed blocks.
 constexpr std::size_t journal_logins_max = 8;
 constexpr std::size_t journal_id_bytes_max = 256;
-// An entry's length, zxid, time, and the length of its author.
+// The fixed header of an entry: its length, zxid, time and the length of its author record.
 constexpr std::size_t journal_entry_head_bytes = 22;
 
-// In an author it takes the place of a scheme, and its id belongs to the login before it.
+// A pseudo-scheme in an author record. Its id is the fingerprint of the preceding login.
 constexpr std::string_view journal_fingerprint_key = "fingerprint";
 constexpr std::size_t journal_fingerprint_digits = 12;
 
@@ -27,12 +27,12 @@ constexpr unsigned journal_has_final_acls = 1;
 constexpr unsigned journal_is_part = 2;
 constexpr unsigned journal_is_packed = 4;
 
-// The flags of an image. Its kind is in the two lowest bits.
+// The flags of a znode image. The two lowest bits hold the znode's kind.
 constexpr unsigned journal_kind_mask = 3;
 constexpr unsigned journal_has_acl = 4;
 constexpr unsigned journal_has_counts = 8;
 
-// These write into space that was reserved for the worst case, because they run for every write of every server.
+// These run for every write, so they skip bounds checks. The caller reserves space for the worst case.
 
 char* put_journal_text(char* at, ByteView text) {
   return put_bytes(put_varint(at, text.size()), text);
@@ -51,7 +51,7 @@ char* put_journal_acl(char* at, tree::AclView acl) {
   return at;
 }
 
-// The hash in a digest id would let its reader try passwords at leisure. A keyed hash of it does not.
+// Writes a keyed hash of a digest id, because the id itself would allow offline password guessing.
 char* put_journal_fingerprint(char* at, std::string_view digest_id, std::uint64_t cluster_secret) {
   std::uint64_t hash = siphash(digest_id, cluster_secret, ~cluster_secret);
   at = put_varint(put_journal_text(at, journal_fingerprint_key), journal_fingerprint_digits);
@@ -61,8 +61,7 @@ char* put_journal_fingerprint(char* at, std::string_view digest_id, std::uint64_
   return at;
 }
 
-// The logins that the server has verified come first, so that digest logins, which anybody can add, cannot displace
-// one.
+// Writes verified logins (sasl, x509) first, so that digest logins, which any client can add, cannot crowd them out.
 char* put_journal_logins(char* at, const tree::ChangeAuthor& author) {
   std::size_t logins = 0;
   for (const auto& [scheme, id] : author.credentials) {
@@ -87,7 +86,7 @@ std::size_t journal_acl_bytes_max(tree::AclView acl) {
   return bytes;
 }
 
-// Differences wrap, so that any two values have one.
+// Subtracts with wraparound, so that no pair of values overflows.
 std::int64_t journal_difference(std::int64_t from, std::int64_t less) {
   return static_cast<std::int64_t>(static_cast<std::uint64_t>(from) - static_cast<std::uint64_t>(less));
 }
@@ -172,7 +171,7 @@ bool read_journal_author(ByteView bytes, zk::Change& change) {
   return unpacker.ok() && change.cause <= zk::ChangeCause::membership;
 }
 
-// Removes a length of four bytes, and what it measures, from the front of `rest`.
+// Removes a record and its four-byte length prefix from the front of `rest`.
 bool take_journal_record(ByteView& rest, ByteView& record) {
   if (rest.size() < sizeof(std::uint32_t)) {
     return false;

@@ -18,21 +18,22 @@
 
 namespace quorate::wire {
 
-// The entries that a block covers, with or without changes. It covers none if `first` is `last` + 1.
-// A large entry is stored in several blocks, its *parts*, each of which covers a range of its ordinals (H-301).
+// The range of entries that a block covers, including those without changes. It is empty if `first` is `last` + 1. A
+// large entry is split into several blocks, called parts. Each part holds a range of the entry's changes, which are
+// numbered by ordinal (H-301).
 struct JournalSpan {
-  std::int64_t first = 0;  // Zxids.
+  std::int64_t first = 0;  // `first` and `last` are zxids.
   std::int64_t last = 0;
-  std::int64_t time_before = 0;  // Of the entry before `first`, in milliseconds since 1970.
+  std::int64_t time_before = 0;  // The time of the entry before `first`, in milliseconds since 1970.
   std::int64_t last_time = 0;
-  std::int32_t first_ordinal = 0;  // Not 0: it continues an entry.
-  std::int32_t end_ordinal = 0;    // Not 0: another block continues the entry, with this ordinal.
+  std::int32_t first_ordinal = 0;  // Nonzero if the block continues an entry from the previous block.
+  std::int32_t end_ordinal = 0;    // If nonzero, the next block continues the entry at this ordinal.
 
   [[nodiscard]] bool is_part() const { return first_ordinal != 0 || end_ordinal != 0; }
-  // It covers the positions from start() to just before end().
+  // The block covers the positions [start(), end()).
   [[nodiscard]] zk::Position start() const { return {first, first_ordinal}; }
   [[nodiscard]] zk::Position end() const { return {end_ordinal == 0 ? last + 1 : last, end_ordinal}; }
-  // The first zxid of which no change precedes the block.
+  // Returns the first zxid that has no changes in an earlier block.
   [[nodiscard]] std::int64_t first_whole() const { return first_ordinal == 0 ? first : first + 1; }
 
   friend bool operator==(const JournalSpan&, const JournalSpan&) = default;
@@ -46,8 +47,8 @@ struct JournalHeader {
   std::uint64_t cluster_low = 0;
   JournalSpan span{};
   std::uint32_t body_bytes = 0;
-  bool has_final_acls = false;      // It holds the deletion of a znode whose ACL had been changed (H-412).
-  bool is_packed = false;           // See journal_packing.hpp. The length and the checksum are those of that form.
+  bool has_final_acls = false;      // The block holds the deletion of a znode whose ACL had been changed (H-412).
+  bool is_packed = false;           // See journal_packing.hpp. The length and checksum then refer to the packed body.
   std::uint16_t padding_bytes = 0;  // Zeros between the body and the next block.
   std::uint64_t body_checksum = 0;
 
@@ -61,7 +62,7 @@ Result<JournalHeader> decode_journal_header(ByteView bytes);
 // ---- Writing a body. Each function appends to it.
 
 void encode_journal_exclusions(std::string& body, std::span<const std::string> subtrees);
-// Of the credentials it keeps the address and at most eight logins, with fingerprints instead of password
+// Starts an entry. It records the author's address and at most eight logins, with fingerprints in place of password
 // hashes (H-205).
 void begin_journal_entry(std::string& body, std::int64_t zxid, std::int64_t time, const tree::ChangeAuthor& author);
 void encode_journal_change(std::string& body, std::int32_t ordinal, const tree::ZnodeChange& change);
@@ -77,7 +78,7 @@ struct JournalEntry {
   ByteView changes{};
 };
 
-// A change of which only so much is decoded as a search needs.
+// A partly decoded change, with only the fields that a search needs.
 struct JournalChange {
   std::int32_t ordinal = 0;
   std::string_view path{};

@@ -13,10 +13,10 @@
 namespace quorate::wire {
 namespace {
 
-// About one block in a hundred is read in vain.
+// These give the Bloom filter a false positive rate of about 1%.
 constexpr std::size_t filter_bits_a_key = 10;
 constexpr std::uint64_t filter_probes = 7;
-// Deeper ancestors are not in the filter, so that a path costs at most so many hashes.
+// Only this many ancestors of a path, from the root down, go into the filter. This bounds the hashing per path.
 constexpr std::size_t ancestors_max = 16;
 
 constexpr int compression_level = 3;  // zstd's default.
@@ -30,7 +30,7 @@ std::uint64_t key_as_ancestor(std::string_view path) {
   return checksum(path, 1);
 }
 
-// Visits the root first. Returns false if it has left some out.
+// Visits up to ancestors_max ancestors, starting at the root. Returns false if there are more.
 template <class Visit>
 bool for_each_ancestor(std::string_view path, Visit visit) {
   std::size_t end = path.size() > 1 ? 0 : std::string_view::npos;
@@ -67,7 +67,7 @@ bool may_have_changes_below(ByteView filter, std::string_view path) {
 
 std::optional<std::vector<std::uint64_t>> keys_of(ByteView entries) {
   std::vector<std::uint64_t> keys;
-  std::string_view last_parent;  // With its slash.
+  std::string_view last_parent;  // Includes the trailing slash.
   JournalEntry entry;
   JournalChange change;
   while (!entries.empty()) {

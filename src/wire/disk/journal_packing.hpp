@@ -1,7 +1,7 @@
 #pragma once
 
-// The packed form of a journal block's body (docs/internals/formats/journal.md): a small index, and then the body
-// compressed. The index has a Bloom filter of the changed paths, so a search for a quiet path reads little else.
+// A packed journal body (docs/internals/formats/journal.md) is a small index followed by the compressed body. The index
+// has a Bloom filter of the changed paths, so a search for a rarely changed path can skip most bodies.
 
 #include <cstddef>
 #include <optional>
@@ -19,11 +19,12 @@ inline constexpr std::size_t journal_packed_bytes_max = 16U << 20;
 // The only error is corrupt.
 Result<std::string> unpack_journal_body(ByteView packed);
 
-// Returns the length of the index, from the first journal_index_head_bytes of a packed body. It is not verified yet.
+// Returns the unverified length of the index, given the first journal_index_head_bytes of a packed body.
 inline constexpr std::size_t journal_index_head_bytes = 16;
 [[nodiscard]] std::size_t journal_index_bytes(ByteView head);
-// If the index verifies and shows that the block has no change of `path`, or of its subtree if `is_recursive`, this
-// returns a body that has the block's exclusions and no entries. It views `index`.
+// Lets a search skip a block. If the index is intact and rules out a change of `path` (or its subtree, if
+// `is_recursive`), this returns a substitute body with only the block's exclusions, as a view into `index`. Otherwise
+// it returns nothing.
 [[nodiscard]] std::optional<ByteView> body_without(ByteView index, std::string_view path, bool is_recursive);
 
 }  // namespace quorate::wire

@@ -1,5 +1,5 @@
-// Items of a snapshot, one after the other inside a block: a tag, then varints; what is usually zero or equal to
-// another field is left out (docs/internals/formats/snapshot.md).
+// Each snapshot item is a tag followed by its fields, mostly as varints. Fields that are usually zero or equal to
+// another field are optional (docs/internals/formats/snapshot.md).
 
 #include "wire/disk/snapshot_items.hpp"
 
@@ -18,24 +18,24 @@ namespace {
 
 enum class Tag : std::uint8_t { state = 1, acl = 2, session = 3, znode = 4, time_correction = 5 };
 
-constexpr std::uint64_t migration_tag = 2;  // Among the header's extensions.
+constexpr std::uint64_t migration_tag = 2;  // The tags of the snapshot header's extensions.
 constexpr std::uint64_t erasure_tag = 4;
 
 constexpr std::size_t acl_entry_bytes_min = 3;
 constexpr std::uint64_t u32_max = std::numeric_limits<std::uint32_t>::max();
 
-// Which of a znode's fields are there, in this order.
+// Flags for the optional fields of a znode, in encoding order.
 namespace has {
 constexpr std::uint8_t data = 1;
 constexpr std::uint8_t acl = 2;
-constexpr std::uint8_t modification = 4;  // mzxid and mtime, as distances from czxid and ctime.
-constexpr std::uint8_t pzxid = 8;         // As distance from czxid.
+constexpr std::uint8_t modification = 4;  // mzxid and mtime, as differences from czxid and ctime.
+constexpr std::uint8_t pzxid = 8;         // Stored as the difference from czxid.
 constexpr std::uint8_t counters = 16;     // version, aversion, create counter
 constexpr std::uint8_t owner = 32;
 constexpr std::uint8_t all = 63;
 }  // namespace has
 
-// Distances wrap, so that any two values have one (imported stores hold what they hold).
+// Subtracts with wraparound, because imported data may hold arbitrary values.
 std::uint64_t distance(std::int64_t from, std::int64_t to) {
   return zigzag(static_cast<std::int64_t>(static_cast<std::uint64_t>(to) - static_cast<std::uint64_t>(from)));
 }
@@ -324,7 +324,7 @@ std::string encode_snapshot_extensions(const SnapshotExtensions& extensions) {
 Result<SnapshotExtensions> decode_snapshot_extensions(const formats::SnapshotHeader& header) {
   Unpacker unpacker(header.extensions);
   SnapshotExtensions extensions;
-  // Below its feature level the tag means nothing, as in the releases that do not know it.
+  // Below the feature level that introduced a tag, the tag is treated as unknown, just as older releases treat it.
   if (const auto bytes = header.feature_level >= formats::migration_level
                              ? formats::take_extension(unpacker, migration_tag)
                              : std::nullopt) {

@@ -22,14 +22,15 @@ struct SnapshotExtensions {
   MigrationState migration = {};
   Erasure erasure = {};
 };
-// For SnapshotHeader::extensions.
+// Returns the bytes for SnapshotHeader::extensions.
 [[nodiscard]] std::string encode_snapshot_extensions(const SnapshotExtensions& extensions);
 // Errors here and below: corrupt, unsupported.
 Result<SnapshotExtensions> decode_snapshot_extensions(const formats::SnapshotHeader& header);
 
 void encode_item(std::string& out, const tree::SnapshotItem& item);
 [[nodiscard]] std::string encode_item(const tree::SnapshotItem& item);
-// The item at the start of `bytes` and its length; views into `bytes`, ACL entries into `scratch`.
+// Decodes the item at the start of `bytes` and returns its length. The item points into `bytes`, and into `scratch` for
+// ACL entries.
 Result<std::size_t> decode_item(ByteView bytes, std::vector<tree::AclEntry>& scratch, tree::SnapshotItem& into);
 
 using ItemReader = std::function<Result<void>(const tree::SnapshotItem&)>;
@@ -47,7 +48,7 @@ struct ItemSink {
 [[nodiscard]] formats::SnapshotSink sink_of(tree::Tree& tree, const Executor& executor = {});
 // A sink that makes the same checks without building a tree. `checker` must outlive it.
 [[nodiscard]] formats::SnapshotSink sink_of(tree::SnapshotChecker& checker);
-// Encodes each item for `write`.
+// Returns a function that encodes an item and passes the bytes to `write`.
 [[nodiscard]] std::function<void(const tree::SnapshotItem&)> encoding_to(formats::ItemWriter write);
 
 }  // namespace quorate::wire

@@ -18,7 +18,7 @@ namespace {
 constexpr auto last_kind = CommandKind::erase_history;
 constexpr std::uint8_t term_start_version = 1;
 
-// The second byte: which of the fields that are often zero are there, in this order.
+// Flags in a command's second byte for its optional fields, in encoding order. A field is omitted if it is zero.
 namespace has {
 constexpr std::uint8_t session = 1;
 constexpr std::uint8_t generation = 2;
@@ -28,10 +28,10 @@ constexpr std::uint8_t credentials = 16;
 constexpr std::uint8_t all = 31;
 }  // namespace has
 
-// The header, and session, generation, xid and opcode at their longest.
+// The maximum size of the header, session, generation, xid and opcode.
 constexpr std::size_t fixed_part_max = formats::command_header_bytes_max + 1 + 8 + 5 + 5 + 5;
 
-// A session id is a server and the low bits of a zxid (design chapter 5), each short by itself.
+// A session id is a server byte plus the low bits of a zxid (design chapter 5). Encoding them separately is shorter.
 constexpr unsigned session_counter_bits = 56;
 constexpr std::uint64_t session_counter_mask = (std::uint64_t{1} << session_counter_bits) - 1;
 
@@ -85,7 +85,7 @@ tree::Identity read_identity(Unpacker& unpacker) {
   return {.scheme = scheme, .id = unpacker.read_sized()};
 }
 
-// It takes and returns a copy, so that the caller's unpacker needs no address.
+// The unpacker is passed and returned by value, so that the caller can keep its own in registers.
 [[gnu::noinline]] Unpacker read_identities(Unpacker unpacker, std::size_t count, std::vector<tree::Identity>& scratch) {
   scratch.clear();
   for (std::size_t i = 0; i < count && unpacker.ok(); ++i) {
@@ -94,14 +94,14 @@ tree::Identity read_identity(Unpacker& unpacker) {
   return unpacker;
 }
 
-// Returns how many there are. They are kept only if there is a `scratch`.
+// Returns the number of credentials. They are stored in `scratch`, or skipped if it is null.
 std::size_t read_credentials(Unpacker& unpacker, std::vector<tree::Identity>* scratch) {
   const std::size_t count = unpacker.read_count(identity_bytes_min);
   if (scratch == nullptr) {
     for (std::size_t i = 0; i < count; ++i) {
       read_identity(unpacker);
     }
-  } else if (count == 1 && scratch->size() == 1) {  // Most clients have only their address.
+  } else if (count == 1 && scratch->size() == 1) {  // Most clients' only credential is their address.
     scratch->front() = read_identity(unpacker);
   } else {
     unpacker = read_identities(unpacker, count, *scratch);
@@ -117,12 +117,12 @@ std::size_t read_credentials(Unpacker& unpacker, std::vector<tree::Identity>* sc
   return newer_than_known("log entry", std::string(what) + " " + std::to_string(value));
 }
 
-// It takes a copy, so that the caller's unpacker needs no address.
+// The unpacker is passed by value, so that the caller can keep its own in registers.
 [[gnu::noinline]] std::unexpected<Error> bad_field(Unpacker unpacker) {
   return undecodable(unpacker, "log entry", "a command's field");
 }
 
-// An optional field that is there and zero would be a second form of the same command.
+// Rejects an optional field that is present but zero, so that each command has exactly one encoding.
 void refuse_zero(Unpacker& unpacker, bool is_zero) {
   if (is_zero) {
     unpacker.fail();
@@ -222,7 +222,8 @@ Result<void> without_value(const Result<T>& decoded) {
   return {};
 }
 
-// For all commands but a client's request with a known opcode. Another opcode is one that a newer version carries out.
+// Validates a command's request. A client request gets here only if its opcode is unknown, which means that a newer
+// version wrote it.
 [[gnu::noinline]] Result<void> check_request(CommandKind kind, Opcode opcode, ByteView request) {
   switch (kind) {
     case CommandKind::create_session:
@@ -249,7 +250,8 @@ Result<void> without_value(const Result<T>& decoded) {
   fail("decoding refuses other kinds");
 }
 
-// The only raises of the feature level that are not a leader's decision precede a client's request that needs them.
+// A follower may forward a feature level raise only for the levels that a client request can need. All other raises are
+// the leader's decision.
 bool may_be_forwarded(CommandKind kind, std::uint32_t level) {
   if (kind == CommandKind::raise_level) {
     return level == formats::local_addresses_level || level == formats::counters_level ||
@@ -263,7 +265,7 @@ bool may_be_forwarded(CommandKind kind, std::uint32_t level) {
 }  // namespace
 
 [[gnu::flatten]] void encode_command(std::string& out, const Command& command) {
-  ensure(command.kind <= last_kind, "a command has a kind of the table");
+  ensure(command.kind <= last_kind, "a command has a known kind");
   append_at_most(out, fixed_part_max + credentials_bytes_max(command.credentials) + command.request.size(),
                  [&command](char* at) { return put_command(at, command); });
 }
@@ -273,7 +275,7 @@ bool may_be_forwarded(CommandKind kind, std::uint32_t level) {
   return read_command(bytes, &scratch, command);
 }
 
-// A client's request is not looked into: what does not decode there is answered with an error when it is applied.
+// The body of a client request is not validated here. If it is malformed, applying it yields an error reply.
 [[gnu::flatten]] Result<void> check_command(ByteView bytes, formats::EntryFacts& facts) {
   Command command;
   if (Result<void> decoded = read_command(bytes, nullptr, command); !decoded) [[unlikely]] {

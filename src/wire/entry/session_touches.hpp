@@ -1,7 +1,7 @@
 #pragma once
 
-// The sessions whose clients a follower has heard since its last report. They travel to the leader as the bytes
-// of a formats::ApplicationMessage; docs/internals/formats/peer.md describes them.
+// The sessions that were active on a follower since its last report. The follower sends them to the leader in a
+// formats::ApplicationMessage. docs/internals/formats/peer.md specifies the format.
 
 #include <span>
 #include <vector>

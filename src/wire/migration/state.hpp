@@ -13,43 +13,45 @@
 
 namespace quorate::wire {
 
-inline constexpr std::size_t migration_text_bytes_max = 64U << 10;  // Of each text below.
+inline constexpr std::size_t migration_text_bytes_max = 64U << 10;  // The limit for each string in MigrationState.
 
 enum class MigrationPhase : std::uint8_t {
   none,       // The cluster has never followed ZooKeeper.
-  copying,    // The tree is not a state that ZooKeeper has committed.
-  following,  // The tree is ZooKeeper's at `zxid`.
-  switching,  // The same, and the attempt `attempt` is open.
+  copying,    // The tree does not match a committed state of ZooKeeper yet.
+  following,  // The tree equals ZooKeeper's tree at MigrationState::zxid.
+  switching,  // Like `following`, and a switch attempt is in progress.
   done,       // Quorate has taken over.
 };
 
 struct MigrationState {
   // ZooKeeper's tree digest (M-205).
   struct Digest {
-    std::array<std::uint64_t, 3> sums{};  // By Charset.
-    std::uint8_t charsets = 7;            // A bit for each whose sum equalled ZooKeeper's last. 0 is final.
-    std::int64_t compared = 0;            // The last transaction that had a digest, or the first that differed.
+    std::array<std::uint64_t, 3> sums{};  // The digest under each Charset.
+    // One bit for each Charset whose sum matched ZooKeeper's last digest. Once 0, it stays 0.
+    std::uint8_t charsets = 7;
+    std::int64_t compared = 0;  // The last transaction that had a digest, or the first that differed.
 
     [[nodiscard]] bool differs() const { return charsets == 0; }
     friend bool operator==(const Digest&, const Digest&) = default;
   };
-  // The last comparison with a second snapshot (M-206).
+  // The result of last comparing the copy with another snapshot from ZooKeeper (M-206).
   struct Verification {
     std::int64_t zxid = 0;
-    std::int64_t time_ms = 0;  // 0: there has been none.
+    std::int64_t time_ms = 0;  // 0 if no comparison has run.
     std::string difference = {};
 
     friend bool operator==(const Verification&, const Verification&) = default;
   };
-  // The extremes that ZooKeeper has held since the copy was made, to be compared with this cluster's settings.
+  // The extreme values seen in ZooKeeper's data since the copy was made. They are checked against this cluster's
+  // limits.
   struct Survey {
-    std::uint64_t largest_bytes = 0;  // Of a znode's path and data together.
-    std::string largest_path = {};    // Shortened.
+    std::uint64_t largest_bytes = 0;  // The largest size of a znode's path plus data.
+    std::string largest_path = {};    // That znode's path, possibly shortened.
     std::uint64_t longest_path_bytes = 0;
     std::uint64_t most_acl_entries = 0;
-    std::uint64_t longest_quota_bytes = 0;  // Of the data of a quota's limits.
+    std::uint64_t longest_quota_bytes = 0;  // The longest data of a quota limits znode.
     bool has_ttl = false;
-    std::vector<std::string> schemes = {};  // Of ACL entries, ascending; at most 16.
+    std::vector<std::string> schemes = {};  // Up to 16 of the ACL schemes in use, sorted.
     std::int32_t shortest_timeout_ms = 0;
     std::int32_t longest_timeout_ms = 0;
 
@@ -57,8 +59,9 @@ struct MigrationState {
   };
 
   MigrationPhase phase = MigrationPhase::none;
-  std::int64_t zxid = 0;  // ZooKeeper's last one that the copy has.
-  // A transaction by which a sealer recognizes the ensemble's log (M-301).
+  std::int64_t zxid = 0;  // The last ZooKeeper zxid applied to the copy.
+  // A known transaction. A sealer, which stops a ZooKeeper server for the switch, looks for it to confirm that it
+  // reads the right ensemble's log (M-301).
   std::int64_t anchor_zxid = 0;
   std::int64_t anchor_time = 0;
   std::string ensemble = {};  // The text of ZooKeeper's configuration.
@@ -66,14 +69,14 @@ struct MigrationState {
   Digest digest = {};
   Verification verification = {};
   Survey survey = {};
-  std::uint64_t attempt = 0;    // The newest one; they are numbered from 1.
-  bool ignores_digest = false;  // In that attempt.
-  bool has_tail = false;        // It has added transactions that ZooKeeper may never commit.
+  std::uint64_t attempt = 0;    // The number of the latest switch attempt, counted from 1.
+  bool ignores_digest = false;  // That attempt tolerates a digest mismatch.
+  bool has_tail = false;        // That attempt has applied transactions that ZooKeeper may never commit.
   std::string abort_reason = {};
   std::int64_t switched_ms = 0;     // The log's time of the take-over.
-  std::int64_t timers_from_ms = 0;  // No session's timeout runs before (M-308).
+  std::int64_t timers_from_ms = 0;  // Session timeouts do not start to run before this time (M-308).
 
-  // While this holds, the tree belongs to ZooKeeper and the cluster takes no write of its own.
+  // Returns whether the tree mirrors ZooKeeper, in which case the cluster accepts no writes of its own.
   [[nodiscard]] bool is_mirroring() const { return phase != MigrationPhase::none && phase != MigrationPhase::done; }
   friend bool operator==(const MigrationState&, const MigrationState&) = default;
 };

@@ -16,7 +16,7 @@
 
 namespace quorate::wire {
 
-// The request of CommandKind::migration. Each kind names the fields that it uses.
+// The request of CommandKind::migration. The comment on each kind says which fields it uses.
 struct MigrationStep {
   enum class Kind : std::uint8_t {
     reset = 1,         // Empties the tree for a copy at `zxid`. `number` is the new tree's hash secret.
@@ -24,8 +24,8 @@ struct MigrationStep {
     copied = 3,        // The copy is complete.
     transactions = 4,  // `payload`: transactions that ZooKeeper has committed.
     ensemble = 5,      // `payload`: the text of ZooKeeper's configuration.
-    verified = 6,      // The comparison at `zxid` found the difference in `payload`, or none.
-    attempt = 7,       // Opens the attempt `attempt`. `number` is 1 if a wrong digest is accepted.
+    verified = 6,      // A comparison at `zxid` has finished. `payload` describes any difference.
+    attempt = 7,       // Starts switch attempt number `attempt`. `number` is 1 to tolerate a wrong digest.
     tail = 8,          // `payload`: transactions from the logs of the voters that `attempt` has stopped.
     abort = 9,         // Closes `attempt` for the reason in `payload`.
     take_over = 10,    // Ends `attempt`. New zxids lie above `zxid`, and session timers start `number` ms later.
@@ -33,7 +33,7 @@ struct MigrationStep {
   };
 
   Kind kind{};
-  Term term{};  // Of the leader that decided it. It is void in any other.
+  Term term{};  // The term of the leader that decided the step. The step is ignored in any other term.
   std::uint64_t attempt = 0;
   std::int64_t zxid = 0;
   std::uint64_t number = 0;
@@ -41,18 +41,18 @@ struct MigrationStep {
 };
 
 void encode_migration_step(std::string& out, const MigrationStep& step);
-// The payload is not looked into. Errors: unsupported, corrupt.
+// Does not validate the payload. Errors: unsupported, corrupt.
 Result<MigrationStep> decode_migration_step(ByteView bytes);
 
 // The payload of `items` is a sequence of these.
 struct MigrationItem {
-  std::int64_t session = 0;  // 0: it is a znode.
+  std::int64_t session = 0;  // The session id, or 0 if the item is a znode.
   std::int32_t timeout_ms = 0;
   std::string_view path = {};
   tree::StoredZnode znode = {};
 };
 void write_migration_item(Writer& writer, const MigrationItem& item);
-// The result views the reader's bytes and `acl`. The reader fails if it does not decode.
+// The result points into the reader's bytes and into `acl`. Malformed input fails the reader.
 [[nodiscard]] MigrationItem read_migration_item(Reader& reader, std::vector<tree::AclEntry>& acl);
 
 }  // namespace quorate::wire

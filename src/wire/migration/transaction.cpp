@@ -24,7 +24,8 @@ TransactionChange read_create_txn(TransactionType type, std::int64_t session, Re
                            .acl = read_acl_list(reader)};
   if (type == TransactionType::create || type == TransactionType::create2) {
     change.owner = reader.read_bool() ? session : 0;
-    change.number = reader.remaining() == 0 ? -1 : reader.read_int();  // Releases before 3.4 did not write it.
+    // ZooKeeper before 3.4 did not write the parent's cversion.
+    change.number = reader.remaining() == 0 ? -1 : reader.read_int();
     return change;
   }
   change.number = reader.read_int();
@@ -33,7 +34,7 @@ TransactionChange read_create_txn(TransactionType type, std::int64_t session, Re
   return change;
 }
 
-// Any type but multi and closeSession; an unknown one fails the reader.
+// Reads a transaction of any type except multi and closeSession. An unknown type fails the reader.
 TransactionChange read_single_txn(TransactionType type, std::int64_t session, Reader& reader) {
   using enum TransactionType;
   switch (type) {
@@ -79,7 +80,8 @@ std::vector<TransactionChange> read_multi_txn(std::int64_t session, Reader& read
   return changes;
 }
 
-// The list of paths is optional, and so is the digest after it: only their lengths tell them apart.
+// The list of ephemeral paths and the digest after it are both optional. The list counts as present if parsing it
+// leaves either nothing or exactly one digest.
 std::vector<TransactionChange> read_close_session_txn(Reader& reader) {
   std::vector<TransactionChange> changes;
   Reader attempt = reader;

@@ -22,7 +22,7 @@ namespace quorate::wire {
 [[nodiscard]] constexpr std::int64_t start_of_epoch(std::uint32_t epoch) {
   return static_cast<std::int64_t>(std::uint64_t{epoch} << 32U);
 }
-// Above it, no zxids would be left for Quorate.
+// A higher ZooKeeper epoch would leave no zxids for Quorate to continue with.
 inline constexpr std::uint32_t last_usable_epoch = INT32_MAX - 2;
 // Whether `zxid` may directly follow `previous` (M-105).
 [[nodiscard]] constexpr bool is_next_zxid(std::int64_t previous, std::int64_t zxid) {
@@ -62,10 +62,11 @@ struct TransactionHeader {
   Stamp stamp;
   TransactionType type{};
 };
-// nullopt if `transaction` is too short. The body follows the header.
+// Returns nothing if `transaction` is too short. The body follows the header.
 [[nodiscard]] std::optional<TransactionHeader> decode_transaction_header(ByteView transaction);
 
-// A whole transaction, or one element of a multi. All creates have the type `create`, and so on.
+// A whole transaction, or one element of a multi. Variants are reduced to their base type: create2 becomes `create`,
+// for example.
 struct TransactionChange {
   TransactionType type{};
   std::string_view path = {};
@@ -76,13 +77,13 @@ struct TransactionChange {
 };
 
 struct TransactionBody {
-  std::vector<TransactionChange> changes;  // None for a multi that failed.
-  std::optional<std::uint64_t> digest;     // Of ZooKeeper's tree afterwards.
+  std::vector<TransactionChange> changes;  // Empty for a multi that failed.
+  std::optional<std::uint64_t> digest;     // ZooKeeper's tree digest after the transaction.
 };
-// The result views `body`. nullopt: it does not decode.
+// The result points into `body`. Returns nothing if the body is malformed.
 [[nodiscard]] std::optional<TransactionBody> decode_transaction_body(const TransactionHeader& header, ByteView body);
 
-// A vector<ACL>. A list that is too large for Quorate fails the reader.
+// Reads a Jute vector<ACL>. A list that is too large for Quorate fails the reader.
 void read_stored_acl(Reader& reader, std::vector<tree::AclEntry>& into);
 void write_stored_acl(Writer& writer, tree::AclView acl);
 [[nodiscard]] tree::StoredStat read_stored_stat(Reader& reader);

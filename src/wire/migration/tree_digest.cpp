@@ -15,7 +15,7 @@ uLong extend_crc(uLong crc, ByteView bytes) {
   return bytes.empty() ? crc : ::crc32_z(crc, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
 }
 
-// The UTF-8 `path` in `charset`. The result may view `storage`.
+// Converts `path` from UTF-8 to `charset`. The result may point into `storage`.
 std::string_view encode_path(std::string_view path, Charset charset, std::string& storage) {
   if (charset == Charset::utf8) {
     return path;

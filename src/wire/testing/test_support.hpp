@@ -1,6 +1,6 @@
 #pragma once
 
-// For this room's tests: requests as one line of text, in the names of the protocol.
+// Test helpers that print a request as one line of text, with the protocol's field names.
 
 #include <cstddef>
 #include <cstdint>

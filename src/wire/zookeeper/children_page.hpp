@@ -18,14 +18,16 @@
 namespace quorate::wire {
 
 inline constexpr std::size_t page_names_max = 4096;
-inline constexpr std::size_t page_bytes_max = 256U << 10;  // Of the names with their lengths.
-// Limits on the anchors of one request. Each counts with its whole path, and a single one may be longer.
+// The total size of a page's names, with their length prefixes.
+inline constexpr std::size_t page_bytes_max = 256U << 10;
+// Limits on ChildrenPageRequest::anchors. Each anchor counts with the length of its full path. A request with a single
+// anchor may exceed the byte limit.
 inline constexpr std::size_t page_anchors_max = 1024;
 inline constexpr std::size_t page_anchor_bytes_max = 256U << 10;
 
-// The server hands it out with the first page, and the client repeats it.
+// Identifies a listing. The server returns it with the first page, and the client repeats it in later requests.
 struct ListingStart {
-  std::int64_t order = 0;  // Stands for the order of the children on one connection. 0: the listing has not begun.
+  std::int64_t order = 0;  // Identifies the child order on one connection. 0 starts a new listing.
   Zxid zxid{};             // Children that are created later are not listed.
 
   bool operator==(const ListingStart&) const = default;
@@ -33,17 +35,17 @@ struct ListingStart {
 
 struct ChildrenPageRequest {
   std::string_view path{};
-  std::int32_t bytes = 0;  // The most that the client wants. A page has at least one name, however long.
+  std::int32_t bytes = 0;  // The maximum page size. A page has at least one name, however long.
   ListingStart start{};
-  // The latest names of the listing, the last one first. The page follows the first of them that still exists. Without
-  // any, it begins with the first child.
+  // The names that the client received last, newest first. The page starts after the first of them that still exists.
+  // If the list is empty, the page starts with the first child.
   std::vector<std::string_view> anchors{};
   bool watch = false;  // The body's last byte, as in the other reads.
 };
 
 struct ChildrenPageReply {
-  ListingStart start{};           // If it is not the request's, the listing has begun again with this page.
-  std::int32_t anchors_gone = 0;  // How many anchors were passed over. If that is all of them, there are no names.
+  ListingStart start{};           // If this differs from the request's, the listing has restarted with this page.
+  std::int32_t anchors_gone = 0;  // The number of deleted anchors that were skipped. If all were, `names` is empty.
   bool is_last = false;
   tree::Stat stat{};
   std::vector<std::string_view> names{};
@@ -69,7 +71,7 @@ inline void write_page_names(Writer& writer, const std::vector<std::string_view>
   return names;
 }
 
-// nullopt if it is cut short, or has more than page_anchors_max anchors.
+// Returns nothing if the body is truncated or has more than page_anchors_max anchors.
 [[nodiscard]] std::optional<ChildrenPageRequest> decode_page_request(ByteView body);
 
 // Appends a whole frame.

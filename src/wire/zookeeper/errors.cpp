@@ -9,7 +9,7 @@ namespace {
 
 using tree::Status;
 
-// Every number that a client library knows, those that only clients make included: a printer meets them too.
+// This includes the codes that only client libraries generate, because tools have to print those too.
 constexpr auto errors = std::to_array<ErrorInfo>({
     {Status::ok, "Ok", "done", true},
     {Status::system_error, "SystemError",

@@ -1,6 +1,6 @@
 #pragma once
 
-// The one table of error codes (protocol 13).
+// The table of error codes (protocol 13).
 
 #include <cstdint>
 #include <span>
@@ -14,7 +14,7 @@ namespace quorate::wire {
 struct ErrorInfo {
   tree::Status status{};
   std::string_view name;     // "NoNode"
-  std::string_view meaning;  // For people.
+  std::string_view meaning;  // A human-readable description.
   bool sent_to_clients = false;
 };
 

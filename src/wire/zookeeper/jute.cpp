@@ -41,7 +41,7 @@ void Writer::write_string(std::string_view text) {
 }
 
 void Writer::patch_int(std::size_t at, std::int32_t value) {
-  ensure(at + sizeof value <= out_.size(), "only what was written is overwritten");
+  ensure(at + sizeof value <= out_.size(), "the patched int lies within the output");
   put_big(out_.data() + at, value);
 }
 
@@ -52,7 +52,7 @@ std::size_t Writer::begin_frame() {
 }
 
 void Writer::end_frame(std::size_t frame) {
-  ensure(frame + sizeof(std::int32_t) <= out_.size(), "a frame ends behind its length");
+  ensure(frame + sizeof(std::int32_t) <= out_.size(), "a frame includes its length field");
   patch_int(frame, wire_length(out_.size() - frame - sizeof(std::int32_t)));
 }
 

@@ -13,9 +13,9 @@
 
 namespace quorate::wire {
 
-// Sticky: after the first short or oversized field it yields zeros and null views; ok() says whether all was well.
-// Views point into the bytes given. Nothing is allocated by it (S-103). The bodies stand here because every request
-// of every client passes through them.
+// Reads Jute fields without allocating (S-103). The returned views point into the input. Failure is sticky: after a
+// truncated or oversized field, ok() is false and all reads return zero or a null view. The functions are inline
+// because every request passes through them.
 class Reader {
  public:
   explicit Reader(ByteView bytes) : begin_(bytes.data()), at_(begin_), end_(begin_ + bytes.size()) {}
@@ -24,17 +24,17 @@ class Reader {
   std::int64_t read_long() { return read_number<std::int64_t>(); }
   bool read_bool() { return read_number<std::int8_t>() != 0; }
   std::uint8_t read_byte() { return static_cast<std::uint8_t>(read_number<std::int8_t>()); }
-  ByteView read_buffer();                                   // Null view for -1.
-  std::string_view read_string() { return read_buffer(); }  // UTF-8 is judged where it matters (protocol 5).
-  // Element count of a vector; null_vector for -1, 0 for other negatives. A count whose elements, of at least
-  // `element_bytes_min` each, cannot fit into what is left is a failure (S-102).
+  ByteView read_buffer();                                   // Returns a null view for the length -1.
+  std::string_view read_string() { return read_buffer(); }  // Does not validate UTF-8 (see protocol 5).
+  // read_count() reads a vector's element count. It returns null_vector for -1, and 0 for other negative counts. It
+  // fails if that many elements of `element_bytes_min` bytes exceed the remaining input (S-102).
   static constexpr std::int32_t null_vector = -1;
   std::int32_t read_count(std::size_t element_bytes_min);
 
   [[nodiscard]] bool ok() const { return ok_; }
   void fail() {
     ok_ = false;
-    end_ = at_;  // So the reads need only check what remains.
+    end_ = at_;  // With no input left, later reads fail without having to test ok_.
   }
   [[nodiscard]] std::size_t remaining() const { return static_cast<std::size_t>(end_ - at_); }  // 0 after a failure.
   [[nodiscard]] std::size_t position() const { return static_cast<std::size_t>(at_ - begin_); }
@@ -82,7 +82,7 @@ inline std::int32_t Reader::read_count(std::size_t element_bytes_min) {
   return count;
 }
 
-// Appends to a string that the caller reuses.
+// Appends Jute fields to a string, which the caller may reuse.
 class Writer {
  public:
   explicit Writer(std::string& out) : out_(out) {}
@@ -91,14 +91,14 @@ class Writer {
   void write_long(std::int64_t value);
   void write_bool(bool value);
   void write_buffer(ByteView bytes);         // A null view becomes -1.
-  void write_string(std::string_view text);  // Never null: a null view becomes "" (protocol 1.2, Q:).
-  // Reserves a frame's length and fills it in when the payload is complete.
+  void write_string(std::string_view text);  // A null view is written as "" (protocol 1.2).
+  // begin_frame() reserves the length field, and end_frame() fills it in once the payload is written.
   [[nodiscard]] std::size_t begin_frame();
   void end_frame(std::size_t frame);
 
-  // Overwrites an int that was written before: a count that is known only at the end.
+  // Overwrites an earlier int, such as a count that is known only at the end.
   void patch_int(std::size_t at, std::int32_t value);
-  // Room for the caller's own bytes, written by `fill(char*)`.
+  // Appends `bytes` bytes, which `fill(char*)` writes.
   template <class Fill>
   void write_filled(std::size_t bytes, Fill fill) {
     append_filled(out_, bytes, fill);

@@ -9,7 +9,7 @@ namespace quorate::wire {
 
 namespace {
 
-// Ordered by number. `check` lives inside multi only, createSession and error are the servers' own (protocol 3.21).
+// Ordered by number. `check` is valid only inside a multi. createSession and error are internal (protocol 3.21).
 constexpr auto opcodes = std::to_array<OpcodeInfo>({
     {Opcode::create_session, "createSession", "SESS", OpClass::internal, false},
     {Opcode::close_session, "closeSession", "CLOS", OpClass::write, true},
@@ -69,7 +69,7 @@ constexpr auto quorate_opcodes = std::to_array<OpcodeInfo>({
 constexpr std::int32_t lowest = -11;
 constexpr std::int32_t highest = 107;
 
-// Position in the table by number, one more; 0: unknown. Asked once a request, so it is a load and not a search.
+// Maps an opcode to its index in `opcodes` plus 1, or to 0 if it is unknown. This saves a search on every request.
 constexpr auto positions = [] {
   std::array<std::uint8_t, static_cast<std::size_t>(highest - lowest + 1)> result{};
   for (std::size_t position = 0; position < opcodes.size(); ++position) {

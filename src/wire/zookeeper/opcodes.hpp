@@ -1,6 +1,6 @@
 #pragma once
 
-// The one table of operations (protocol 3.0).
+// The table of operations (protocol 3.0).
 
 #include <cstdint>
 #include <span>
@@ -38,7 +38,7 @@ enum class Opcode : std::int32_t {
   set_watches2 = 105,
   add_watch = 106,
   who_am_i = 107,
-  // ClickHouse Keeper's (KE-301 to KE-308).
+  // ClickHouse Keeper's extensions (KE-301 to KE-308).
   filtered_list = 500,
   check_not_exists = 501,
   create_if_not_exists = 502,
@@ -47,7 +47,7 @@ enum class Opcode : std::int32_t {
   try_remove = 505,
   list_with_data = 506,
   list_recursive = 507,
-  // Quorate's own (H-401, H-506, S-225, U-202, U-205).
+  // Quorate's extensions (H-401, H-506, S-225, U-202, U-205).
   get_changes = 7001,
   raise_counter = 7002,
   get_children_page = 7003,
@@ -65,15 +65,15 @@ enum class OpClass : std::uint8_t {
   local,       // Touches this server's watches only.
   session,     // ping
   connection,  // auth, sasl
-  internal,    // The servers' own; the one that clients may name, deleteContainer, is always refused (3.17).
+  internal,    // Used only by servers. A client's deleteContainer is recognised, but always refused (3.17).
 };
 
 struct OpcodeInfo {
   Opcode opcode{};
-  std::string_view name;        // As the protocol calls it: "getData".
-  std::string_view short_name;  // As `cons` prints it: "GETD" (operations 2.6).
+  std::string_view name;        // The protocol's name, such as "getData".
+  std::string_view short_name;  // The name that `cons` prints, such as "GETD" (operations 2.6).
   OpClass op_class{};
-  bool from_client = false;  // Accepted as a request of its own (protocol 2.5 step 7).
+  bool from_client = false;  // A client may send it as a standalone request (protocol 2.5 step 7).
 };
 
 [[nodiscard]] std::span<const OpcodeInfo> opcode_table();
@@ -82,18 +82,19 @@ struct OpcodeInfo {
 // Null for a number that is in neither table.
 [[nodiscard]] const OpcodeInfo* find_opcode(std::int32_t number);
 
-// getChildren of this path returns the names in quorate_opcode_table(). No znode can have the path, so ZooKeeper and
-// earlier releases answer NoNode, where an unknown opcode would cost the client its connection (H-407).
+// Clients discover Quorate's extensions by calling getChildren on this path, which returns the names in
+// quorate_opcode_table(). No znode can have this path, so ZooKeeper and earlier releases answer NoNode. Probing with an
+// unknown opcode would instead get the client disconnected (H-407).
 inline constexpr std::string_view extensions_path = "/zookeeper/./quorate";
-// Further names in that list, each followed by a decimal number (U-201).
+// The children of extensions_path also include these names, each followed by a decimal number (U-201).
 inline constexpr std::string_view feature_level_fact = "featureLevel=";
 inline constexpr std::string_view request_bytes_fact = "maxRequestBytes=";
 
-// Which operations are understood: ZooKeeper's alone, or ClickHouse Keeper's as well (spec/keeper-extensions.md).
-// `guarded` is ZooKeeper's, with Keeper's checkStat in a multi (U-203). Only decode_request() takes it.
+// The set of accepted operations. `keeper` adds those of ClickHouse Keeper (spec/keeper-extensions.md). `guarded` adds
+// only Keeper's checkStat inside a multi (U-203), and may be passed only to decode_request().
 enum class Dialect : std::uint8_t { zookeeper, guarded, keeper };
 
-// The requests that only Keeper's dialect accepts. One of them is ZooKeeper's check, outside a multi.
+// The requests that only Keeper's dialect accepts. They include a standalone `check`.
 [[nodiscard]] std::span<const OpcodeInfo> keeper_opcode_table();
 // Null for a number that the dialect does not have.
 [[nodiscard]] const OpcodeInfo* find_opcode(std::int32_t number, Dialect dialect);

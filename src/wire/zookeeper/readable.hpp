@@ -1,6 +1,6 @@
 #pragma once
 
-// Requests as ZooKeeper would have understood them, where its texts cannot hold what a client sent (protocol 1.2).
+// Replaces invalid UTF-8 in requests, as ZooKeeper does when it decodes them into Java strings (protocol 1.2).
 
 #include <string>
 
@@ -9,8 +9,9 @@
 
 namespace quorate::wire {
 
-// `body`, which was decoded with `scratch` last, with U+FFFD for whatever in its ACLs is no UTF-8: itself if that is
-// nothing, else `storage`. Clients that read such an ACL would fail to decode it.
+// Returns `body` with invalid UTF-8 in its ACLs replaced by U+FFFD, because clients could not decode such an ACL. The
+// result is `body` itself if nothing changes, and otherwise points into `storage`. `body` must be the request last
+// decoded with `scratch`.
 [[nodiscard]] ByteView with_readable_acls(ByteView body, const DecodeScratch& scratch, std::string& storage);
 
 }  // namespace quorate::wire

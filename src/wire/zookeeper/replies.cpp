@@ -24,7 +24,7 @@ char* put_header(char* at, const ReplyHeader& header) {
   return put_big(at, std::to_underlying(header.status));
 }
 
-// Length and header of a frame whose payload behind the header has `body_bytes`.
+// Writes the length and header of a frame whose body has `body_bytes` bytes.
 char* put_frame_start(char* at, const ReplyHeader& header, std::size_t body_bytes) {
   return put_header(put_big(at, static_cast<std::int32_t>(header_bytes + body_bytes)), header);
 }
@@ -43,7 +43,7 @@ char* put_stat(char* at, const tree::Stat& stat) {
   return put_big(at, raw(stat.pzxid));
 }
 
-// The start of a frame whose length is filled in at its end.
+// Starts a reply frame. Writer::end_frame() fills in its length later.
 std::size_t begin_reply(Writer& writer, const ReplyHeader& header) {
   const std::size_t frame = writer.begin_frame();
   writer.write_filled(header_bytes, [&](char* at) { put_header(at, header); });
@@ -54,7 +54,7 @@ bool is_error(const ReplyHeader& header) {
   return header.status != Status::ok;
 }
 
-// A reply whose body `write_body(Writer&)` writes. After an error there is only the header.
+// Encodes a reply with the body that `write_body(Writer&)` writes. An error reply has no body.
 template <class WriteBody>
 void encode_reply(std::string& out, const ReplyHeader& header, WriteBody write_body) {
   Writer writer(out);
@@ -65,7 +65,8 @@ void encode_reply(std::string& out, const ReplyHeader& header, WriteBody write_b
   writer.end_frame(frame);
 }
 
-// In place of what was written since `frame`, whose memory is given back, if it is more than what has to move for that.
+// Replaces the reply that starts at `frame` with marshalling_error. The buffer is shrunk if that frees more bytes than
+// it copies.
 void replace_by_error(std::string& out, std::size_t frame, ReplyHeader header) {
   const bool frees_more_than_it_moves = out.capacity() - frame > frame;
   out.resize(frame);
@@ -87,7 +88,7 @@ void encode_path_reply(std::string& out, const ReplyHeader& header, std::string_
   });
 }
 
-// (type, done, err) before each result and at the end (protocol 3.14).
+// Writes the header that precedes each result of a multi, and that also terminates the list (protocol 3.14).
 void write_multi_header(Writer& writer, std::int32_t type, bool done, std::int32_t error) {
   writer.write_filled(2 * sizeof(std::int32_t) + 1, [=](char* at) {
     put_big(put_big(put_big(at, type), static_cast<std::int8_t>(done ? 1 : 0)), error);
@@ -129,7 +130,7 @@ void write_multi_result(Writer& writer, Opcode opcode, const tree::OperationResu
   }
 }
 
-// getACL for those who may not administer: `bob:x` (protocol 3.6).
+// Returns the user name of a digest id. Without ADMIN permission, getACL shows only `user:x` (protocol 3.6).
 std::string_view user_of(std::string_view digest_id) {
   return digest_id.substr(0, digest_id.find(':'));
 }
@@ -209,7 +210,7 @@ void encode_multi_reply(std::string& out, const ReplyHeader& header, std::span<c
     return;
   }
   ensure(opcodes.size() == results.size(),
-         "a multi has one result an operation: the C client asserts it (protocol 15)");
+         "a multi has one result per operation: the C client asserts it (protocol 15)");
   const bool failed = std::ranges::any_of(results, [](const auto& result) { return result.status != Status::ok; });
   Writer writer(out);
   const std::size_t frame = begin_reply(writer, header);
@@ -299,8 +300,8 @@ void encode_who_am_i_reply(std::string& out, const ReplyHeader& header, tree::Cr
   });
 }
 
-// Unlike other replies it has a body after an error too: without one the Java client reconnects for ever
-// (protocol 6.7).
+// Unlike other replies, this has a body even after an error. Without one, the Java client reconnects forever (protocol
+// 6.7).
 void encode_sasl_reply(std::string& out, const ReplyHeader& header, ByteView token) {
   Writer writer(out);
   const std::size_t frame = begin_reply(writer, header);
@@ -349,7 +350,7 @@ void ListReply::add(std::string_view name) {
 }
 
 void ListReply::add_encoded(ByteView names, std::size_t count) {
-  ensure(!is_error(header_) && bytes() + names.size() + stat_bytes <= reply_bytes_max, "the names have room");
+  ensure(!is_error(header_) && bytes() + names.size() + stat_bytes <= reply_bytes_max, "the names fit into the reply");
   out_.append(names);
   count_ += static_cast<std::int32_t>(count);
 }
@@ -374,11 +375,11 @@ void ListReply::finish(const tree::Stat& stat) {
 
 MultiReadReply::MultiReadReply(std::string& out, const ReplyHeader& header, std::size_t bytes_max)
     : writer_(out), out_(out), header_(header), frame_(begin_reply(writer_, header)), bytes_max_(bytes_max) {
-  ensure(bytes_max <= reply_bytes_max, "no reply grows beyond the bound of all");
+  ensure(bytes_max <= reply_bytes_max, "the size limit is at most reply_bytes_max");
   ensure(!is_error(header), "a multiRead that is refused as a whole has a header only");
 }
 
-// Keeps room for the terminator and a result's own fields.
+// Returns whether `bytes` more fit, leaving space for the terminator and the result's fixed fields.
 bool MultiReadReply::has_room(std::size_t bytes) {
   constexpr std::size_t reserve = 128;
   too_long_ = too_long_ || out_.size() - frame_ + bytes + reserve > bytes_max_;

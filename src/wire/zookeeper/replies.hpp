@@ -28,28 +28,28 @@ inline constexpr std::int32_t event_xid = -1;
 inline constexpr std::int32_t ping_xid = -2;
 
 struct ConnectReply {
-  std::int32_t timeout_ms = 0;  // 0 with session 0: refused.
+  std::int32_t timeout_ms = 0;  // A timeout and session of 0 mean that the session is refused.
   SessionId session{};
   tree::Password password{};
-  bool with_read_only_flag = true;  // If and only if the request had it.
-  bool is_read_only = false;        // The flag.
+  bool with_read_only_flag = true;  // The reply has the readOnly field only if the request had it.
+  bool is_read_only = false;        // The value of that field.
 };
 
 void encode_connect_reply(std::string& out, const ConnectReply& reply);
 void encode_header_only(std::string& out, const ReplyHeader& header);
-// create, create2 and kin, delete, setData, setACL: by the opcode. Errors become header-only.
+// Encodes the reply to a create variant, delete, setData or setACL, according to `opcode`. An error has no body.
 void encode_write_reply(std::string& out, const ReplyHeader& header, Opcode opcode,
                         const tree::OperationResult& result);
 void encode_multi_reply(std::string& out, const ReplyHeader& header, std::span<const Opcode> opcodes,
                         std::span<const tree::OperationResult> results);
-// A multi that was not executed. The header has the error, and so has a result for each operation: the C client reads
-// the results whatever the header says, and aborts if there are none.
+// Encodes the reply to a multi that was not executed. The error is in the header, and is repeated as each operation's
+// result, because the C client reads the results regardless of the header and aborts if there are none.
 void encode_refused_multi(std::string& out, const ReplyHeader& header, std::size_t operations);
 void encode_stat_reply(std::string& out, const ReplyHeader& header, const tree::Stat& stat);
 void encode_data_reply(std::string& out, const ReplyHeader& header, ByteView data, const tree::Stat& stat);
 void encode_acl_reply(std::string& out, const ReplyHeader& header, tree::AclView acl, const tree::Stat& stat,
                       bool mask_digests);
-struct ZnodeReply {  // U-202
+struct ZnodeReply {  // The reply to getZnode (U-202).
   ByteView data{};
   tree::AclView acl{};
   bool masks_digests = true;
@@ -64,22 +64,23 @@ void encode_who_am_i_reply(std::string& out, const ReplyHeader& header, tree::Cr
 void encode_sasl_reply(std::string& out, const ReplyHeader& header, ByteView token);
 void encode_event(std::string& out, Zxid zxid, tree::EventType type, std::string_view path);
 
-// No reply grows beyond this: a frame's length is 31 bits. A list that would be longer is answered with -5 instead
-// (S-203); clients read at most their jute.maxbuffer.
+// The maximum size of a reply, safely within the 31 bits of a frame's length. A longer listing is answered with
+// marshalling_error (S-203). Clients are further limited by their jute.maxbuffer.
 inline constexpr std::size_t reply_bytes_max = 256U << 20;
 
-// A reply whose list is written as it is walked, without a copy: getChildren, getChildren2.
+// Builds a getChildren or getChildren2 reply directly in the output buffer, one name at a time.
 class ListReply {
  public:
   ListReply(std::string& out, const ReplyHeader& header);
-  // Where it is known what will be added. False: that is too long, and need not be.
+  // Reserves space, if the list's size is known. Returns false if the reply would be too long, in which case the caller
+  // need not add the names.
   bool make_room(std::size_t names, std::size_t name_bytes);
   void add(std::string_view name);
   // Adds `count` names that are encoded already, and that make_room() has accepted.
   void add_encoded(ByteView names, std::size_t count);
-  // Nothing more will be kept: finish() makes an error of it, so what is left need not be looked at.
+  // If this is true, finish() will write an error, so the caller can stop adding names.
   [[nodiscard]] bool is_too_long() const { return too_long_; }
-  [[nodiscard]] std::size_t bytes() const { return out_.size() - frame_; }  // So far, the header included.
+  [[nodiscard]] std::size_t bytes() const { return out_.size() - frame_; }  // The size so far, with the header.
   void finish();
   void finish(const tree::Stat& stat);
 
@@ -93,19 +94,20 @@ class ListReply {
   bool too_long_ = false;
 };
 
-// multiRead (protocol 3.15): one result an operation, in order. The caller says how long it may be: a small request may
-// ask for the same megabyte fifty thousand times. A longer one is answered with -5 (S-203).
+// Builds a multiRead reply, with one result per operation (protocol 3.15). The caller limits its size, because a small
+// request can ask for the same megabyte fifty thousand times. A longer reply becomes marshalling_error (S-203).
 class MultiReadReply {
  public:
   MultiReadReply(std::string& out, const ReplyHeader& header, std::size_t bytes_max = reply_bytes_max);
   void add_data(ByteView data, const tree::Stat& stat);
   void add_error(tree::Status status);
-  // A getChildren: begin, one add_child a name, end. False: so much does not fit, and need not be added.
+  // For a getChildren result, call begin_children(), add_child() for each name, and end_children(). If begin_children()
+  // returns false, the list does not fit and its names need not be added.
   bool begin_children(std::size_t names, std::size_t name_bytes);
   void add_child(std::string_view name);
   void end_children();
-  [[nodiscard]] bool is_too_long() const { return too_long_; }              // As a list's.
-  [[nodiscard]] std::size_t bytes() const { return out_.size() - frame_; }  // So far, the header included.
+  [[nodiscard]] bool is_too_long() const { return too_long_; }              // See ListReply::is_too_long().
+  [[nodiscard]] std::size_t bytes() const { return out_.size() - frame_; }  // The size so far, with the header.
   void finish();
 
  private:

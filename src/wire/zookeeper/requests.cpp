@@ -18,10 +18,10 @@ namespace {
 using tree::CreateMode;
 using tree::Status;
 
-constexpr std::size_t string_bytes_min = 4;  // A length.
+constexpr std::size_t string_bytes_min = 4;  // The length prefix of an empty string.
 constexpr std::size_t acl_entry_bytes_min = 4 + 2 * string_bytes_min;
 
-// Appends to the scratch's entries. The view is good until the next append (multi mends its views at the end).
+// Appends to scratch.acl_entries. The view is valid until the next append, so a multi must call mend_acl_views().
 tree::AclView read_acl_entries(Reader& reader, std::int32_t count, DecodeScratch& scratch) {
   const std::size_t start = scratch.acl_entries.size();
   for (std::int32_t i = 0; i < count && reader.ok(); ++i) {
@@ -38,14 +38,14 @@ tree::AclView read_acl(Reader& reader, DecodeScratch& scratch) {
   return read_acl_entries(reader, reader.read_count(acl_entry_bytes_min), scratch);
 }
 
-// Protocol 3.1: flags outside 0 to 6 are never cast (S-109).
+// Only the flags 0 to 6 are valid (protocol 3.1). No other value may be cast to CreateMode (S-109).
 bool is_create_flag(std::int32_t flags) {
   return flags >= std::to_underlying(CreateMode::persistent) &&
          flags <= std::to_underlying(CreateMode::persistent_sequential_ttl);
 }
 
 struct WireCreate {
-  tree::Create create;  // mode is still to be set.
+  tree::Create create;  // The caller sets its mode from `flags`.
   std::int32_t flags = 0;
   bool has_null_acl = false;
 };
@@ -64,10 +64,10 @@ WireCreate read_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   return wire;
 }
 
-// createContainer makes containers whatever its flags say; it keeps the sequential one, never the ephemeral one.
+// createContainer always makes a container. It honours the sequential flag and ignores the ephemeral flag.
 CreateMode container_mode(CreateMode flags) {
   if (tree::has_ttl(flags)) {
-    return flags;  // The tree refuses it, with the code that its switch asks for.
+    return flags;  // The tree rejects this. The error code depends on whether TTLs are enabled.
   }
   return tree::is_sequential(flags) ? CreateMode::container_sequential : CreateMode::container;
 }
@@ -239,7 +239,7 @@ tree::Check read_keeper_check(Reader& reader, Opcode opcode, DecodeScratch& scra
 tree::Delete read_keeper_delete(Reader& reader, Opcode opcode) {
   tree::Delete operation = read_delete(reader);
   operation.mode = opcode == Opcode::try_remove ? tree::DeleteMode::if_possible : tree::DeleteMode::recursive;
-  if (opcode == Opcode::remove_recursive) {  // Its limit is where a delete has the version.
+  if (opcode == Opcode::remove_recursive) {  // removeRecursive has its limit in place of the version.
     operation.limit = static_cast<std::uint32_t>(std::exchange(operation.version, -1));
   }
   return operation;
@@ -305,20 +305,21 @@ MultiHeader read_multi_header(Reader& reader) {
   return header;
 }
 
-// Where the single operation would be answered -5 by the tree, the whole multi is (protocol 3.14).
+// A null ACL id that would fail a single create with marshalling_error fails a multi as a whole (protocol 3.14).
 bool has_null_id(tree::AclView acl) {
   return std::ranges::any_of(acl, [](const tree::AclEntry& entry) {
     return is_null(entry.identity.id) && tree::looks_at_id(entry.identity.scheme);
   });
 }
 
-// A create of any kind inside a multi: the mode decides what it is, not the opcode.
+// Adds any create variant to a multi. Inside a multi, the flags rather than the opcode determine the kind of znode.
 bool add_multi_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   WireCreate wire = read_create(reader, opcode, scratch);
   if (!reader.ok() || !is_create_flag(wire.flags) || is_null(wire.create.path) || has_null_id(wire.create.acl)) {
     return false;
   }
-  // Older servers log such a multi, and it fails there too, so replicas of different versions keep the same tree.
+  // Rejects a null ACL. Older servers write such a multi to the log, but it fails there too, so replicas of different
+  // versions still agree.
   if (wire.has_null_acl && opcode != Opcode::create_ttl && !wire.create.if_absent) {
     return false;
   }
@@ -329,7 +330,7 @@ bool add_multi_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   if (mode == CreateMode::container && !wire.create.if_absent) {
     opcode = Opcode::create_container;
   } else if (opcode == Opcode::create_container || (opcode == Opcode::create_ttl && !tree::has_ttl(mode))) {
-    opcode = Opcode::create;  // An ephemeral one, if the flags say so: a single createContainer never makes one.
+    opcode = Opcode::create;  // The flags may make the znode ephemeral, unlike in a standalone createContainer.
   }
   wire.create.mode = mode;
   wire.create.stat_in_reply = opcode != Opcode::create && !wire.create.if_absent;
@@ -338,7 +339,7 @@ bool add_multi_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   return true;
 }
 
-// U-205. No znode has the version -1, which means "any" in requests.
+// Adds an importZnode (U-205). The version -1 is rejected, because it means "any version" in requests.
 [[gnu::noinline]] bool add_multi_import(Reader& reader, DecodeScratch& scratch) {
   if (!add_multi_create(reader, Opcode::create_ttl, scratch)) {
     return false;
@@ -390,7 +391,7 @@ bool add_multi_element(Reader& reader, std::int32_t type, DecodeScratch& scratch
   }
 }
 
-// The entries moved while they were appended; they stand in the order of the creates that own them.
+// Rebuilds the creates' ACL views, because acl_entries may have been reallocated. The entries are in operation order.
 void mend_acl_views(DecodeScratch& scratch) {
   std::size_t start = 0;
   for (tree::Operation& operation : scratch.operations) {
@@ -403,7 +404,7 @@ void mend_acl_views(DecodeScratch& scratch) {
   ensure(start == scratch.acl_entries.size(), "every ACL entry of a multi belongs to one of its creates");
 }
 
-// Each turn takes at least a header's nine bytes, so the request's size bounds operations and memory (S-106).
+// Each iteration consumes at least a nine-byte header, so the request's size bounds time and memory (S-106).
 [[gnu::flatten, gnu::noinline]] Status decode_multi(ByteView body, Dialect dialect, DecodeScratch& scratch,
                                                     Request& into) {
   Reader reader(body);
@@ -442,12 +443,12 @@ Status decode_multi_read(Reader& reader, Dialect dialect, DecodeScratch& scratch
     if (scratch.read_operations.size() == multi_read_operations_max) {
       return Status::marshalling_error;
     }
-    if (dialect == Dialect::keeper) {  // The next header fails if this operation does.
+    if (dialect == Dialect::keeper) {  // A failure here is detected when the next header is read.
       scratch.read_operations.push_back(read_keeper_read(reader, Opcode{header.type}));
       continue;
     }
     ReadOperation operation{.opcode = Opcode{header.type}, .path = reader.read_string()};
-    reader.read_bool();  // watch: ignored, none is ever set.
+    reader.read_bool();  // The watch flag is ignored, because a multiRead sets no watches.
     const bool allowed = operation.opcode == Opcode::get_data || operation.opcode == Opcode::get_children;
     if (!reader.ok() || !allowed || is_null(operation.path)) {
       return Status::marshalling_error;
@@ -478,7 +479,7 @@ Status decode_multi_read(Reader& reader, Dialect dialect, DecodeScratch& scratch
     case Opcode::get_ephemerals:
       return decode_path(reader, true, into);
     case Opcode::delete_container:
-      return Status::bad_arguments;  // Whatever its body says (protocol 3.17).
+      return Status::bad_arguments;  // Always refused, regardless of the body (protocol 3.17).
     case Opcode::check_watches:
     case Opcode::remove_watches:
       return decode_watcher(reader, into);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Client requests, decoded as views into the frame (protocol 1.4, 2, 3). One definition a record.
+// Client requests, decoded as views into the frame (protocol 1.4, 2, 3). There is one struct per record type.
 
 #include <cstdint>
 #include <forward_list>
@@ -32,7 +32,7 @@ struct ConnectRequest {
   std::int32_t timeout_ms = 0;
   SessionId session{};
   ByteView password;
-  std::optional<bool> read_only;  // Absent in requests of old clients; decides the reply's size (protocol 1.4).
+  std::optional<bool> read_only;  // Old clients omit this field, and the reply then omits it too (protocol 1.4).
 };
 
 struct PathRequest {  // getACL, sync, getAllChildrenNumber, getEphemerals, deleteContainer
@@ -68,12 +68,12 @@ struct SaslRequest {
 };
 struct MultiRequest {
   std::span<const tree::Operation> operations;
-  // Parallel to operations; the reply's types follow from them. What protocol 3.14 turns into another operation
-  // (create with flag 4, createTTL without a TTL flag) stands here as what it became.
+  // The opcode of each operation, which determines the type of its result. Where protocol 3.14 converts an operation
+  // (create with flag 4, createTTL without a TTL flag), this is the converted opcode.
   std::span<const Opcode> opcodes;
 };
 enum class ListFilter : std::uint8_t { all = 0, not_ephemeral = 1, ephemeral = 2 };  // KE-301.
-// An element of a multiRead, or one of Keeper's lists as a request of its own.
+// An element of a multiRead, or one of Keeper's standalone list requests.
 struct ReadOperation {
   Opcode opcode{};  // In ZooKeeper's dialect, get_data or get_children; in Keeper's, see KE-401.
   std::string_view path;
@@ -83,7 +83,7 @@ struct ReadOperation {
   bool with_data = false;   // list_with_data
   std::uint32_t limit = 0;  // list_recursive: the most paths to return.
 };
-// A decoded element is three times as large as a short one on the wire, so their number has a limit of its own.
+// The element count has its own limit, because decoding can make an element three times as large as on the wire.
 inline constexpr std::size_t multi_read_operations_max = 1U << 20;
 struct MultiReadRequest {
   std::span<const ReadOperation> operations;
@@ -101,8 +101,8 @@ using Request =
                  WatcherRequest, AddWatchRequest, SetWatchesRequest, AuthRequest, SaslRequest, MultiRequest,
                  MultiReadRequest, ReconfigRequest, tree::Check, ReadOperation, tree::RaiseCounter>;
 
-// Backing for what does not fit into a view (ACL lists, multi operations, path lists). Owned by the caller and reused;
-// a decoded request is valid until the next decode with the same scratch.
+// Storage for the decoded lists of a request: ACLs, multi operations and paths. The caller owns and reuses it. A
+// decoded request is valid until the next decode with the same scratch.
 struct DecodeScratch {
   std::vector<tree::AclEntry> acl_entries;
   std::vector<tree::Operation> operations;
@@ -115,24 +115,22 @@ struct DecodeScratch {
 [[nodiscard]] std::optional<RequestHeader> decode_header(ByteView frame);
 [[nodiscard]] std::optional<ConnectRequest> decode_connect(ByteView frame);
 
-// Decodes the body of an operation that find_opcode knows. `ok`, or what the operation answers to a body that does not
-// decode or carries impossible flags (protocol 2.5 and the first checks of the tables in 3). Trailing bytes are ignored
-// (protocol 1.1). What is decided here, and what is left to the tree because checks of the tree come before it:
-//   marshalling_error  a short or malformed body; a null path where a read needs one; an unknown addWatch mode or
-//   watcher
-//                      type; a null list or path in setWatches; for auth and sasl it means: close (protocol 2.5); and
-//                      every whole-request failure of a multi (protocol 3.14).
-//   bad_arguments      create flags outside 0 to 6; createTTL without a TTL flag (Appendix B); addWatch with a null
-//   path
-//                      (3.12); deleteContainer, always (3.17).
-//   unimplemented      an operation that is not a client's; the caller sorts these out before
-//   (OpcodeInfo::from_client). the tree's         null paths of writes, passed on as null views: -5 for create and
-//   delete, -8 for setData, setACL,
-//                      after the session's check. TTL modes with any ttl (-1 where the operation has none): whether
-//                      they are switched on (-6) comes before their range (-8), and the switch is replicated. Null ids
-//                      in ACLs (6.4).
-// create and create2 with flag 4 are plain persistent znodes, createContainer is always a container (3.1).
-// Keeper's dialect adds operations, and decodes every write that ZooKeeper's accepts to the same result.
+// Decodes the body of an operation that find_opcode() knows. Trailing bytes are ignored (protocol 1.1). Returns ok, or
+// the error to send to the client (protocol 2.5, and the first checks of the tables in 3):
+// - marshalling_error for a malformed body, a null path where a read needs one, an unknown addWatch mode or watcher
+//   type, a null list or path in setWatches, and any multi that fails as a whole (3.14). For auth and sasl, the caller
+//   closes the connection instead (2.5).
+// - bad_arguments for create flags outside 0 to 6, createTTL without a TTL flag (Appendix B), addWatch with a null path
+//   (3.12), and every deleteContainer (3.17).
+// - unimplemented for an operation that clients may not send. The caller filters these by OpcodeInfo::from_client.
+//
+// Three checks are left to the tree, because other checks of the tree must come first:
+// - A write's null path, which follows the session check. It gives -5 for create and delete, -8 for setData and setACL.
+// - The TTL's range (-8), which follows the replicated switch for TTLs (-6). A missing TTL is passed as -1.
+// - Null ids in ACLs (6.4).
+//
+// create and create2 with flag 4 make a persistent znode, and createContainer always makes a container (3.1). Keeper's
+// dialect only adds operations: a write that is valid in ZooKeeper's dialect decodes the same in both.
 [[nodiscard]] tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into,
                                           Dialect dialect = Dialect::zookeeper);
 

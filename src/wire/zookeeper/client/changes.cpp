@@ -62,7 +62,7 @@ constexpr std::int32_t recursive_flag = 1;
 constexpr std::int32_t backwards_flag = 2;
 constexpr std::int32_t data_flag = 4;
 constexpr std::size_t change_bytes_min = 39;
-// The fixed fields of a change with its author, of an image, and of an ACL entry or an identity.
+// The sizes of the fixed-length fields in a change (with its author), a znode image, and an ACL entry or identity.
 constexpr std::size_t change_fixed_bytes = change_bytes_min + 28;
 constexpr std::size_t image_fixed_bytes = 82;
 constexpr std::size_t entry_fixed_bytes = 12;
@@ -250,7 +250,7 @@ std::string encode_change_page(const zk::ChangePage& page) {
   for (const zk::Change& change : page.changes) {
     write_change(writer, change);
   }
-  // These come last, where the clients of 0.2.0 ignore them.
+  // The fingerprints come after all changes, so that clients of version 0.2.0 ignore them.
   for (const zk::Change& change : page.changes) {
     if (change.author) {
       writer.write_int(static_cast<std::int32_t>(change.author->fingerprints.size()));

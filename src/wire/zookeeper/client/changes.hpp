@@ -1,7 +1,7 @@
 #pragma once
 
-// The bodies of getChanges and of its reply (H-401), in both directions. They use the client library's public values,
-// which the server's history uses too.
+// Encodes and decodes the getChanges request and reply (H-401). The types are the client library's public ones, which
+// the server's history uses too.
 
 #include <cstddef>
 #include <optional>
@@ -19,12 +19,12 @@ struct ChangesRequest {
 };
 
 [[nodiscard]] std::string encode_changes_request(std::string_view path, const zk::ChangeQuery& query);
-// nullopt: the bytes do not decode, a flag is unknown, or a number is negative. The path is not validated.
+// Returns nothing if the body is malformed, a flag is unknown or a number is negative. The path is not validated.
 [[nodiscard]] std::optional<ChangesRequest> decode_changes_request(ByteView body);
 
 [[nodiscard]] std::string encode_change_page(const zk::ChangePage& page);
 [[nodiscard]] std::optional<zk::ChangePage> decode_change_page(ByteView body);
-// No less than what the change takes in a reply.
+// Returns an upper bound on the change's encoded size in a reply.
 [[nodiscard]] std::size_t reply_bytes_of(const zk::Change& change);
 
 }  // namespace quorate::wire

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the names of a lock's children mean (docs/internals/spec/recipes.md, 2.1), for the recipes and for the console.
+// Parses the names of a lock's child znodes (docs/internals/spec/recipes.md, 2.1), for the recipes and the console.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,15 +13,15 @@ namespace quorate::wire {
 
 inline constexpr std::size_t sequence_digits = 10;
 
-// The ten digits that end a name; nullopt if it ends otherwise.
+// Returns the ten-digit number at the end of a name, or nothing if there is none.
 [[nodiscard]] std::optional<std::int64_t> sequence_number(std::string_view name);
 
-// One child of a lock's path that counts.
+// A child znode in a lock's queue.
 struct LineEntry {
   std::string name{};
   std::int64_t number = 0;
   bool is_reader = false;
-  bool is_companion = false;  // The bare or the third znode of a contender whose named znode is in the line too.
+  bool is_companion = false;  // An extra znode of a contender whose main, named znode is also in the queue.
 };
 
 // The children whose names end in ten digits, in the order of those numbers.

@@ -10,7 +10,7 @@
 namespace quorate::wire {
 
 [[nodiscard]] std::string encode_page_request(const ChildrenPageRequest& request);
-// The names point into `body`. nullopt if it is cut short.
+// The names point into `body`. Returns nothing if the body is truncated.
 [[nodiscard]] std::optional<ChildrenPageReply> decode_page_reply(ByteView body);
 
 }  // namespace quorate::wire

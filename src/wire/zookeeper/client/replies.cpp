@@ -14,7 +14,7 @@ tree::Identity read_reply_identity(Reader& reader) {
   return tree::Identity{.scheme = reader.read_string(), .id = reader.read_string()};
 }
 
-// A null list is an empty one.
+// A null list is read as empty.
 template <class T, class ReadOne>
 void read_reply_list(Reader& reader, std::size_t element_bytes_min, std::vector<T>& into, ReadOne read_one) {
   const auto count = static_cast<std::size_t>(std::max(reader.read_count(element_bytes_min), 0));

@@ -1,7 +1,7 @@
 #pragma once
 
-// The client's half of the codec, incoming: what wire/zookeeper/replies.hpp encodes (protocol 1.4, 2, 3, 7.2). Results
-// are views into the bytes given. nullopt: the bytes do not decode. Trailing bytes are ignored.
+// The client's decoders for the replies of wire/zookeeper/replies.hpp (protocol 1.4, 2, 3, 7.2). Results are views into
+// the input. Each decoder returns nothing for malformed input, and ignores trailing bytes.
 
 #include <cstddef>
 #include <cstdint>
@@ -43,20 +43,20 @@ struct ServerMessage {
 [[nodiscard]] std::optional<SessionGrant> decode_session_grant(ByteView frame);
 [[nodiscard]] std::optional<ServerMessage> decode_server_message(ByteView frame);
 
-// The rest take the body of a message without an error.
+// The remaining decoders take the body of a message whose error code is 0.
 
 struct Notification {
-  std::int32_t type = 0;  // tree::EventType's numbers.
+  std::int32_t type = 0;  // A value of tree::EventType.
   std::int32_t state = 0;
   std::string_view path{};
 };
 [[nodiscard]] std::optional<Notification> decode_notification(ByteView body);
 
-// What a reply holds. Each operation fills the fields that it has.
+// The fields of any reply. Each operation sets only those that it returns.
 struct ReplyFields {
   std::string_view path{};                   // create and its variants, sync
   ByteView data{};                           // getData, reconfig
-  std::optional<tree::Stat> stat{};          // All that return one.
+  std::optional<tree::Stat> stat{};          // Every operation that returns a Stat
   std::vector<std::string_view> names{};     // getChildren, getChildren2, getEphemerals
   std::vector<tree::AclEntry> acl{};         // getACL
   std::vector<tree::Identity> identities{};  // whoAmI
@@ -68,10 +68,10 @@ struct ReplyFields {
 [[nodiscard]] std::optional<ReplyFields> decode_reply(Opcode opcode, ByteView body);
 
 struct MultiEntry {
-  Opcode opcode{};  // Opcode::error: it failed or was rolled back, with its code in fields.number.
+  Opcode opcode{};  // Opcode::error if the operation failed or was rolled back. The code is in fields.number.
   ReplyFields fields{};
 };
-// For multi and multiRead. More than `entries_max` entries do not decode.
+// Decodes a multi or multiRead reply. Returns nothing if it has more than `entries_max` entries.
 [[nodiscard]] std::optional<std::vector<MultiEntry>> decode_multi_reply(ByteView body, std::size_t entries_max);
 
 }  // namespace quorate::wire

@@ -9,7 +9,7 @@
 namespace quorate::wire {
 namespace {
 
-// Starts a body with its path, and reserves room for `more` bytes so that it is allocated once.
+// Starts a body with its path, and reserves space for `more` bytes so that it is allocated once.
 std::string body_with_path(std::string_view path, std::size_t more) {
   std::string body;
   body.reserve(sizeof(std::int32_t) + path.size() + more);
@@ -155,7 +155,7 @@ std::string encode_watch(std::string_view path, std::int32_t mode_or_type) {
 std::string encode_auth(std::string_view scheme, ByteView secret) {
   std::string body;
   Writer writer(body);
-  writer.write_int(0);  // A type that no server reads.
+  writer.write_int(0);  // The auth type field, which servers ignore.
   writer.write_string(scheme);
   writer.write_buffer(secret);
   return body;

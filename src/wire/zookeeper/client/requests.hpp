@@ -1,7 +1,7 @@
 #pragma once
 
-// The client's half of the codec, outgoing: what wire/zookeeper/requests.hpp decodes (protocol 1.4, 2, 3). Nothing is
-// validated here. A null view as data is sent as null.
+// The client's encoders for the requests of wire/zookeeper/requests.hpp (protocol 1.4, 2, 3). They validate nothing.
+// Data given as a null view is sent as null.
 
 #include <cstdint>
 #include <span>
@@ -18,8 +18,8 @@ namespace quorate::wire {
 struct Handshake {
   Zxid last_zxid_seen{};
   std::int32_t timeout_ms = 0;
-  SessionId session{};  // 0 asks for a new one.
-  ByteView password{};  // Empty: the zeros of a new session.
+  SessionId session{};  // 0 asks for a new session.
+  ByteView password{};  // If empty, zeros are sent, as a new session requires.
   bool accepts_read_only = false;
 };
 
@@ -27,13 +27,14 @@ struct Handshake {
 void append_connect_frame(std::string& out, const Handshake& handshake);
 void append_request_frame(std::string& out, std::int32_t xid, Opcode opcode, ByteView body);
 
-// The rest return the body behind the request header.
+// The remaining encoders return the body that follows the request header.
 
-// importZnode, createContainer or createTTL where it is needed, otherwise create or create2, as `stat_in_reply` says.
+// Returns importZnode, createTTL or createContainer if the create needs it. Otherwise returns create2 if
+// `stat_in_reply` is set, and create if not.
 [[nodiscard]] Opcode create_opcode(const tree::Create& create);
 [[nodiscard]] std::string encode_create(const tree::Create& create);
 [[nodiscard]] std::string encode_delete(std::string_view path, std::int32_t version);  // Also check, raiseCounter.
-// A checkStat of these four fields, of which -1 matches any value.
+// Encodes a checkStat that compares only these four fields. A value of -1 matches anything.
 [[nodiscard]] std::string encode_check_stat(std::string_view path, std::int64_t czxid, std::int64_t mzxid,
                                             std::int32_t aversion, std::int32_t cversion);
 [[nodiscard]] std::string encode_set_data(std::string_view path, ByteView data, std::int32_t version);
@@ -54,7 +55,7 @@ struct WatchPaths {
   std::span<const std::string> persistent{};
   std::span<const std::string> recursive{};
 
-  // The older form, where it is enough.
+  // Returns the older setWatches unless there are persistent watches.
   [[nodiscard]] Opcode opcode() const {
     return persistent.empty() && recursive.empty() ? Opcode::set_watches : Opcode::set_watches2;
   }
