@@ -10,8 +10,9 @@ namespace quorate::migrate {
 namespace {
 
 constexpr std::int64_t offer_interval_ms = 100;
-constexpr std::int64_t offer_lifetime_ms = 3000;  // So that stopping a server with foreign data ends the refusal.
-constexpr std::int64_t stagger_ms = 50;           // Between the servers' first proposals, so that they seldom compete.
+// Offers expire, so a conflicting server no longer blocks the others once it is stopped.
+constexpr std::int64_t offer_lifetime_ms = 3000;
+constexpr std::int64_t stagger_ms = 50;  // The delay between the servers' first proposals, so that they rarely compete.
 
 // The value that a message would make this server accept, propose or learn.
 const Blob* value_in(const paxos::Message& message) {
@@ -43,7 +44,7 @@ void Agreement::receive(NodeId from, const paxos::FoundingMessage& message, Mono
   if (const auto* note = std::get_if<paxos::ImportNote>(&message.content)) {
     receive_note(from, note->bytes.view(), now);
   } else if (const auto* deliberation = std::get_if<paxos::Deliberation>(&message.content)) {
-    if (deliberation->seats.empty()) {  // The bootstrap's decree names its seats.
+    if (deliberation->seats.empty()) {  // A message with seats belongs to the bootstrap's Paxos instead.
       deliberate(from, deliberation->message);
     }
   } else if (const auto* ask = std::get_if<paxos::Ask>(&message.content); ask != nullptr && !ask->cluster) {
@@ -118,7 +119,7 @@ Agreement::Output Agreement::turn(MonoTime now) {
     }
     compare_offers(now);
   }
-  // The caller writes this output, so the next turn may confirm it.
+  // The caller persists this output before the next call, which can then report the write as durable.
   unconfirmed_ = std::exchange(written_, std::nullopt);
   return std::exchange(output_, {});
 }

@@ -27,18 +27,19 @@ class Agreement {
     std::vector<paxos::FoundingEnvelope> send;
   };
 
-  // `record` is what the disk holds, without a decision yet. `peers` are all other listed servers.
+  // `record` is the persisted state, which must have no decision yet. `peers` are all other configured servers.
   Agreement(ImportRecord record, std::vector<NodeId> peers, Prng prng);
 
   void receive(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
-  // The caller carries out the output before it calls again, or calls nothing more if that fails.
+  // The caller must persist and send the output before the next call. If that fails, it must stop using this object.
   [[nodiscard]] Output turn(MonoTime now);
 
-  // The agreement is over when its origin() is set and durable.
+  // The agreement is complete once the record's origin() is set and durable.
   [[nodiscard]] const ImportRecord& record() const { return record_; }
-  // Set if this server's data must not be given up for what the others have chosen. That is final.
+  // The reason, if any, why this server must not discard its data for the copy that the others chose. It is never
+  // cleared.
   [[nodiscard]] const std::optional<std::string>& objection() const { return objection_; }
-  // What the comparison says at present. Its `origin` is not set.
+  // The current result of comparing the copies. Its `origin` is always null.
   [[nodiscard]] const Verdict& verdict() const { return verdict_; }
 
  private:
@@ -57,11 +58,11 @@ class Agreement {
 
   ImportRecord record_;
   std::vector<NodeId> peers_;
-  std::optional<paxos::Decree> decree_;             // Only where the own copy counts.
-  std::optional<paxos::PersistToken> written_;      // Of the newest write in output_.
-  std::optional<paxos::PersistToken> unconfirmed_;  // Of the newest write in the previous output.
+  std::optional<paxos::Decree> decree_;             // Set only if counts() is true of this server's copy.
+  std::optional<paxos::PersistToken> written_;      // The token of the newest write in output_.
+  std::optional<paxos::PersistToken> unconfirmed_;  // The token of the newest write in the previous output.
   std::map<NodeId, Offer> offers_;
-  std::map<NodeId, MonoTime> members_;  // Servers that answered as members without an import, and when.
+  std::map<NodeId, MonoTime> members_;  // When each server last said that it is in a cluster without an import.
   MonoTime next_offer_{};
   std::optional<MonoTime> propose_at_;
   Verdict verdict_;

@@ -38,7 +38,7 @@ Copy copy_of(std::uint64_t server, std::uint32_t epoch, std::int64_t zxid, std::
   return copy;
 }
 
-// The server whose copy is chosen; 0 to wait, -1 for a refusal.
+// Returns the id of the server whose copy is chosen, 0 for "wait", or -1 for a refusal.
 int winner_of(const std::vector<Copy>& copies, std::uint64_t voters = 3) {
   const Verdict verdict = compare(ids_up_to(voters), copies);
   return verdict.kind == Verdict::Kind::start    ? static_cast<int>(raw(verdict.origin->server))
@@ -131,8 +131,8 @@ TEST(import_comparison, samples_overlap_however_far_one_log_lags) {
   }
 }
 
-// A model of Zab: each epoch's leader is the highest of some majority, some followers adopt its history, and if they
-// are a majority, it proposes writes that reach some of them.
+// A model of Zab. In each epoch, the most up-to-date server of a random majority leads, and some followers adopt its
+// history. If these form a majority, the leader proposes writes, each of which reaches some of them.
 class ZabEnsemble {
  public:
   ZabEnsemble(std::uint64_t count, Prng& prng) : servers_(count) {
@@ -266,7 +266,7 @@ class ImportNetwork {
   const Agreement& running(NodeId id) { return running_.at(id); }
 
  private:
-  // A ring, so that every server sees another majority.
+  // The servers are linked in a ring, so that each sees a different majority.
   static bool is_linked(NodeId a, NodeId b) { return (raw(a) + 6 - raw(b)) % 5 <= 2; }
 
   void deliver(NodeId from, const paxos::FoundingEnvelope& envelope) {

@@ -51,7 +51,7 @@ Result<std::string> gunzip(ByteView bytes, std::size_t bytes_max) {
 Result<std::string> unsnappy(ByteView bytes, std::size_t bytes_max) {
   constexpr std::string_view magic("\x82SNAPPY\0", 8);
   constexpr std::size_t header_bytes = 16;
-  constexpr std::size_t expansion_max = 32;  // The densest element copies 64 bytes and takes 3.
+  constexpr std::size_t expansion_max = 32;  // At best, snappy encodes 64 bytes in 3.
   std::string out;
   for (std::size_t at = 0; at < bytes.size();) {
     if (bytes.substr(at).starts_with(magic)) {

@@ -20,7 +20,8 @@ std::string path_in_message(const Znode& znode) {
   return znode.path.empty() ? "/" : printable(znode.path);
 }
 
-// Leaves only owners that Quorate interprets as ZooKeeper does (zookeeper-files.md 1.2, 5.5).
+// Converts TTLs in the format of ZooKeeper 3.5.3 and removes the ephemerals of ended sessions, so that Quorate reads
+// every owner field as ZooKeeper does (zookeeper-files.md 1.2, 5.5).
 Result<void> normalize_owners(Loaded& loaded, const LoadOptions& options) {
   DataTree& data = *loaded.tree;
   std::set<std::int64_t> ended;
@@ -96,7 +97,7 @@ Result<void> close_unknown_acls(Loaded& loaded, const LoadOptions& options) {
                                           count, first, loaded.snapshot));
 }
 
-// zookeeper-files.md 5.6.
+// Recomputes the quota stats znodes, as ZooKeeper does after loading (zookeeper-files.md 5.6).
 void recount_quotas(DataTree& data) {
   std::deque<Znode>& znodes = data.znodes();
   std::vector<std::pair<std::int64_t, std::int64_t>> totals;  // Count and bytes of each subtree.

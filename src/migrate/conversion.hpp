@@ -1,6 +1,6 @@
 #pragma once
 
-// From ZooKeeper's state to Quorate's.
+// Converts ZooKeeper's loaded state into Quorate's.
 
 #include <cstdint>
 #include <functional>
@@ -23,7 +23,7 @@ Result<void> normalize(Loaded& loaded, const LoadOptions& options);
 [[nodiscard]] Zxid zxid_base_after(const Loaded& loaded, std::uint32_t accepted_epoch);
 
 struct Conversion {
-  Zxid zxid{};  // Of the resulting state; above every zxid in the tree.
+  Zxid zxid{};  // The zxid of the resulting state. It is above every zxid in the tree.
   WallTime time{};
   std::uint64_t hash_secret = 0;
   NodeId server{};  // Owns the sessions until they are resumed.

@@ -46,8 +46,8 @@ const Stamp* find_mark(const Copy& copy, std::int64_t zxid) {
   return found != copy.marks.end() && found->zxid == zxid ? &*found : nullptr;
 }
 
-// The servers among `ranked`, highest first, that show that the first has every write that they acknowledged. Adds to
-// `remarks` why others do not.
+// `ranked` is sorted newest first. Returns the servers whose acknowledged writes are known to be in the first copy, and
+// appends to `remarks` why any others are excluded.
 std::vector<NodeId> find_supporters(std::span<const Copy* const> ranked, std::string& remarks) {
   const Copy& candidate = *ranked.front();
   std::vector<NodeId> supporters{candidate.server};
@@ -65,7 +65,8 @@ std::vector<NodeId> find_supporters(std::span<const Copy* const> ranked, std::st
   return supporters;
 }
 
-// Any majority has every acknowledged write, so a copy that cannot be used is passed over if the lower ones are one.
+// Chooses the newest usable copy. An unusable one may be skipped if the older copies still form a majority, because any
+// majority has every acknowledged write.
 Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> ranked, std::string remarks) {
   std::vector<NodeId> present;
   for (std::span<const Copy* const> rest = ranked; !rest.empty(); rest = rest.subspan(1)) {
@@ -82,7 +83,8 @@ Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> rank
     if (supporters.size() <= voters.size() / 2) {
       continue;
     }
-    // The server lines may be older than the last reconfig, which the highest copy knows of if it was acknowledged.
+    // The server lines may predate the last reconfig, so a majority of the voters in the candidate's /zookeeper/config
+    // is required too. The newest copy has every acknowledged reconfig.
     const std::vector<NodeId>& recorded = candidate.recorded_voters;
     const auto is_supporter = [&supporters](NodeId id) { return has_id(supporters, id); };
     if (!recorded.empty() && std::cmp_less_equal(std::ranges::count_if(recorded, is_supporter), recorded.size() / 2)) {
@@ -112,7 +114,8 @@ std::vector<Stamp> sample_history(const Loaded& loaded) {
       }
     }
   }
-  // Two logs that end n transactions apart share a multiple of the next power of two above n.
+  // Samples zxids at multiples of each power of two. If two logs end n transactions apart, both samples then have a
+  // multiple of the next power of two above n.
   std::array<std::size_t, 33> taken{};  // By the number of trailing zeros in the zxid's counter.
   std::size_t newest = 0;
   std::size_t epoch_starts = 0;
@@ -150,7 +153,7 @@ bool counts(const Copy& copy) {
   return has_id(copy.voters, copy.server) && (copy.current_epoch > 0 || copy.last_zxid > 0) && !copy.has_loss;
 }
 
-// A zxid names one transaction for the whole life of an ensemble, and its time is the leader's.
+// Within one ensemble, a zxid always identifies the same transaction with the same timestamp, which the leader set.
 std::optional<std::string> find_conflict(const Copy& one, const Copy& other) {
   for (const Stamp& mark : one.marks) {
     if (const Stamp* twin = find_mark(other, mark.zxid); twin != nullptr && twin->time != mark.time) {
@@ -170,9 +173,10 @@ bool is_related(const Copy& copy, const Copy& newer) {
          });
 }
 
-// A transaction of epoch e exists only after a majority has reached currentEpoch e, which the comparison would have
-// seen. Transactions of earlier epochs that the origin lacks were never acknowledged. A zxid with the counter 0 is
-// no transaction: it names the snapshot of a leader that may never have had a majority.
+// If `own` has a transaction of an epoch after the origin's, ZooKeeper has run since the import: a majority must have
+// reached that epoch, and the comparison would otherwise have seen it. Older transactions that the origin lacks were
+// never acknowledged. A zxid with counter 0 is ignored, because it only names the snapshot of a leader that may never
+// have had a majority.
 std::optional<std::string> find_objection(const Copy& own, const Copy& origin) {
   if (static_cast<std::uint32_t>(own.last_zxid) != 0 && epoch_of(own.last_zxid) > origin.current_epoch) {
     return fmt::format("ZooKeeper has run since {} was imported: {} has later writes", describe(origin), describe(own));

@@ -23,14 +23,14 @@ inline constexpr std::size_t marks_max = 256;
 // What the other servers need to know about one server's imported data.
 struct Copy {
   NodeId server{};
-  paxos::ClusterId cluster;  // Drawn by the import: the cluster gets this id if it starts from this copy.
+  paxos::ClusterId cluster;  // Generated randomly by the import. The cluster gets this id if it starts from this copy.
   std::uint32_t current_epoch = 0;
   std::int64_t last_zxid = 0;
-  std::vector<NodeId> voters;           // By the server lines, ascending; empty for a standalone server.
-  std::vector<NodeId> recorded_voters;  // By /zookeeper/config, ascending; empty if that names none.
+  std::vector<NodeId> voters;           // From the server lines, ascending. Empty for a standalone server.
+  std::vector<NodeId> recorded_voters;  // From /zookeeper/config, ascending. Empty if that lists none.
   std::vector<Stamp> marks;             // A sample of its transactions, ascending; at most marks_max.
   bool has_loss = false;                // It was imported in spite of damage.
-  bool is_partial = false;              // It counts, but the cluster cannot start from it (Loaded::is_partial).
+  bool is_partial = false;  // The copy counts towards a majority, but cannot be chosen (Loaded::is_partial).
 };
 
 // Chooses transactions that other copies of the same ensemble are likely to know too.
@@ -38,17 +38,18 @@ struct Copy {
 // The participants that /zookeeper/config names, ascending.
 [[nodiscard]] std::vector<NodeId> recorded_voters(const DataTree& tree);
 
-// False for an observer, for a server that never held data, and for a copy with losses: none of them can vouch that it
-// has every write it acknowledged as a voter.
+// Returns whether the copy counts towards a majority. It must be a voter's copy with every write that the voter
+// acknowledged, which rules out observers, servers that never held data, and copies with losses.
 [[nodiscard]] bool counts(const Copy& copy);
 
-// Why the two copies cannot be of one ensemble; nullopt if they can.
+// Returns a reason why the two copies cannot come from the same ensemble, or nothing if they can.
 [[nodiscard]] std::optional<std::string> find_conflict(const Copy& one, const Copy& other);
 
-// Whether `copy` is known to be of the ensemble of `newer`: their samples share a transaction, or `copy` has no sample.
+// Returns whether both copies are taken to come from one ensemble: their samples share a transaction, or `copy` has no
+// sample.
 [[nodiscard]] bool is_related(const Copy& copy, const Copy& newer);
 
-// Why the server that holds `own` must not give it up for a cluster that starts from `origin`; nullopt if it may.
+// Returns a reason why the copy `own` must not be discarded in favour of `origin`, or nothing if it may be.
 [[nodiscard]] std::optional<std::string> find_objection(const Copy& own, const Copy& origin);
 
 struct Verdict {
@@ -57,7 +58,7 @@ struct Verdict {
   const Copy* origin = nullptr;  // For `start`: the copy that has every acknowledged write.
   std::string reason;            // For the operator.
 };
-// Decides among `copies`, at most one for each server, for the ensemble whose server lines list `voters`.
+// Chooses among `copies`, of which each server has at most one. `voters` are the voters in the server lines.
 [[nodiscard]] Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies);
 
 // "server 2 (epoch 4, zxid 0x40000011a)"

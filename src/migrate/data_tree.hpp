@@ -36,30 +36,30 @@ struct Znode {
   ByteView data;
   StoredStat stat;
   tree::AclId acl{};
-  std::uint32_t parent = 0;  // Its position in DataTree::znodes(), which is lower than its children's.
+  std::uint32_t parent = 0;  // The parent's index in DataTree::znodes(). Parents precede their children.
   bool is_deleted = false;
 };
 
-// Znodes view the bytes of their snapshot instead of copying them, and a deleted znode keeps its position, so that
-// loading allocates nothing per znode.
+// Znodes point into the snapshot's bytes instead of copying them, and a deleted znode keeps its position. Loading
+// therefore allocates nothing per znode.
 class DataTree {
  public:
   // `secret` keys the hash of names. The tree has no znode yet, not even the root.
   explicit DataTree(std::uint64_t secret) : secret_(secret) {}
 
-  // Takes over the bytes that added znodes will view.
+  // Takes ownership of a buffer that znodes will point into.
   ByteView adopt(std::string&& bytes);
   // Reads a vector<ACL>. A list that is too large for Quorate fails the reader.
   tree::AclId read_acl(wire::Reader& reader);
   // ZooKeeper allows everything under a null or empty list.
   tree::AclId intern(tree::AclView acl) { return acl.empty() ? tree::open_acl : acls_.intern(acl); }
 
-  // Adds a znode of a snapshot, whose views must outlive the tree. Parents come first. Errors: corrupt.
+  // Adds a znode from a snapshot, after its parent. `path` and `data` must outlive the tree. Errors: corrupt.
   Result<void> add(std::string_view path, ByteView data, tree::AclId acl, const StoredStat& stat);
   // Adds those of /, /zookeeper, /zookeeper/quota and /zookeeper/config that are missing.
   void add_system_znodes();
 
-  // Transactions. Their arguments are copied. `parent_cversion` is -1 where the log does not have it.
+  // These replay transactions, and copy their arguments. `parent_cversion` is -1 if the log does not have it.
   void create(std::string_view path, ByteView data, tree::AclId acl, std::int64_t owner, std::int32_t parent_cversion,
               Stamp stamp);
   void remove(std::string_view path, std::int64_t zxid);
@@ -73,7 +73,7 @@ class DataTree {
   // Null if there is no such znode. Both "" and "/" name the root.
   [[nodiscard]] Znode* find(std::string_view path);
   [[nodiscard]] std::optional<std::uint32_t> position_of(std::string_view path) const;
-  // A copy that lives as long as the tree.
+  // Returns a copy of `bytes` that lives as long as the tree.
   ByteView keep(ByteView bytes);
 
   [[nodiscard]] std::deque<Znode>& znodes() { return znodes_; }
@@ -83,8 +83,8 @@ class DataTree {
   [[nodiscard]] const std::map<std::int64_t, std::int32_t>& sessions() const { return sessions_; }  // Timeouts by id.
   // A session's id may look like a TTL marker, so only the table of sessions tells the two apart.
   [[nodiscard]] bool is_ephemeral(const Znode& znode) const { return sessions_.contains(znode.stat.owner); }
-  // Paths under which a create was skipped because they were missing, and which no later transaction deleted. A
-  // complete log leaves none.
+  // Returns the missing parents for which a create was skipped, except those that a later transaction deleted. The set
+  // is empty after replaying a complete log.
   [[nodiscard]] const std::set<std::string, std::less<>>& missing_parents() const { return missing_parents_; }
   // ZooKeeper's tree digest, version 2.
   [[nodiscard]] std::uint64_t digest(Charset charset) const;
@@ -94,7 +94,7 @@ class DataTree {
   struct Child {
     std::string_view name;
     std::uint32_t parent = 0;
-    std::uint64_t hash = 0;  // Kept, so that growing the index reads no names.
+    std::uint64_t hash = 0;  // Cached, so that growing the index reads no names.
 
     friend bool operator==(const Child&, const Child&) = default;
   };

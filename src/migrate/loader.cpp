@@ -25,9 +25,9 @@ constexpr bool follows(std::int64_t zxid, std::int64_t previous) {
   return zxid > previous && (zxid - 1 == previous || (epoch_of(zxid) > epoch_of(previous) && counter_of(zxid) == 1));
 }
 
-// A sign that transactions are missing, which healthy data can show too.
+// A sign of missing transactions that may also have a harmless cause.
 struct Doubt {
-  std::int64_t after = INT64_MAX;  // A matching digest of a later zxid refutes it.
+  std::int64_t after = INT64_MAX;  // A matching digest at a zxid above this proves that nothing is missing.
   std::string what;
 };
 
@@ -76,7 +76,8 @@ class Loader {
     }
     loaded_.tree = std::move(tree);
     loaded_.snapshot = file.path;
-    // A standalone ZooKeeper replaces the snapshot when it starts, and a member writes its epoch files.
+    // An export is unused if ZooKeeper has never run on it. A standalone server would have replaced the snapshot, and
+    // an ensemble member would have written epoch files.
     is_unused_export_ = is_export(contents) && !options_.is_of_ensemble;
     loaded_.last_zxid = start_ = file.zxid;
     if (*recorded && (*recorded)->zxid >= start_) {
@@ -192,7 +193,8 @@ class Loader {
     }
   }
 
-  // `is_continued`: the next log begins where the replay stands, so whatever else is in this one does not matter.
+  // Checks how a log file ends. `is_continued` means that the next log continues the replay without a gap, so the rest
+  // of this file does not matter.
   Result<void> judge_end(const DataFile& file, const LogFile& log, bool is_continued) {
     const LogEnd end = log.end();
     const std::string place = fmt::format("{}: offset {}", file.path, log.offset());
@@ -219,7 +221,7 @@ class Loader {
     return {};
   }
 
-  // The replay cannot go on beyond `offset`.
+  // Reports the transactions that are lost because the replay cannot continue past `offset`.
   Result<void> cut(const DataFile& file, const LogFile& log, std::size_t offset, const std::string& why) {
     std::int64_t newest = std::max(files_.logs.back().zxid, log.last_zxid_ahead());
     if (file.path != files_.logs.back().path) {
@@ -289,16 +291,18 @@ class Loader {
     return newest;
   }
 
-  // A snapshot that is named after the start of an epoch has no last transaction to look for in the logs. A full disk
-  // leaves it empty or ends it with a block, and a server that could not write it has acknowledged nothing in it.
+  // Returns whether a damaged snapshot is a harmless leftover of a full disk, which leaves it empty or cut at a block
+  // boundary. A server that failed to write it acknowledged nothing in it. This test is only for snapshots named after
+  // the start of an epoch, because any other's zxid can be looked up in the logs.
   [[nodiscard]] bool is_left_by_full_disk(const SkippedSnapshot& skipped) const {
     constexpr std::size_t block_bytes = 512;
     return counter_of(skipped.file.zxid) == 0 &&
            (skipped.bytes == 0 || (skipped.bytes % block_bytes == 0 && loaded_.last_zxid < skipped.file.zxid));
   }
 
-  // A member of an ensemble applies what a majority has logged, whether or not it has logged that itself, and a
-  // snapshot that its leader sent may be ahead of everything else. Such transactions are in the logs of other servers.
+  // Marks the copy as partial if a snapshot is ahead of the logs. That is normal in an ensemble: a follower may apply a
+  // committed transaction before logging it, or get a snapshot from its leader. Other servers' logs then have those
+  // transactions.
   Result<void> check_log_end() {
     const std::int64_t last = loaded_.last_zxid;
     newest_ = newest_applied();
@@ -318,7 +322,7 @@ class Loader {
     return {};
   }
 
-  // The digest covers the whole tree, so the last one vouches for every transaction before it.
+  // A digest covers the whole tree, so checking the last one verifies all earlier transactions.
   Result<void> check_digest() {
     if (loaded_.is_partial || !digest_ || (snapshot_digest_ && digest_->zxid < snapshot_digest_->zxid)) {
       return {};
@@ -350,7 +354,8 @@ class Loader {
     return loaded_.digest == DigestCheck::matches && digest_ && digest_->zxid > zxid;
   }
 
-  // No file names the newest log, so its loss shows only in how the snapshot relates to the logs that are left.
+  // Looks for signs that the newest log is missing. No other file refers to it, so the only evidence is where the
+  // remaining logs end relative to the snapshot.
   Result<void> check_newest_log() {
     if (is_unused_export_ || loaded_.has_loss) {
       return {};
@@ -369,7 +374,8 @@ class Loader {
         "there is no transaction log{}, so the writes after {} would be lost. Check that dataLogDir is set as it was "
         "for ZooKeeper and that its volume is mounted",
         missing.empty() ? "" : fmt::format(" ({} does not exist)", missing), loaded_.snapshot);
-    // A follower that was sent a snapshot has no log until the next write, and the others can do without its vote.
+    // A follower that received a snapshot has no log until the next write. The import can proceed without counting its
+    // copy.
     if (options_.accepts_partial && options_.is_of_ensemble && missing.empty() && !options_.trusts_logs) {
       loaded_.has_loss = true;
       loaded_.warnings.push_back(what +
@@ -381,8 +387,9 @@ class Loader {
   }
 
   void note_no_log_after_snapshot() {
-    // ZooKeeper begins a new log with the first write after it has started a snapshot. The previous one then ends at
-    // most one batch after the snapshot's zxid. In a short log, that last write is too likely to be the last of all.
+    // ZooKeeper starts a new log with the first write after it begins a snapshot. If the last log ends within one batch
+    // after the snapshot's zxid, its successor is therefore probably missing. A short log is exempt, because there the
+    // writes may well have just stopped.
     constexpr std::int64_t batch_max = 1000;
     constexpr std::int64_t transactions_min = 64;
     const DataFile& log = files_.logs.back();
@@ -414,7 +421,8 @@ class Loader {
     }
   }
 
-  // A partial copy counts in the comparison, so it must not have forgotten anything either.
+  // Fails on any doubt that no digest refutes, unless the options accept it. This applies to a partial copy too,
+  // because that counts towards a majority.
   Result<void> resolve_doubts() {
     for (const Doubt& doubt : doubts_) {
       if (is_verified_after(doubt.after)) {
@@ -430,7 +438,8 @@ class Loader {
     return {};
   }
 
-  // A follower that was sent a snapshot has no log of what that contains, so an older snapshot is not always enough.
+  // Checks that the logs cover each damaged snapshot that was skipped. They may not, because a follower does not log
+  // the contents of a snapshot that its leader sent.
   Result<void> check_skipped_snapshots() {
     for (const SkippedSnapshot& skipped : skipped_) {
       const DataFile& file = skipped.file;
@@ -470,7 +479,7 @@ class Loader {
   std::vector<Doubt> doubts_;
   std::vector<std::uint32_t> checksums_;  // One for each element of Loaded::history.
   std::optional<RecordedDigest> snapshot_digest_;
-  std::optional<RecordedDigest> digest_;  // The newest one, if the tree has not changed since.
+  std::optional<RecordedDigest> digest_;  // The newest recorded digest, if the tree has not changed since.
 };
 
 }  // namespace

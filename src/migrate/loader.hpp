@@ -18,28 +18,29 @@ namespace quorate::migrate {
 
 struct DataFile {
   std::string path;
-  std::int64_t zxid = 0;  // The one in its name; not negative.
+  std::int64_t zxid = 0;  // The zxid in the file name. It is not negative.
 };
 
 struct DataFiles {
   std::vector<DataFile> snapshots;  // Ascending by zxid.
   std::vector<DataFile> logs;       // Ascending by zxid.
   std::function<Result<std::string>(const std::string& path)> read;
-  // ZooKeeper creates version-2 in both dataDir and dataLogDir. These name the one that does not exist, if any.
+  // ZooKeeper creates version-2 in both dataDir and dataLogDir. Each field holds that path if it is missing, and is
+  // otherwise empty.
   std::string missing_data_directory = {};
   std::string missing_log_directory = {};
 };
 
 struct LoadOptions {
   std::uint64_t secret = 0;          // Keys the hash of names.
-  std::size_t bytes_max = SIZE_MAX;  // Of a snapshot after decompression.
+  std::size_t bytes_max = SIZE_MAX;  // The size limit of a decompressed snapshot.
   bool accepts_loss = false;         // Damage that may have cost writes is only a warning.
   bool ignores_digest = false;       // A digest mismatch is only a warning.
   bool trusts_empty = false;         // snapshot.trust.empty
   bool has_353_ttls = false;         // emulate353TTLNodes
-  bool accepts_partial = false;      // Other servers' data will be compared with it; see Loaded::is_partial.
-  bool trusts_logs = false;          // Signs of incomplete logs that can have a harmless cause are only warnings.
-  bool is_of_ensemble = false;       // The files are those of an ensemble's member.
+  bool accepts_partial = false;      // Allows Loaded::is_partial, because other servers' copies will be compared.
+  bool trusts_logs = false;          // Possibly harmless signs of incomplete logs are only warnings.
+  bool is_of_ensemble = false;       // The files come from an ensemble member, not a standalone server.
   std::function<void(const std::string&)> progress = {};
 };
 
@@ -49,9 +50,9 @@ enum class DigestCheck : std::uint8_t { none_recorded, matches, differs };
 struct Loaded {
   std::unique_ptr<DataTree> tree;
   std::int64_t last_zxid = 0;
-  std::string snapshot;  // The path of the one that was used; empty if none was.
+  std::string snapshot;  // The path of the loaded snapshot, or empty if there was none.
   std::size_t transactions = 0;
-  std::vector<Stamp> history;  // Of all transactions that were read, ascending.
+  std::vector<Stamp> history;  // The zxid and time of every transaction read, ascending.
   DigestCheck digest = DigestCheck::none_recorded;
   bool has_loss = false;  // Damage was accepted, or there is no log.
   // A snapshot shows transactions beyond the end of the logs, as on a follower that applies faster than it flushes.

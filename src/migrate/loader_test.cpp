@@ -28,7 +28,7 @@ std::string sealed(const std::string& bytes) {
   return bytes + jlong(adler(bytes)) + jtext("/");
 }
 
-// As ZooKeeper 3.4 writes it: without /zookeeper/config, and with one seal.
+// Builds a snapshot as ZooKeeper 3.4 writes it: without /zookeeper/config, and with a single checksum trailer.
 std::string snapshot_with(const std::string& znodes = "", const std::string& sessions = jint(0)) {
   return sealed("ZKSN" + jint(2) + jlong(-1) + sessions + jint(0) + stored("") + stored("/zookeeper") +
                 stored("/zookeeper/quota") + znodes + jtext("/"));

@@ -31,7 +31,7 @@ ByteView framed_payload(ByteView bytes, std::size_t offset) {
   return is_framed ? payload : ByteView{};
 }
 
-// Where the padding begins, which is usually most of the file.
+// Returns the offset of the trailing zero padding, which is usually most of the file.
 std::size_t end_of_contents(ByteView bytes) {
   static constexpr std::array<char, 4096> zeros{};
   while (bytes.ends_with(ByteView(zeros.data(), zeros.size()))) {
@@ -42,10 +42,10 @@ std::size_t end_of_contents(ByteView bytes) {
 
 struct SearchResult {
   std::int64_t last_zxid = 0;
-  bool has_found = false;  // Also set if there were too many candidates to rule that out.
+  bool has_found = false;  // A valid record was found, or the search gave up before it could rule one out.
 };
 
-// Tries every offset, because the damage may be in a length.
+// Searches for valid records after damage. It tries every offset, because a length field may be the damaged part.
 SearchResult search_records(ByteView bytes, std::size_t from) {
   constexpr std::string_view checksum_top("\0\0\0\0", 4);
   SearchResult result;
@@ -133,10 +133,11 @@ LogEnd LogFile::end() const {
   }
   const std::size_t rest = bytes_.size() - offset_;
   if (rest == 0) {
-    return last_record_bytes_ > padding_margin_bytes ? LogEnd::clean : LogEnd::unpadded;  // It outgrew the padding.
+    // A large last record may have used up the padding.
+    return last_record_bytes_ > padding_margin_bytes ? LogEnd::clean : LogEnd::unpadded;
   }
   if (rest < record_prefix_bytes) {
-    return LogEnd::cut;  // A record begins with zeros too.
+    return LogEnd::cut;  // Even zeros may be a truncated record, because records begin with zeros.
   }
   if (contents <= offset_) {
     return LogEnd::clean;
@@ -144,7 +145,7 @@ LogEnd LogFile::end() const {
   if (!framed_payload(bytes_, offset_).empty() || search_records(bytes_, offset_ + 1).has_found) {
     return LogEnd::damaged;
   }
-  // A complete last record with a damaged length or end mark still has its checksum.
+  // If the checksum matches the remaining bytes, the record is complete, and its length or end mark is damaged.
   const std::size_t payload = offset_ + record_prefix_bytes;
   const bool is_complete = contents > payload + transaction_header_bytes &&
                            wire::Reader(bytes_.substr(offset_)).read_long() ==

@@ -12,7 +12,7 @@
 
 namespace quorate::migrate {
 
-// A record whose checksum matches. `body` views the file's bytes.
+// A record whose checksum matches. `body` points into the file's bytes.
 struct LogRecord {
   std::size_t offset = 0;
   std::uint32_t checksum = 0;
@@ -23,7 +23,7 @@ struct LogRecord {
 };
 
 inline constexpr std::size_t log_header_bytes = 16;
-inline constexpr std::size_t record_prefix_bytes = 12;  // The checksum and the length, which the transaction follows.
+inline constexpr std::size_t record_prefix_bytes = 12;  // The checksum and length that precede a transaction.
 
 // The record at `offset`, if it is complete and its checksum matches.
 [[nodiscard]] std::optional<LogRecord> record_at(ByteView bytes, std::size_t offset);
@@ -33,7 +33,7 @@ inline constexpr std::size_t record_prefix_bytes = 12;  // The checksum and the 
 enum class LogEnd : std::uint8_t {
   clean,     // Nothing but padding follows.
   torn,      // The last write is incomplete, so ZooKeeper never acknowledged it.
-  unpadded,  // The file ends after a record. ZooKeeper leaves that only when it truncates the log of a follower.
+  unpadded,  // The file ends after a record, without padding. ZooKeeper does that only by truncating a follower's log.
   cut,       // The file ends inside a record.
   damaged,   // A complete record has a wrong checksum, or valid records follow a broken one.
 };
@@ -43,9 +43,9 @@ class LogFile {
  public:
   explicit LogFile(ByteView bytes);
 
-  // Whether no record was begun, as when the disk was full or the server died just after it had created the file.
+  // Returns whether the file has not even a partial record, as after a full disk or a crash just after its creation.
   [[nodiscard]] bool is_empty() const;
-  // nullopt at the end of what can be read; end() and offset() then say why and where.
+  // Returns the next record, or nothing if no more can be read. end() and offset() then say why and where.
   std::optional<LogRecord> next();
   [[nodiscard]] LogEnd end() const;
   [[nodiscard]] std::size_t offset() const { return offset_; }

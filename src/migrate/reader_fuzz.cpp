@@ -1,7 +1,7 @@
-// ZooKeeper's files, and the notes that servers exchange about them. Whatever the reader accepts, a server must be able
-// to load after the conversion.
+// Fuzzes the readers of ZooKeeper's files and of the notes that servers exchange about an import. Any input that is
+// accepted must convert to a snapshot that a server can load.
 //
-// The input is a mode byte and then length-prefixed parts: a snapshot, and log contents.
+// The input is a mode byte followed by length-prefixed parts: a snapshot, and then log contents.
 
 #include <array>
 #include <cstddef>

@@ -22,17 +22,17 @@ struct ImportRecord {
   Copy copy;
   paxos::Incarnation incarnation;  // The only voter in the imported snapshot's configuration.
   Fingerprint source;
-  paxos::Durable decree;  // Its value is the encoded copy that the cluster starts from.
+  paxos::Durable decree;  // The Paxos state. The value to agree on is the encoded Copy that the cluster starts from.
 
   // The copy that the cluster starts from, once that is decided.
   [[nodiscard]] std::optional<Copy> origin() const;
-  // Whether that is this server's own.
+  // Returns whether the cluster starts from this server's copy.
   [[nodiscard]] bool is_origin() const;
 };
 
-// nullopt: nothing was imported into `data_directory`. Errors: corrupt, unsupported, io.
+// Returns nothing if `data_directory` holds no import. Errors: corrupt, unsupported, io.
 Result<std::optional<ImportRecord>> read_record(storage::Disk& disk, const std::string& data_directory);
-// Durable when it returns.
+// The record is durable when this returns.
 Result<void> write_record(storage::Disk& disk, const std::string& data_directory, const ImportRecord& record);
 
 [[nodiscard]] Blob encode_copy(const Copy& copy);

@@ -18,11 +18,12 @@ namespace {
 
 constexpr std::int32_t snapshot_magic = 0x5a4b534e;
 constexpr std::int32_t snapshot_version = 2;
-// In place of the header's database id, which ZooKeeper writes as -1 and never reads.
+// Marks a snapshot that Quorate exported. It replaces the header's database id, which ZooKeeper writes as -1 and never
+// reads.
 constexpr std::string_view export_mark = "QUORATEX";
 constexpr std::size_t export_mark_offset = 8;
 constexpr std::int64_t open_acl_id = -1;
-constexpr std::size_t table_row_bytes_min = 12;  // Of a session, and of an ACL.
+constexpr std::size_t table_row_bytes_min = 12;  // Applies to both the session table and the ACL table.
 constexpr std::size_t last_zxid_section_bytes = 21;
 
 class SnapshotReader {
@@ -150,8 +151,8 @@ class SnapshotExport {
     write_tables();
     write_znodes();
     out_.write_string("/");
-    // No optional section follows. ZooKeeper 3.9 expects the ones that its settings name, or the end of the file, and a
-    // digest depends on the charset of the JVM that checks it.
+    // The optional sections are left out. ZooKeeper 3.9 accepts only the sections that its settings enable, or none.
+    // Also, a digest would depend on the charset of the JVM that checks it.
     seal();
     flush();
     return outcome_;
@@ -175,7 +176,8 @@ class SnapshotExport {
   void write_znodes() {
     constexpr std::size_t piece_bytes = 1U << 20;
     std::string path;
-    std::vector<std::pair<const tree::ZnodeImage*, std::size_t>> pending{{root_, 0}};  // With the parent path's length.
+    // Each znode is paired with the length of its parent's path.
+    std::vector<std::pair<const tree::ZnodeImage*, std::size_t>> pending{{root_, 0}};
     while (!pending.empty() && outcome_) {
       const auto [znode, parent_length] = pending.back();
       pending.pop_back();

@@ -1,6 +1,6 @@
 #pragma once
 
-// ZooKeeper's snapshot format (zookeeper-files.md 3), in both directions.
+// Reads and writes ZooKeeper's snapshot format (zookeeper-files.md 3).
 
 #include <cstdint>
 #include <functional>
@@ -21,18 +21,18 @@ struct RecordedDigest {
 };
 using wire::digest_version;
 
-// Loads the uncompressed `bytes` of a snapshot into the empty `tree`, which views them, and returns the digest if the
-// file has one. Errors: corrupt, with the offset; the tree is then unusable.
+// Loads an uncompressed snapshot into the empty `tree`, which then points into `bytes`. Returns the digest if the file
+// has one. Errors: corrupt, with the offset. The tree is unusable after an error.
 Result<std::optional<RecordedDigest>> read_snapshot(ByteView bytes, DataTree& tree);
 
-// The same for the sessions, ACLs and znodes alone, as a leader sends them (zookeeper-files.md 7.5).
+// Loads a snapshot as a leader sends it, with only the sessions, ACLs and znodes (zookeeper-files.md 7.5).
 Result<void> read_snapshot_stream(ByteView bytes, DataTree& tree);
 
 // Whether write_snapshot() wrote these uncompressed bytes, and not ZooKeeper.
 [[nodiscard]] bool is_export(ByteView bytes);
 
-// Writes the state that `items`, all those of one Quorate snapshot, describe. `write` gets the file piece by piece, and
-// its first error ends the call.
+// Writes a ZooKeeper snapshot from all items of a Quorate snapshot. `write` gets the file piece by piece, and its first
+// error ends the call.
 Result<void> write_snapshot(std::span<const tree::SnapshotItem> items,
                             const std::function<Result<void>(ByteView)>& write);
 

@@ -28,7 +28,7 @@ std::unexpected<Error> cannot_read(const std::string& path, int number) {
                  fmt::format("cannot read {}: {}", path, std::generic_category().message(number)));
 }
 
-// storage::Disk opens files for writing, which ZooKeeper's files need not allow.
+// Used instead of storage::Disk, which opens files for writing. ZooKeeper's files may be read-only.
 class ReadOnlyFile {
  public:
   explicit ReadOnlyFile(const std::string& path)
@@ -54,7 +54,7 @@ class ReadOnlyFile {
 
   void seek(std::size_t offset) const { (void)::lseek(number_, static_cast<off_t>(offset), SEEK_SET); }
 
-  // Fewer bytes only at the end of the file.
+  // Fills `into`, unless the file ends first. Returns the number of bytes read.
   Result<std::size_t> read(std::span<char> into) const {
     std::size_t filled = 0;
     while (filled < into.size()) {
@@ -123,7 +123,8 @@ std::string if_missing(const std::string& directory) {
   return ::access(directory.c_str(), F_OK) == 0 ? std::string() : directory;
 }
 
-// ZooKeeper refuses to start in this case too: the settings are not those with which the files were written.
+// Rejects logs in dataDir or snapshots in dataLogDir, as ZooKeeper does. They show that the files were written with
+// other settings.
 Result<void> refuse_misplaced(const std::string& directory, std::string_view prefix) {
   const Result<std::vector<DataFile>> files = list_files(directory, prefix);
   if (files && !files->empty()) {

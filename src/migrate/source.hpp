@@ -17,8 +17,8 @@ namespace quorate::migrate {
 // Changes whenever ZooKeeper has written to its directories, but not when they are copied or old files are purged.
 // Each part is 0 if there is no such file.
 struct Fingerprint {
-  std::uint64_t snapshots = 0;  // Of the newest snapshot's name, and the epochs.
-  std::uint64_t logs = 0;       // Of the newest log's name and contents.
+  std::uint64_t snapshots = 0;  // A hash of the newest snapshot's name and of the epochs.
+  std::uint64_t logs = 0;       // A hash of the newest log's name and contents.
 
   // Removing a directory's files altogether does not count as a change.
   [[nodiscard]] bool has_changed_since(const Fingerprint& before) const {
@@ -36,7 +36,8 @@ struct Source {
   [[nodiscard]] bool is_empty() const { return files.snapshots.empty() && files.logs.empty(); }
 };
 
-// A sealed server's acceptedEpoch holds a sentence that begins like this, and the epoch is in a file beside it (M-303).
+// On a sealed server, acceptedEpoch holds a message with this prefix, which keeps ZooKeeper from starting. The real
+// epoch is in the file sealed_epoch_name (M-303).
 inline constexpr std::string_view seal_opening = "Sealed by Quorate";
 inline constexpr const char* sealed_epoch_name = "acceptedEpoch.quorate";
 
@@ -44,13 +45,13 @@ struct Epochs {
   std::optional<std::uint32_t> current;
   std::uint32_t accepted = 0;  // No lower than `current`.
 };
-// `directory` is a version-2. Errors: io, corrupt.
+// Reads the epoch files of a version-2 directory. Errors: io, corrupt.
 Result<Epochs> read_epochs(const std::string& directory);
-// The files named `prefix`, a hexadecimal zxid and perhaps an extension, ascending. Errors: io.
+// Lists the files named <prefix><hexadecimal zxid>[.extension], in zxid order. Errors: io.
 Result<std::vector<DataFile>> list_files(const std::string& directory, std::string_view prefix);
 // Errors: not_found, io; refused above `bytes_max`.
 Result<std::string> read_whole(const std::string& path, std::size_t bytes_max);
-// Up to `bytes` from `offset` on; fewer only at the end of the file. Errors: not_found, io.
+// Reads `bytes` bytes at `offset`, or fewer at the end of the file. Errors: not_found, io.
 Result<std::string> read_part(const std::string& path, std::size_t offset, std::size_t bytes);
 
 // Lists version-2 in `data_directory` (dataDir) and `log_directory` (dataLogDir, or the same string); either may be

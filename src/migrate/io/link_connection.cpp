@@ -20,7 +20,7 @@ constexpr std::int64_t quorum_connect_ms = 3000;
 constexpr std::int64_t quorum_sasl_magic = 0x5f2435013501edcc;
 constexpr std::size_t link_read_bytes = 256U << 10;
 
-// One connection to one quorum port. ErrorCode::not_found means that nobody leads there.
+// One connection to one quorum port. ErrorCode::not_found means that no leader listens there.
 class QuorumConnection {
  public:
   QuorumConnection(const QuorumAccess& access, const std::function<bool()>& is_cancelled)
@@ -47,7 +47,8 @@ class QuorumConnection {
     return opened || is_connected ? opened : failure(ErrorCode::not_found, opened.error().message);
   }
 
-  // The exchange is prepared beforehand, because the leader admits nobody else while it lasts (M-108).
+  // The caller prepares `exchange` before connecting, because the leader accepts no other learner during a login
+  // (M-108).
   Result<void> log_in(auth::SaslExchange& exchange) {
     constexpr int rounds_max = 3;
     constexpr std::size_t head_bytes = 16;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The socket of a link: finds ZooKeeper's leader, logs in, and runs an Observer on the connection (M-101, M-107,
-// M-108). It blocks, so it belongs on a thread of its own. Every wait is bounded.
+// The network side of a Link. It finds ZooKeeper's leader, logs in, and runs an Observer on the connection (M-101,
+// M-107, M-108). It blocks, so it needs its own thread. Every wait has a timeout.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace quorate::migrate {
 
 // How ZooKeeper's quorum port is protected, and its time limits.
 struct QuorumAccess {
-  // Returns the context for the next connection. Empty: plaintext.
+  // Returns the TLS context for the next connection. If the function is empty, connections are plaintext.
   std::function<Result<net::tls::ContextPtr>()> tls = {};
   bool verifies_host = true;
   std::optional<auth::SaslClientOptions> login = {};
@@ -25,7 +25,7 @@ struct QuorumAccess {
   std::size_t snapshot_bytes_max = SIZE_MAX;
 };
 
-// Passes what happens to `tell`, until the link ends or `is_cancelled`, and returns why it has ended.
+// Runs a link and passes its events to `tell`, until it ends or `is_cancelled` returns true. Returns why it ended.
 Error run_link(const LinkRequest& request, const QuorumAccess& access, const std::function<void(LinkNews)>& tell,
                const std::function<bool()>& is_cancelled);
 

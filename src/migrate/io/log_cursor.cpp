@@ -22,7 +22,8 @@ Result<std::vector<DataFile>> logs_from(const std::string& directory, std::int64
   return files;
 }
 
-// A write that the kill has cut short was never confirmed to the leader. Anything else may hide one that was.
+// Accepts a write that was torn by killing the server, because the leader never got an ACK for it. Any other damage may
+// hide an acknowledged write.
 Result<void> check_log_end(const DataFile& file, std::size_t offset) {
   constexpr std::size_t rest_bytes_max = 1U << 30;
   const Result<std::string> next = read_part(file.path, offset, record_prefix_bytes);
@@ -108,7 +109,8 @@ Result<std::optional<VoterHost::LogMatch>> LogCursor::seek(wire::Stamp anchor) {
   return match || files->size() == 1 ? match : unknown;
 }
 
-// Under load the copy may always be a little ahead of this server's log, so an anchor is kept until the log has it.
+// Under load, the newest anchor may always be slightly ahead of this server's log. An older anchor is therefore kept
+// until the log reaches it.
 Result<VoterHost::LogMatch> LogCursor::follow(wire::Stamp anchor) {
   VoterHost::LogMatch found = VoterHost::LogMatch::unknown;
   for (const wire::Stamp stamp : {awaited_.value_or(anchor), anchor}) {
@@ -144,7 +146,8 @@ Result<LogPosition> LogCursor::measure_after(std::int64_t zxid) {
     if (position.bytes_ahead > tail_bytes_max) {
       break;
     }
-    // A record that is being written can look damaged for a moment, but then the log goes on from there.
+    // A record that is being written can look damaged for a moment, so damage is reported only if a rescan gets no
+    // further.
     const auto stands_still = [&] {
       const Result<std::size_t> again = scan(file, *end, count);
       return again && *again == *end;

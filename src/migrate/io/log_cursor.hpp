@@ -1,8 +1,8 @@
 #pragma once
 
-// LogCursor reads the transaction logs of a ZooKeeper server that may be running. It remembers the last record that it
-// has passed, so that what follows the copy is found at once when the server has stopped (M-301). ZooKeeper may
-// truncate a log or start another at any time, so the cursor checks that record before it goes on from there.
+// LogCursor reads the transaction logs of a ZooKeeper server that may be running. It remembers the last record read, so
+// that the transactions that Quorate still lacks are found quickly once the server stops (M-301). ZooKeeper may
+// truncate or roll a log at any time, so the cursor verifies that record before resuming from it.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,13 +19,13 @@ namespace quorate::migrate {
 
 class LogCursor {
  public:
-  // `directory` is the version-2 with the logs.
+  // `directory` is the version-2 directory that holds the logs.
   explicit LogCursor(std::string directory) : directory_(std::move(directory)) {}
 
   // See VoterHost::follow_log().
   Result<VoterHost::LogMatch> follow(wire::Stamp anchor);
-  // All transactions above `zxid`, each as a buffer. The server must have stopped. Errors: io; corrupt for a damaged
-  // record; refused above tail_bytes_max.
+  // Returns all transactions above `zxid`, each with a length prefix. The server must have stopped. Errors: io; corrupt
+  // for a damaged record; refused above tail_bytes_max.
   Result<std::string> read_after(std::int64_t zxid);
   // How far the log of a running server is ahead of `zxid`. It stops counting above tail_bytes_max. Errors: io;
   // corrupt.
@@ -35,15 +35,15 @@ class LogCursor {
   // Returns false to stop. `transaction` is the record's payload.
   using Visitor = std::function<bool(const LogRecord& record, ByteView transaction)>;
 
-  // nullopt: the log has not reached the anchor yet.
+  // Advances to the transaction `anchor` and compares it. Returns nothing if the log has not reached it yet.
   Result<std::optional<VoterHost::LogMatch>> seek(wire::Stamp anchor);
-  // Where to begin in this file, so as to miss nothing from `zxid` on.
+  // Returns an offset from which a scan of this file sees every transaction from `zxid` on.
   [[nodiscard]] std::size_t start_in(const DataFile& file, std::int64_t zxid) const;
-  // Returns the offset behind the last record that `visit` has taken.
+  // Visits the records from `offset` on. Returns the offset after the last one for which `visit` returned true.
   static Result<std::size_t> scan(const DataFile& file, std::size_t offset, const Visitor& visit);
 
   std::string directory_;
-  std::string path_;  // This and the next two are of the last record that was passed.
+  std::string path_;  // path_, offset_ and stamp_ identify the last record read.
   std::size_t offset_ = 0;
   wire::Stamp stamp_;
   std::optional<wire::Stamp> awaited_;  // An anchor that was ahead of the log.

@@ -54,7 +54,7 @@ bool Process::has_exited(int wait_ms) const {
   return ::poll(&watched, 1, wait_ms) > 0;
 }
 
-// A process gives up its memory, and with that its command line, before it closes its sockets.
+// An exiting process frees its memory, which empties its cmdline, before it closes its sockets.
 bool Process::is_exiting() const {
   std::ifstream words(entry("cmdline"));
   return words.peek() == std::ifstream::traits_type::eof();

@@ -1,7 +1,7 @@
 #pragma once
 
-// Process is another process of this machine, as /proc shows it, in whichever namespaces it runs. It is held by a
-// process descriptor, so a signal can never reach another process that has got its id.
+// Another process on this machine, in any namespace, as seen through /proc. It is held by a pidfd, so a signal can
+// never reach a different process that has reused the id.
 
 #include <cstdint>
 #include <filesystem>
@@ -18,20 +18,20 @@ namespace quorate::migrate {
 class Process {
  public:
   struct OpenFile {
-    std::filesystem::path name;    // As the process knows it, perhaps in another mount namespace.
-    std::filesystem::path handle;  // Leads to the file from here.
+    std::filesystem::path name;    // The path as the process sees it, possibly in another mount namespace.
+    std::filesystem::path handle;  // The link in /proc/PID/fd through which we can reach the file.
 
     [[nodiscard]] bool is_for_writing() const;
   };
 
-  // Empty if /proc belongs to another process namespace, whose ids mean other processes here.
+  // Lists all process ids. The list is empty if /proc belongs to another PID namespace, whose ids are not valid here.
   [[nodiscard]] static std::vector<int> all_ids();
-  // nullopt: it has ended, or the id is a thread's. Errors: io.
+  // Returns nothing if the process has ended or the id belongs to a thread. Errors: io.
   static Result<std::optional<Process>> open(int id);
 
-  // Waits up to `wait_ms`. True: all of its threads have ended, and its files and ports are closed.
+  // Waits up to `wait_ms`. Returns true once all threads of the process have ended and its files and ports are closed.
   [[nodiscard]] bool has_exited(int wait_ms = 0) const;
-  // It has ended or was killed, although has_exited() may not say so yet.
+  // Returns whether the process has begun to exit. This can be true before has_exited() is.
   [[nodiscard]] bool is_exiting() const;
   // A process that has exited already is no error. Signal 0 only checks the permission.
   Result<void> signal(int number) const;
@@ -43,7 +43,7 @@ class Process {
   [[nodiscard]] bool listens_on(std::uint16_t port) const;  // In its own network namespace.
   [[nodiscard]] bool is_java() const;
   [[nodiscard]] bool shares_process_namespace() const;
-  // A path that leads from here to what `path` means to the process.
+  // Translates a path of that process into one that we can open, through its root or working directory in /proc.
   [[nodiscard]] std::filesystem::path resolve(const std::string& path) const;
 
  private:

@@ -31,7 +31,8 @@ bool is_named(const ProcessRow& row, std::initializer_list<std::string_view> nam
   return std::ranges::count(names, row.name) > 0;
 }
 
-// Linux does not tell what a process is waiting for, so this goes by its name and by its other children.
+// Guesses whether `parent` exits when `child` does. Linux does not show what a process waits for, so the guess uses the
+// parent's name and its other children.
 bool ends_with_child(const std::vector<ProcessRow>& tree, const ProcessRow& parent, const ProcessRow& child,
                      const std::vector<const ProcessRow*>& sealers_lineage) {
   if (is_named(parent, {"systemd", "supervisord", "runsv", "s6-supervise", "pause", "sleep", "tail"})) {
@@ -40,14 +41,14 @@ bool ends_with_child(const std::vector<ProcessRow>& tree, const ProcessRow& pare
   bool has_others = false;
   bool is_oldest = true;
   for (const ProcessRow& row : tree) {
-    // What has only started the sealer is no other service, but a login daemon is.
+    // The sealer and its ancestors do not count as other services, except for a login daemon.
     const bool is_service = std::ranges::count(sealers_lineage, &row) == 0 || is_named(row, {"sshd", "login"});
     if (row.parent == parent.id && row.id != child.id && is_service) {
       has_others = true;
       is_oldest = is_oldest && row.started >= child.started;
     }
   }
-  // These adopt orphans, but wait only for the command that they have started.
+  // These init programs adopt orphans, but exit with the command that they started, which is their oldest child.
   if (is_named(parent, {"tini", "tini-static", "docker-init", "podman-init", "catatonit", "dumb-init"})) {
     return is_oldest;
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Whether a sealer would end together with the server that it stops (M-311). When the first process of a process
-// namespace ends, Linux kills all others in it, and a container's init ends as soon as its command does.
+// Detects whether stopping ZooKeeper would also kill the sealer (M-311). A container's init process exits when its
+// command does, and Linux then kills all other processes in that PID namespace.
 
 #include <cstdint>
 #include <string>
@@ -11,7 +11,7 @@ namespace quorate::migrate {
 
 struct ProcessRow {
   int id = 0;
-  int parent = 0;  // 0: it is outside the namespace.
+  int parent = 0;  // 0 if the parent is outside the namespace.
   std::string name = {};
   std::uint64_t started = 0;  // In clock ticks.
 };

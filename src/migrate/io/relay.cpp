@@ -13,7 +13,7 @@ class RelayDirection {
  public:
   RelayDirection(net::Stream& from, net::Stream& to) : from_(from), to_(to) {}
 
-  // False: the receiver has gone.
+  // Moves the bytes that are ready. Returns false if the receiver has closed the connection.
   bool advance() {
     if (wants_input()) {
       const net::Transfer got = from_.read(buffer_);
@@ -27,7 +27,7 @@ class RelayDirection {
         return false;
       }
     }
-    // The client of a four-letter word may finish before it reads the answer.
+    // Forwards a half-close, because a client may shut down its side after a four-letter word and then read the answer.
     if (has_input_ended_ && pending_.empty() && !is_finished_) {
       is_finished_ = true;
       to_.finish();

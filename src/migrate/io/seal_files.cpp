@@ -39,7 +39,7 @@ bool holds_sentence(const std::string& path) {
   return read_part(path, 0, seal_opening.size()).value_or("") == seal_opening;
 }
 
-// The directory is ZooKeeper's, and the sealer may be root, so no link that is found there is followed.
+// Never follows a symbolic link, because ZooKeeper's user controls the directory and the sealer may run as root.
 Result<void> write_anew(const std::string& path, std::string_view text) {
   (void)::unlink(path.c_str());
   const net::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
@@ -114,7 +114,8 @@ Result<void> unseal_directory(const std::string& directory) {
     return {};
   }
   const Result<void> exchanged = exchange_seal(directory);
-  // An election may have replaced the seal just before. Its epoch is the newer one, and goes back.
+  // An election may have overwritten the seal with a newer epoch just before the swap. If so, swap back to keep that
+  // epoch.
   return !exchanged || holds_sentence(trace_path(directory)) ? exchanged : exchange_seal(directory);
 }
 

@@ -42,7 +42,7 @@ OpenLogs logs_written_by(const Process& process, const std::string& log_director
   return logs;
 }
 
-// nullopt: `theirs` leads nowhere from here.
+// Returns nothing if the process's path `theirs` cannot be resolved.
 std::optional<bool> is_same_directory(const Process& process, const std::string& theirs, const std::string& ours) {
   std::error_code error;
   const bool is_same = !theirs.empty() && std::filesystem::equivalent(process.resolve(theirs), ours, error);
@@ -50,7 +50,7 @@ std::optional<bool> is_same_directory(const Process& process, const std::string&
   return is_known ? std::optional(is_same) : std::nullopt;
 }
 
-// On a network file system, the writer may be on another machine, and leases mean something else.
+// The file lease test below needs a local file system. On a network file system, the writer may be on another machine.
 bool is_on_local_file_system(int file) {
   constexpr std::uint32_t zfs_magic = 0x2fc12fc1;
   static constexpr std::array<std::uint32_t, 7> local{EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC,       BTRFS_SUPER_MAGIC,
@@ -60,8 +60,8 @@ bool is_on_local_file_system(int file) {
   return ::fstatfs(file, &system) == 0 && std::ranges::count(local, static_cast<std::uint32_t>(system.f_type)) > 0;
 }
 
-// Linux refuses a read lease on a file that is open for writing. Closing the file gives the lease up again, and a
-// writer that comes before that causes a signal which is ignored by default.
+// Tries to take a read lease, which Linux refuses if the file is open for writing. Closing the file releases the lease.
+// A writer that opens the file meanwhile triggers SIGURG, which is ignored by default.
 std::optional<bool> is_open_for_writing(const std::string& path) {
   const net::Descriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!file.is_open() || !is_on_local_file_system(file.number()) || ::fcntl(file.number(), F_SETSIG, SIGURG) != 0) {
@@ -75,7 +75,8 @@ std::optional<bool> is_open_for_writing(const std::string& path) {
 
 }  // namespace
 
-// A copy that was left behind by a move to another disk has the same transactions, up to some point.
+// Compares files by identity rather than contents, because a stale copy of the directory has the same older
+// transactions.
 Result<Evidence> evidence_of(const Process& process, const WantedServer& wanted) {
   const ServerDirectories& ours = wanted.directories;
   const OpenLogs logs = logs_written_by(process, ours.log);
@@ -119,7 +120,7 @@ Result<std::optional<Process>> find_server(const WantedServer& wanted) {
     if (!evidence) {
       return std::unexpected(evidence.error());
     }
-    // If it has exited, the id may have passed to another process while that was examined.
+    // If the process has exited, its id may have been reused while we examined it.
     if (*evidence == Evidence::none || (*process)->has_exited()) {
       continue;
     }
@@ -132,7 +133,8 @@ Result<std::optional<Process>> find_server(const WantedServer& wanted) {
   return found;
 }
 
-// ZooKeeper opens the next log before it closes the last, so a log that has appeared meanwhile shows a writer too.
+// ZooKeeper opens the next log before it closes the previous one. A log that appears during the check therefore also
+// proves a writer.
 std::optional<bool> has_log_writer(const std::string& log_directory) {
   constexpr int newest_logs = 3;
   const auto list = [&] { return list_files(log_directory + "/version-2", "log.").value_or(std::vector<DataFile>()); };

@@ -1,7 +1,7 @@
 #pragma once
 
-// The evidence that a ZooKeeper server is the one that writes a sealer's files (M-310). A port alone is none, because
-// it may belong to a container engine's proxy.
+// Finds the ZooKeeper process that writes to the sealer's configured directories (M-310). Listening on the right port
+// is not enough evidence, because that may be a container engine's proxy.
 
 #include <cstdint>
 #include <functional>
@@ -14,29 +14,31 @@
 namespace quorate::migrate {
 
 struct ServerDirectories {
-  std::string data = {};  // dataDir and dataLogDir.
+  std::string data = {};  // `data` is dataDir, and `log` is dataLogDir.
   std::string log = {};
 };
 
 struct WantedServer {
   ServerDirectories directories;
   std::uint16_t election_port = 0;
-  // What a configuration file names; both are empty if it is no such file.
+  // Returns the directories that a configuration file names, or empty strings if `path` is not a configuration file.
   std::function<ServerDirectories(const std::string& path)> directories_in = {};
 };
 
 enum class Evidence : std::uint8_t {
   none,
-  configuration,  // A JVM whose configuration names both directories. It opens a log only with its first write.
+  configuration,  // A JVM whose configuration names both directories. ZooKeeper has no open log before its first write.
   open_log,
 };
-// Either kind also needs the election port. Errors: refused if the process uses only one of the two directories.
+// Returns Evidence::none unless the process also listens on the election port. Errors: refused if it uses only one of
+// the two directories.
 Result<Evidence> evidence_of(const Process& process, const WantedServer& wanted);
-// nullopt: no process that may be inspected has any evidence. Errors: those above; refused if several have; io.
+// Returns the matching process, or nothing if no visible process matches. Errors: those of evidence_of(); refused if
+// several match; io.
 Result<std::optional<Process>> find_server(const WantedServer& wanted);
 
-// Whether any process of this machine, visible or not, has one of the newest logs in this dataLogDir open for writing.
-// nullopt: the file system or this process's rights do not tell.
+// Returns whether any process on this machine, visible or not, has one of the newest logs open for writing. Returns
+// nothing if the file system or our permissions do not allow the check.
 [[nodiscard]] std::optional<bool> has_log_writer(const std::string& log_directory);
 
 }  // namespace quorate::migrate

@@ -31,7 +31,7 @@ Result<ShellCommand> ShellCommand::start(std::string command, int inherited) {
   if (inherited >= 0) {
     ::posix_spawn_file_actions_adddup2(&actions, inherited, inherited);  // This clears close-on-exec.
   }
-  // ZooKeeper must not inherit the login for Quorate.
+  // Drops the QUORATE_ variables, so that ZooKeeper does not inherit Quorate's credentials.
   std::vector<char*> variables;
   for (char** each = environ; *each != nullptr; ++each) {
     if (!std::string_view(*each).starts_with("QUORATE_")) {
@@ -60,7 +60,7 @@ std::optional<int> ShellCommand::exit_code(int wait_ms) {
     if (const pid_t ended = ::waitpid(id_, &status, WNOHANG); ended == id_) {
       exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : signal_base + WTERMSIG(status);
     } else if (ended < 0 && errno == ECHILD) {
-      exit_code_ = signal_base;  // Its outcome is lost, which must not count as success.
+      exit_code_ = signal_base;  // The exit status is lost, so report a failure.
     } else if (left_ms <= 0) {
       break;
     } else {

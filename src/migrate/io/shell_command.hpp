@@ -1,7 +1,7 @@
 #pragma once
 
-// ShellCommand is an operator's --start-command or --stop-command while it runs. It has a session of its own, so that
-// a ZooKeeper that it starts outlives the sealer and its terminal.
+// A running --start-command or --stop-command. It gets its own process session, so that a ZooKeeper server that it
+// starts outlives the sealer and its terminal.
 
 #include <optional>
 #include <string>
@@ -13,10 +13,10 @@ namespace quorate::migrate {
 
 class ShellCommand {
  public:
-  // It gets the open file `inherited`, unless that is -1. Errors: io.
+  // The command inherits the file descriptor `inherited`, unless that is -1. Errors: io.
   static Result<ShellCommand> start(std::string command, int inherited = -1);
 
-  // Waits up to `wait_ms`. nullopt: it still runs. A signal gives 128 plus its number.
+  // Waits up to `wait_ms`, and returns nothing if the command is still running. Death by signal N gives 128 + N.
   std::optional<int> exit_code(int wait_ms = 0);
 
  private:

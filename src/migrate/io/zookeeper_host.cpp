@@ -37,7 +37,8 @@ bool accepts_connections(const net::Address& address) {
   return socket && net::BlockingStream(std::move(*socket)).connect(establish, {.idle_ms = connect_ms});
 }
 
-// A path through /proc/PID/root, or into the container's own layer, which is unmounted when the container stops.
+// Returns whether the directory is gone once the container stops. That holds for a path through /proc/PID/root or in
+// the container's overlay layer.
 bool vanishes_with_container(const std::string& directory, const std::optional<Process>& process) {
   const auto device_of = [](const std::string& path) {
     struct stat file{};
@@ -77,7 +78,8 @@ Result<formats::ServerAddress> ZooKeeperHost::own_address() const {
 }
 
 Result<bool> ZooKeeperHost::find_process() {
-  // A crash aborts a switch before the process is gone, and it must then be started again.
+  // Waits for a dying process. A crash can abort a switch before the process is fully gone, and it would not be
+  // restarted if it still counted as running.
   constexpr int exit_wait_ms = 10'000;
   if (process_ && process_->is_exiting()) {
     await_exit(exit_wait_ms);
@@ -86,7 +88,7 @@ Result<bool> ZooKeeperHost::find_process() {
     return true;
   }
   if (starter_) {
-    (void)starter_->exit_code();  // Collects a start command that had stayed in the foreground.
+    (void)starter_->exit_code();  // Reaps a start command that ran in the foreground.
   }
   process_.reset();
   has_open_log_ = is_hidden_ = false;
@@ -103,7 +105,7 @@ Result<bool> ZooKeeperHost::find_process() {
     return std::unexpected(std::move(found.error()));
   }
   has_open_log_ = *found && evidence_of(**found, wanted).value_or(Evidence::none) == Evidence::open_log;
-  // A process without the log is not the server if somebody else had the log all the while.
+  // If the log had a writer before and after the search, a process without the log open is not the server.
   is_hidden_ = !has_open_log_ && had_writer && has_log_writer(options_.log_directory).value_or(false);
   if (!is_hidden_) {
     process_ = std::move(*found);
@@ -161,7 +163,8 @@ Result<void> ZooKeeperHost::check_layout() const {
   return {};
 }
 
-// Of a hidden server, only the log is known to be its own. A seal in a copy of its dataDir would stop nothing.
+// For a hidden server, only the log directory is proven to be in use. The configured dataDir could be a stale copy,
+// where a seal has no effect.
 bool ZooKeeperHost::needs_log_seal() const {
   std::error_code error;
   return is_hidden_ && !std::filesystem::equivalent(directory_, log_directory_, error);
@@ -218,13 +221,13 @@ bool ZooKeeperHost::is_stopping() {
   return lock.is_open() && ::flock(lock.number(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-// The stop command's success is no evidence, since it may have stopped something else.
+// A successful stop command alone proves nothing, since it may have stopped something else.
 Result<bool> ZooKeeperHost::has_ended() {
   const std::optional<int> code = stopper_ ? stopper_->exit_code() : 0;
   const bool has_exited = process_ && process_->has_exited();
   const std::optional<bool> has_writer = process_ && !has_exited ? true : has_log_writer(options_.log_directory);
-  // Without the process, a closed log counts only together with the command's success, as a running server may close
-  // it.
+  // Unless the process was seen to exit, both a closed log and a successful stop command are required, because a
+  // running server may close its log too.
   if (has_exited ? !has_writer.value_or(false) : code == 0 && !has_writer.value_or(is_hidden_)) {
     return true;
   }
@@ -246,7 +249,7 @@ void ZooKeeperHost::await_exit(int wait_ms) const {
 // A command that is still running after a while is taken to be ZooKeeper itself.
 Result<void> ZooKeeperHost::start() {
   constexpr int failure_wait_ms = 2000;
-  // If an election has overwritten the seal, unseal() has not run.
+  // The log directory may still be sealed, because unseal() is skipped if an election overwrote the main seal.
   if (const Result<void> unsealed = unseal_log_directory(log_directory_); !unsealed) {
     return unsealed;
   }

@@ -1,9 +1,9 @@
 #pragma once
 
-// ZooKeeperHost is the real machine of a sealer: ZooKeeper's process, its seal and its logs.
+// The real VoterHost, through which a sealer controls ZooKeeper's process, seal and logs.
 //
-// It knows the server by its process, if it can see that. Otherwise it knows only that the log has a writer, and needs
-// a stop command (M-310).
+// If the server's process is visible, it is tracked directly. Otherwise the server is "hidden": it is only known that
+// some process writes the log, and a stop command is required (M-310).
 
 #include <cstdint>
 #include <functional>
@@ -23,12 +23,12 @@ class ZooKeeperHost final : public VoterHost {
     std::uint64_t server = 0;
     std::string data_directory;  // dataDir and dataLogDir.
     std::string log_directory;
-    std::string start_command;      // For sh -c. Empty: somebody else starts ZooKeeper.
-    std::string stop_command = {};  // Likewise. Empty: the process gets SIGKILL.
+    std::string start_command;      // Run with sh -c. If empty, an operator or supervisor starts ZooKeeper.
+    std::string stop_command = {};  // Run with sh -c. If empty, the process gets SIGKILL.
     std::function<Result<Ensemble>()> read_ensemble;
     std::function<void(const std::string&)> say;  // Gets a line for each change to the machine.
     std::function<ServerDirectories(const std::string& path)> directories_in = {};  // See WantedServer.
-    std::function<Result<void>()> check_more = {};                                  // A part of rehearse().
+    std::function<Result<void>()> check_more = {};                                  // An extra check for rehearse().
   };
 
   explicit ZooKeeperHost(Options options);
@@ -51,9 +51,9 @@ class ZooKeeperHost final : public VoterHost {
   Result<LogPosition> measure_log(std::int64_t zxid) override;
   Result<Remains> read_remains(std::int64_t zxid) override;
 
-  // Why stop() cannot stop the server that was found, if that is known beforehand.
+  // Fails if it is already known that stop() cannot stop the server that was found.
   [[nodiscard]] Result<void> check_stop() const;
-  // For Sealer::Next::wait.
+  // Waits up to `wait_ms` for the server to exit. Call it when the sealer returns Next::wait.
   void await_exit(int wait_ms) const;
 
  private:
@@ -62,13 +62,13 @@ class ZooKeeperHost final : public VoterHost {
   [[nodiscard]] bool needs_log_seal() const;
 
   const Options options_;
-  const std::string directory_;      // The version-2 in dataDir.
-  const std::string log_directory_;  // The one in dataLogDir.
+  const std::string directory_;      // dataDir/version-2
+  const std::string log_directory_;  // dataLogDir/version-2
   LogCursor log_;
   std::optional<Process> process_;
-  bool has_open_log_ = false;  // That process has shown the strongest evidence.
-  bool is_hidden_ = false;     // There is no such process, but the log has a writer.
-  bool can_exchange_ = false;  // The file system has been tried.
+  bool has_open_log_ = false;  // process_ was seen with the log open, which is the strongest evidence.
+  bool is_hidden_ = false;     // The log has a writer, but its process is not visible.
+  bool can_exchange_ = false;  // try_exchange() has succeeded on this file system.
   std::optional<ShellCommand> stopper_;
   std::optional<ShellCommand> starter_;
 };

@@ -123,7 +123,7 @@ TEST_F(SealersMachine, reports_damage_that_may_hide_a_write) {  // M-304
   const Result<Remains> remains = host_.read_remains(0);
   ASSERT_FALSE(remains);
   EXPECT_THAT(remains.error().message, HasSubstr("is damaged"));
-  EXPECT_FALSE(host_.measure_log(0));  // Already while the server runs (M-312).
+  EXPECT_FALSE(host_.measure_log(0));  // The damage is also found while the server runs (M-312).
 }
 
 TEST_F(SealersMachine, measures_how_far_the_log_is_ahead) {  // M-312
@@ -137,7 +137,7 @@ TEST_F(SealersMachine, measures_how_far_the_log_is_ahead) {  // M-312
   EXPECT_EQ(position->bytes_ahead, 3 * numbered_create(3).size());
 }
 
-// Child processes stand for ZooKeeper and for a port's proxy. All that they do is to hold the log or the port.
+// Child processes simulate ZooKeeper and a port proxy. They only hold the log or the port open.
 class SealersEvidence : public SealersMachine {
  protected:
   void TearDown() override {

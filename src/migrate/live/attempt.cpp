@@ -92,14 +92,14 @@ bool Attempt::turn(MonoTime now) {
   return stage_ == Stage::decided;
 }
 
-// Under load the follower always has further entries under way, so it is not enough to wait for all of them.
+// has_applied_own() alone would not do: under load the follower always has more entries in flight.
 bool Attempt::is_over() const {
   const wire::MigrationState& state = replica_.migration();
   const bool has_ended = state.attempt == number_ && state.phase != wire::MigrationPhase::switching;
   return stage_ == Stage::decided && (has_ended || replica_.migration_steps().has_applied_own());
 }
 
-// ZooKeeper still serves, so it is the cheapest time to give up.
+// ZooKeeper is still serving in this stage, so an abort here causes no downtime.
 void Attempt::await_seals(MonoTime now) {
   std::vector<std::uint64_t> sealed;
   bool is_waiting = false;
@@ -125,7 +125,7 @@ void Attempt::await_seals(MonoTime now) {
   }
 }
 
-// Whatever would abort the switch after the stop, and can be known before it (M-312).
+// Detects problems in advance that would otherwise abort the switch after ZooKeeper has been stopped (M-312).
 std::string Attempt::objection_to_stop(MonoTime now) const {
   const wire::MigrationState& state = replica_.migration();
   if (!state.fault.empty() || (state.digest.differs() && !options_.ignores_digest)) {
@@ -148,7 +148,8 @@ std::string Attempt::objection_to_stop(MonoTime now) const {
 }
 
 void Attempt::await_reports(MonoTime now) {
-  // The others are worth a short wait: with all of them, sessions can expire and ports be taken without delay.
+  // Once enough servers have stopped, wait briefly for the rest. If all have stopped, session expiry and taking over
+  // the ports need no delay.
   constexpr std::int64_t straggler_ms = 250;
   std::vector<std::uint64_t> stopped;
   bool is_waiting = false;
@@ -168,10 +169,15 @@ void Attempt::await_reports(MonoTime now) {
   if (is_waiting && now < deadline_) {
     return;
   }
-  is_enough ? await_disconnect(stopped, now) : abort(describe_others(stopped, "did not report"));
+  if (is_enough) {
+    await_disconnect(stopped, now);
+  } else {
+    abort(describe_others(stopped, "did not report"));
+  }
 }
 
-// A leader without a quorum gives up within a tick. One that goes on shows that the reports are wrong (M-314).
+// A ZooKeeper leader without a quorum steps down within a tick. If the link stays alive, the sealers' reports are wrong
+// (M-314).
 void Attempt::await_disconnect(const std::vector<std::uint64_t>& stopped, MonoTime now) {
   stopped_at_ = stopped_at_.value_or(now);
   const MonoTime last_word = after_ms(*stopped_at_, 3 * settings_.tick_ms);
@@ -186,7 +192,7 @@ void Attempt::await_disconnect(const std::vector<std::uint64_t>& stopped, MonoTi
 
 void Attempt::take_over(const std::vector<std::uint64_t>& stopped) {
   using Kind = wire::MigrationStep::Kind;
-  // A reconfig among the follower's last proposals shows only when they are applied.
+  // Waits until the follower's last proposals are applied, because they may contain a reconfig.
   follower_.drop();
   if (!replica_.migration_steps().has_applied_own()) {
     return;
@@ -207,7 +213,8 @@ void Attempt::take_over(const std::vector<std::uint64_t>& stopped) {
     }
     replica_.migration_steps().propose({.kind = Kind::tail, .attempt = number_, .payload = payload});
   }
-  // A server that still runs keeps its clients until it misses its quorum (M-308).
+  // A server that was not stopped keeps its clients until it notices the lost quorum, so session timers start later
+  // (M-308).
   for (const formats::ServerLine& line : ensemble_.servers) {
     if (std::ranges::count(stopped, line.id) == 0) {
       left_out_.push_back(line.id);
@@ -223,7 +230,7 @@ void Attempt::take_over(const std::vector<std::uint64_t>& stopped) {
 
 void Attempt::abort(std::string_view reason) {
   if (stage_ == Stage::stopping) {
-    follower_.drop();  // So that an open link shows that ZooKeeper is back.
+    follower_.drop();  // Only a newly opened link proves that ZooKeeper is running again.
   }
   if (std::exchange(stage_, Stage::decided) != Stage::decided) {
     replica_.migration_steps().propose(

@@ -1,11 +1,11 @@
 #pragma once
 
-// Attempt is one try at the switch, on Quorate's leader (M-302 to M-308). It has the sealers seal and then stop their
-// servers, and proposes either the take-over or the abort.
+// One attempt to switch from ZooKeeper to Quorate, run by Quorate's leader (M-302 to M-308). It orders the sealers to
+// seal and then stop their ZooKeeper servers, and proposes either the take-over or an abort.
 //
-// It gives no order before its own entry is committed, so that a sealer can always learn how the attempt has ended. It
-// proposes the take-over only if every quorum of ZooKeeper has a server that is stopped, sealed and has reported,
-// and ZooKeeper's leader has dropped the link.
+// It gives no order until the attempt's log entry is committed, so a sealer can always learn the outcome. It proposes
+// the take-over only once ZooKeeper's leader has dropped the link, and every ZooKeeper quorum includes a server that is
+// sealed, stopped and has reported its log.
 
 #include <cstdint>
 #include <map>
@@ -20,37 +20,38 @@
 namespace quorate::migrate {
 
 struct SwitchOptions {
-  bool takes_majority = false;  // Voters without a sealer that is ready do not prevent it.
+  bool takes_majority = false;  // A majority is enough: not every voter needs a ready sealer.
   bool ignores_digest = false;
-  std::int64_t timeout_ms = 2000;  // For the sealing, and again for the reports.
+  std::int64_t timeout_ms = 2000;  // Applies separately to sealing and to the reports after the stop.
 };
 
 class Attempt {
  public:
-  // Proposes the attempt. The follower must be current. `sealers` are the instances that take part, by server.
+  // Proposes the attempt. The follower must be up to date. `sealers` maps each participating server to its sealer's
+  // instance id.
   Attempt(const FollowSettings& settings, replica::Replica& replica, Follower& follower, Ensemble ensemble,
           const std::map<std::uint64_t, std::uint64_t>& sealers, const SwitchOptions& options);
 
   void receive(const SealerReport& report);
-  // Adds this attempt's part to the answer for that sealer.
+  // Fills in this attempt's fields of the order that answers `report`.
   void instruct(const SealerReport& report, SealerOrder& order) const;
-  // Call it every turn. True: it has proposed something.
+  // Call it in every event loop iteration. Returns whether it proposed an entry.
   bool turn(MonoTime now);
   // Has no effect once the take-over has been proposed.
   void abort(std::string_view reason);
 
-  // Its last entry has been applied.
+  // Returns whether the attempt's take-over or abort has been applied.
   [[nodiscard]] bool is_over() const;
-  // The servers that had not reported when it proposed the take-over.
+  // Returns the servers that had not reported when the take-over was proposed.
   [[nodiscard]] const std::vector<std::uint64_t>& left_out() const { return left_out_; }
 
  private:
   enum class Stage : std::uint8_t { proposed, sealing, stopping, decided };
   struct Participant {
     std::uint64_t instance = 0;
-    SealerReport::Stage stage = SealerReport::Stage::ready;  // It never goes back.
+    SealerReport::Stage stage = SealerReport::Stage::ready;  // The stage only advances.
     std::string trouble = {};
-    LogPosition position = {};  // The newest, while it is sealed.
+    LogPosition position = {};  // The latest position reported in the stage `sealed`.
     Remains remains = {};
     bool has_reported = false;  // `remains` is complete.
   };
@@ -61,7 +62,7 @@ class Attempt {
   [[nodiscard]] std::string objection_to_stop(MonoTime now) const;
   void await_disconnect(const std::vector<std::uint64_t>& stopped, MonoTime now);
   void take_over(const std::vector<std::uint64_t>& stopped);
-  // Why the servers that are not among `done` are not, for an abort.
+  // Builds an abort reason that says what went wrong on each server that is not in `done`.
   [[nodiscard]] std::string describe_others(const std::vector<std::uint64_t>& done, std::string_view what) const;
 
   const FollowSettings& settings_;
@@ -74,8 +75,8 @@ class Attempt {
   const std::uint32_t epoch_;
   std::map<std::uint64_t, Participant> participants_;
   Stage stage_ = Stage::proposed;
-  MonoTime deadline_{};                 // Of the stage.
-  std::int64_t sealed_zxid_ = 0;        // The highest that a server had logged when it was sealed.
+  MonoTime deadline_{};                 // The deadline of the current stage.
+  std::int64_t sealed_zxid_ = 0;        // The highest zxid that any server had logged when it was sealed.
   std::optional<MonoTime> stopped_at_;  // When enough servers had reported.
   std::vector<std::uint64_t> left_out_;
 };

@@ -76,7 +76,7 @@ bool Coordinator::turn(MonoTime now) {
   return compare() || has_proposed || has_decided;
 }
 
-// The first reset closes the tree to clients, long before a snapshot has arrived.
+// Proposes the first reset step, which closes the tree to clients long before ZooKeeper's snapshot arrives.
 bool Coordinator::begin() {
   if (!replica::ZooKeeperCopy::is_unused(replica_.tree())) {
     obstacle_ =
@@ -119,7 +119,8 @@ void Coordinator::probe(MonoTime now) {
   } else if (raw(replica_.node().clock().log_time()) - replica_.migration().switched_ms > watch_ms) {
     old_leader_.clear();
   } else if (next_probe_ == MonoTime{}) {
-    next_probe_ = after_ms(now, settings_.sync_limit_ms + 2 * settings_.tick_ms);  // A surviving leader gives up.
+    // Gives a surviving ZooKeeper leader time to step down.
+    next_probe_ = after_ms(now, settings_.sync_limit_ms + 2 * settings_.tick_ms);
   } else if (now >= next_probe_) {
     LinkRequest request = link_request(settings_, replica_.migration(), 0);
     request.is_probe = true;
@@ -178,7 +179,7 @@ Check Coordinator::check_link(MonoTime now) const {
                   status.leader, status.epoch, status.lag_transactions, status.lag_ms)};
 }
 
-// A failure of one more voter during the switch must not leave both systems down.
+// Requires all of Quorate's voters to be healthy, so that one failure during the switch cannot leave both systems down.
 Check Coordinator::check_cluster(MonoTime now) const {
   constexpr std::uint64_t lag_entries_max = 256;
   const raft::Core& core = replica_.core();
@@ -202,7 +203,7 @@ Check Coordinator::check_cluster(MonoTime now) const {
 
 Ensemble Coordinator::ensemble() const {
   Ensemble known = parse_ensemble(replica_.migration().ensemble).value_or(settings_.ensemble);
-  // An oracle is only in the servers' own files.
+  // ZooKeeper's leader does not send the oraclePath setting, so it must be taken from the servers' configuration files.
   known.needs_all_voters =
       known.needs_all_voters || settings_.ensemble.needs_all_voters ||
       std::ranges::any_of(sealers_, [](const auto& each) { return each.second.report.needs_all_voters; });
@@ -212,7 +213,7 @@ Ensemble Coordinator::ensemble() const {
 std::string Coordinator::sealer_trouble(const Ensemble& ensemble, std::uint64_t server, MonoTime now) const {
   const auto found = sealers_.find(server);
   if (found == sealers_.end() || !is_heard(found->second, now)) {
-    // Only a sealer can tell, and a new leader has not heard what it said last.
+    // The server may still be sealed, unless its sealer has told this leader otherwise.
     const std::uint64_t attempt = replica_.migration().attempt;
     const std::uint64_t cleared = found == sealers_.end() ? 0 : found->second.cleared_attempt;
     return attempt <= cleared ? "run quorate migrate seal there"
@@ -303,7 +304,7 @@ Result<void> Coordinator::begin_switch(const SwitchOptions& options, MonoTime no
       return failure(ErrorCode::refused, fmt::format("{}: {}", check.name, check.text));
     }
   }
-  // This attempt cannot seal a server that takes no part in it.
+  // A server that takes no part in this attempt gets no seal from it, so mark it as cleared in advance.
   const std::uint64_t last = replica_.migration().attempt;
   for (const ServerView& server : servers(now)) {
     if (server.is_left_out && sealers_[server.line.id].cleared_attempt == last) {

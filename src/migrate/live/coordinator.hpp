@@ -1,10 +1,9 @@
 #pragma once
 
-// Coordinator is the part of a live migration that runs on Quorate's leader, for one term. It owns the follower, the
-// comparison and the attempt, knows the sealers, and decides whether an operator's command may be carried out.
+// The part of a live migration that runs on Quorate's leader, for one term. It owns the Follower, the Verifier and the
+// Attempt, tracks the sealers, and decides whether an operator's command may run.
 //
-// It keeps nothing that a later leader would need: that one aborts an open attempt (M-307), and goes on from the
-// replicated state.
+// A new leader needs none of its state. It aborts any open attempt (M-307) and continues from the replicated state.
 
 #include <cstdint>
 #include <map>
@@ -18,7 +17,7 @@
 
 namespace quorate::migrate {
 
-// One condition of the switch (M-302).
+// One precondition of the switch (M-302).
 struct Check {
   std::string name;
   bool has_passed = false;
@@ -28,9 +27,9 @@ struct Check {
 class Coordinator {
  public:
   struct KnownSealer {
-    SealerReport report;  // Without its tail.
+    SealerReport report;  // The latest report, without its `remains`.
     MonoTime heard{};
-    std::uint64_t cleared_attempt = 0;  // It has reported that this one has left no seal.
+    std::uint64_t cleared_attempt = 0;  // The latest attempt that is known to have left no seal on this server.
   };
   // What is known of one of ZooKeeper's servers.
   struct ServerView {
@@ -38,22 +37,23 @@ class Coordinator {
     bool has_sealer = false;
     std::string trouble = {};  // Why it could not take part in a switch.
     SealerReport::Aftermath aftermath{};
-    bool is_left_out = false;  // Of a switch that begins now, or of this leader's take-over.
+    // The server would not take part in a switch now, or took no part in this leader's take-over.
+    bool is_left_out = false;
     std::optional<Forwarding> forwarding = {};
   };
   // The comparisons that this leader has begun.
   struct Comparisons {
     std::uint64_t begun = 0;
     std::uint64_t ended = 0;
-    std::string trouble = {};  // Why the last one came to no result.
+    std::string trouble = {};  // Why the last comparison ended without a result.
   };
 
-  // The replica must be a ready leader, and this object must not outlive that.
+  // The replica must be a ready leader. Destroy this object when it stops leading.
   Coordinator(FollowSettings settings, replica::Replica& replica, LinkOpener open, MonoTime now);
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
-  // Call it every turn. True: the next turn must not wait.
+  // Call it in every event loop iteration. Returns true if the loop should run again without waiting.
   bool turn(MonoTime now);
 
   // ---- The operator's commands. Errors: refused, with the reason.
@@ -61,7 +61,7 @@ class Coordinator {
   Result<void> verify();
   Result<void> resync();
   [[nodiscard]] std::vector<Check> checks(const SwitchOptions& options, MonoTime now) const;
-  // The attempt gets the number after that of the replicated state.
+  // Starts an attempt with the number MigrationState::attempt + 1.
   Result<void> begin_switch(const SwitchOptions& options, MonoTime now);
   Result<void> abort();
 
@@ -69,16 +69,16 @@ class Coordinator {
 
   void receive(const SealerReport& report, MonoTime now);
   [[nodiscard]] SealerOrder order_for(const SealerReport& report) const;
-  // Whether that order asks anything of the sealer. If not, the answer may wait for up to a second.
+  // Returns whether order_for() gives the sealer anything to do. If not, the answer may be delayed by up to a second.
   [[nodiscard]] bool has_news_for(const SealerReport& report) const;
 
   [[nodiscard]] Follower::Status link(MonoTime now) const;
   [[nodiscard]] const Comparisons& comparisons() const { return comparisons_; }
   [[nodiscard]] bool is_switching() const { return attempt_.has_value(); }
-  // The instances of the sealers that could take part now, by server.
+  // Returns the instance id of each sealer that is ready for a switch, by server id.
   [[nodiscard]] std::map<std::uint64_t, std::uint64_t> ready_sealers(MonoTime now) const;
   [[nodiscard]] std::vector<ServerView> servers(MonoTime now) const;
-  // The address of an old server that was a leader at the last probe after the take-over (M-309).
+  // After the take-over, returns the address of any ZooKeeper server that the last probe found leading (M-309).
   [[nodiscard]] const std::string& old_leader() const { return old_leader_; }
 
  private:

@@ -14,22 +14,23 @@ namespace quorate::migrate {
 
 struct Ensemble {
   std::vector<formats::ServerLine> servers;  // Ascending by id.
-  // With groups, weights or an oracle, a quorum may avoid any given majority (M-305).
+  // With groups, weights or an oracle, stopping a majority may still leave a quorum (M-305).
   bool needs_all_voters = false;
 
   [[nodiscard]] const formats::ServerLine* find(std::uint64_t id) const;
   [[nodiscard]] std::vector<std::uint64_t> voters() const;  // Ascending.
   [[nodiscard]] std::string server_lines() const;           // In the form that parse_ensemble() takes.
-  // Whether every quorum of ZooKeeper has one of these servers, which are distinct.
+  // Returns whether every ZooKeeper quorum includes one of the `stopped` servers, which must be distinct.
   [[nodiscard]] bool is_blocked_by(const std::vector<std::uint64_t>& stopped) const;
 };
 
-// One `key=value` on each line. Errors: invalid for a malformed server line, too many servers, or no voter.
+// Parses text with one `key=value` per line. Errors: invalid for a malformed server line, too many servers, or no
+// voter.
 Result<Ensemble> parse_ensemble(std::string_view text);
 
-// A server may name itself 0.0.0.0, which tells nobody where it is (M-109).
+// Returns false if the line has only wildcard addresses. A server may list itself as 0.0.0.0 (M-109).
 [[nodiscard]] bool has_address(const formats::ServerLine& line);
-// ZooKeeper's configuration text, in which such servers have the addresses that `known` has for them.
+// Returns ZooKeeper's configuration text with wildcard addresses replaced by the real ones from `known`.
 [[nodiscard]] std::string with_addresses(std::string_view text, const Ensemble& known);
 
 }  // namespace quorate::migrate

@@ -31,7 +31,7 @@ bool add_to_payload(std::string& payload, ByteView transaction) {
   return fits;
 }
 
-// ZooKeeper keeps metrics for each id that it has ever seen, so the ids are not drawn.
+// Observer ids are fixed rather than random, because ZooKeeper keeps metrics for every id that it has ever seen.
 LinkRequest link_request(const FollowSettings& settings, const wire::MigrationState& state, std::uint64_t number) {
   constexpr std::uint64_t first_id = 1'000'000;
   constexpr std::uint64_t id_step = 10;
@@ -43,7 +43,7 @@ LinkRequest link_request(const FollowSettings& settings, const wire::MigrationSt
   for (const Ensemble* ensemble : {&settings.ensemble, &known}) {
     for (const formats::ServerLine& line : ensemble->servers) {
       for (const formats::ServerAddress& address : line.addresses) {
-        // A leader may name itself by a wildcard, which would lead to this machine.
+        // ZooKeeper's leader may list itself with a wildcard address. Dialing that would reach our own machine.
         const bool is_usable = !line.observer && (ensemble != &known || !formats::is_wildcard(address.host));
         if (is_usable && std::ranges::count(request.addresses, address) == 0) {
           request.addresses.push_back(address);
@@ -144,7 +144,7 @@ std::string Follower::address_advice() const {
 }
 
 void Follower::note_log(const LogPosition& position, MonoTime now) {
-  // A server that has not joined the link's epoch may have logged what its leader has dropped.
+  // Ignores a server from an older epoch, because it may have logged transactions that the current leader discarded.
   if (link_ && (!synced_ || wire::epoch_of(position.zxid) >= synced_->epoch)) {
     gauge_.note_position(position.zxid, now);
     gauge_.note_sizes(position.transactions_ahead, position.bytes_ahead);
@@ -192,7 +192,7 @@ bool Follower::is_silent(MonoTime now) const {
 }
 
 bool Follower::is_keeping_up(MonoTime now) const {
-  constexpr std::size_t waiting_bytes_max = 8U << 20;  // More would lengthen the pause.
+  constexpr std::size_t waiting_bytes_max = 8U << 20;  // More would lengthen the downtime of a switch.
   constexpr std::int64_t delay_ms_max = 2000;
   return current_epoch() && !is_silent(now) && queue_bytes_ + gauge_.queued_bytes() <= waiting_bytes_max &&
          gauge_.delay_ms(now) <= delay_ms_max;
@@ -229,7 +229,7 @@ void Follower::take_news(MonoTime now) {
     gauge_.note_progress(*news.progress, now);
   }
   if (news.end) {
-    was_disconnected_ = news.end->code == ErrorCode::refused;  // Every other kind is this side's decision.
+    was_disconnected_ = news.end->code == ErrorCode::refused;  // Any other code means that Quorate closed the link.
     end_link(*news.end, now);
   } else if (queue_bytes_ > backlog_bytes_max) {
     end_link({.code = ErrorCode::busy, .message = "the link was closed, because 256 MiB of transactions were waiting"},
@@ -243,8 +243,7 @@ void Follower::end_link(const Error& error, MonoTime now, bool was_harmful) {
   constexpr std::int64_t snapshot_wait_ms_max = 300'000;
   link_.reset();
   trouble_ = error.message + (error.code == ErrorCode::not_found ? address_advice() : "");
-  // Every snapshot costs ZooKeeper's leader a walk through its tree, so they must not follow each other closely
-  // (M-106).
+  // Backs off after a snapshot, because each one makes ZooKeeper's leader traverse its whole tree (M-106).
   const std::optional<MonoTime> snapshot_at = std::exchange(snapshot_at_, std::nullopt);
   const bool was_costly = was_harmful || (snapshot_at && elapsed_us(*snapshot_at, now) < snapshot_wait_ms_max * 1000) ||
                           error.code == ErrorCode::no_space;
@@ -254,12 +253,13 @@ void Follower::end_link(const Error& error, MonoTime now, bool was_harmful) {
     snapshot_wait_ms_ = 0;
   }
   retry_at_ = after_ms(now, was_costly ? snapshot_wait_ms_ : retry_ms);
-  wants_snapshot_ = wants_snapshot_ || error.code == ErrorCode::no_space;  // The same transactions would come again.
+  // Another DIFF would exceed the backlog limit again.
+  wants_snapshot_ = wants_snapshot_ || error.code == ErrorCode::no_space;
   if (error.code != ErrorCode::diverged) {
     behind_since_.reset();
     return;
   }
-  // For a moment a leader may not have applied what it has told the copy (M-103).
+  // A leader may briefly seem to be behind the copy, because it sends transactions before it has applied them (M-103).
   behind_since_ = behind_since_.value_or(now);
   if (elapsed_us(*behind_since_, now) > settings_.sync_limit_ms * 1000) {
     is_stopped_ = true;
@@ -301,7 +301,7 @@ bool Follower::propose_next() {
     replica_.migration_steps().propose({.kind = Step::Kind::items, .payload = payload});
   } else {
     replica_.migration_steps().propose({.kind = Step::Kind::copied});
-    synced_->copy.reset();  // Its memory is never released otherwise (M-203).
+    synced_->copy.reset();  // Frees the snapshot's memory (M-203).
   }
   return true;
 }
@@ -317,7 +317,7 @@ void Follower::propose_transactions() {
     const ByteView transaction = queue_.front();
     const wire::TransactionHeader header = *wire::decode_transaction_header(transaction);
     proposed_ = header.stamp.zxid;
-    // NEWLEADER is later than the reconfigs of earlier epochs (M-105).
+    // Ignores reconfigs of earlier epochs, because the configuration from NEWLEADER is newer (M-105).
     if (header.type == wire::TransactionType::reconfig && wire::epoch_of(proposed_) == synced_->epoch) {
       ensemble.emplace(
           wire::decode_transaction_body(header, transaction.substr(wire::TransactionHeader::bytes))->changes[0].data);
@@ -326,7 +326,8 @@ void Follower::propose_transactions() {
     queue_.pop_front();
   }
   if (ensemble) {
-    propose_ensemble(*ensemble);  // First, so that no state has the reconfig together with the old voters.
+    // Goes first, so that the reconfig is never applied while the old voters are still recorded.
+    propose_ensemble(*ensemble);
   }
   replica_.migration_steps().propose({.kind = Step::Kind::transactions, .payload = payload});
 }

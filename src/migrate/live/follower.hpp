@@ -1,10 +1,10 @@
 #pragma once
 
 // Follower keeps the cluster's tree a copy of ZooKeeper's, for one term of Quorate's leader (M-201 to M-205). It opens
-// the link, turns what that brings into log entries, and decides when to drop the link and when to open the next.
+// a link to ZooKeeper's leader, proposes the received data as log entries, and decides when to reconnect.
 //
-// A new link is opened only when everything from the previous one has been applied, so it always starts from the
-// replicated state. The class never makes the link wait: what the cluster cannot take yet is queued up to a limit.
+// A new link is opened only after all data from the previous one is applied, so it always starts from the replicated
+// state. The link gets no back-pressure: transactions that cannot be proposed yet are queued, up to a limit.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,9 +23,9 @@
 
 namespace quorate::migrate {
 
-// Appends a transaction to the payload of a step, unless that is full. An empty payload takes any.
+// Appends a transaction to a MigrationStep's payload, or returns false if it does not fit. The first one always fits.
 [[nodiscard]] bool add_to_payload(std::string& payload, ByteView transaction);
-// The request for a link to the servers that the file or the replicated state names. `number` tells apart the links
+// Builds a link request with the servers from both the settings and the replicated state. `number` distinguishes links
 // that are open at the same time.
 [[nodiscard]] LinkRequest link_request(const FollowSettings& settings, const wire::MigrationState& state,
                                        std::uint64_t number);
@@ -33,8 +33,8 @@ namespace quorate::migrate {
 class Follower {
  public:
   struct Status {
-    std::string leader;       // ZooKeeper's, while the link is up to date.
-    std::uint32_t epoch = 0;  // Likewise.
+    std::string leader;       // The address of ZooKeeper's leader, while the link is synced.
+    std::uint32_t epoch = 0;  // That leader's epoch.
     std::string trouble;      // Why the last link ended.
     std::optional<unsigned> copy_percent;
     std::int64_t lag_transactions = 0;
@@ -44,28 +44,28 @@ class Follower {
   Follower(const FollowSettings& settings, replica::Replica& replica, const LinkOpener& open, MonoTime now)
       : settings_(settings), replica_(replica), open_(open), current_at_(now) {}
 
-  // Call it every turn. True: it has proposed something.
+  // Call it in every event loop iteration. Returns whether it proposed an entry.
   bool turn(MonoTime now);
-  // Proposes no transaction above `zxid`, until it is called with nullopt.
+  // Holds back the transactions above `zxid`. Pass nullopt to release them.
   void hold_at(std::optional<std::int64_t> zxid) { hold_ = zxid; }
-  // Closes the link and forgets what it has brought. No other is opened during an attempt.
+  // Closes the link and discards the data that is not yet proposed. No new link is opened during a switch attempt.
   void drop();
   // Makes a new copy from a snapshot.
   void resync();
-  // A sealer has read that from the log of a server of this ensemble.
+  // Records the log position that a sealer has reported for its ZooKeeper server.
   void note_log(const LogPosition& position, MonoTime now);
-  // Takes the addresses of servers that have been known only as 0.0.0.0 (M-109).
+  // Learns from `other` the real addresses of servers that are known only as 0.0.0.0 (M-109).
   void note_addresses(const Ensemble& other);
 
-  // The link's epoch, if the link is open and the applied copy has all that earlier epochs committed (M-302).
+  // Returns the link's epoch, if the link is open and all transactions committed in earlier epochs are applied (M-302).
   [[nodiscard]] std::optional<std::uint32_t> current_epoch() const;
-  // The zxid of the copy once all that was proposed is applied.
+  // Returns the zxid that the copy will have once all proposals are applied.
   [[nodiscard]] std::int64_t proposed() const { return proposed_; }
-  // Whether all that the link has brought up to `zxid` has been proposed.
+  // Returns whether every received transaction up to `zxid` has been proposed.
   [[nodiscard]] bool has_proposed_up_to(std::int64_t zxid) const;
-  // The link is current, and so close to ZooKeeper's real position that a switch would be quick (M-110).
+  // Returns whether the copy is close enough to ZooKeeper's latest zxid for a quick switch (M-110).
   [[nodiscard]] bool is_keeping_up(MonoTime now) const;
-  // The last link has ended, and not because this side closed it (M-314).
+  // Returns whether the last link ended without Quorate having closed it (M-314).
   [[nodiscard]] bool was_disconnected() const { return was_disconnected_; }
   [[nodiscard]] MonoTime heard_at() const { return heard_at_; }
   [[nodiscard]] Status status(MonoTime now) const;
@@ -90,21 +90,21 @@ class Follower {
 
   std::unique_ptr<Link> link_;
   std::string leader_;
-  std::optional<Synced> synced_;  // Of the newest link. Its copy is given up when all of it has been proposed.
-  bool has_reset_ = false;        // For that copy.
-  bool is_settled_ = false;       // Its configuration and its copy have been applied.
+  std::optional<Synced> synced_;  // From the newest link. Its `copy` is freed once fully proposed.
+  bool has_reset_ = false;        // The reset step for synced_->copy has been proposed.
+  bool is_settled_ = false;       // The configuration and the copy in synced_ have been applied.
   std::deque<std::string> queue_;
   std::size_t queue_bytes_ = 0;
   std::int64_t proposed_ = 0;
   std::optional<std::int64_t> hold_;
-  // The time at which the copy was last known to be current follows one sample at a time.
+  // When the copy was last known to be up to date. It advances each time the copy reaches the zxid in lag_sample_.
   MonoTime current_at_{};
   MonoTime heard_at_{};
   std::int64_t heard_zxid_ = 0;
   std::int64_t received_zxid_ = 0;
   std::optional<std::pair<std::int64_t, MonoTime>> lag_sample_;
   LinkGauge gauge_;
-  std::unique_ptr<Link> question_;  // Asks ZooKeeper's leader for its position.
+  std::unique_ptr<Link> question_;  // A second link that asks ZooKeeper's leader for its last zxid.
   Ensemble noted_;                  // See note_addresses().
   bool was_disconnected_ = false;
 
@@ -112,8 +112,8 @@ class Follower {
   MonoTime retry_at_{};
   std::optional<MonoTime> snapshot_at_;  // When the present link's snapshot began.
   std::int64_t snapshot_wait_ms_ = 0;
-  std::optional<MonoTime> behind_since_;  // Since when ZooKeeper's leader has lacked some of the copy.
-  bool is_stopped_ = false;               // Until a resync.
+  std::optional<MonoTime> behind_since_;  // When ZooKeeper's leader was first found to be behind the copy.
+  bool is_stopped_ = false;               // No link is opened until resync().
   bool wants_snapshot_ = false;
 };
 

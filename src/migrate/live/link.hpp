@@ -25,15 +25,15 @@ inline constexpr std::size_t backlog_bytes_max = 256U << 20;
 struct LinkRequest {
   std::vector<formats::ServerAddress> addresses = {};  // Only the leader listens, so each is tried.
   std::uint64_t observer_id = 0;
-  std::int64_t last_zxid = 0;  // Of the copy. 0 asks for a snapshot.
-  bool is_probe = false;       // It ends as soon as a leader has named its epoch (M-309).
-  bool asks_position = false;  // It ends as soon as a leader has named its last zxid (M-110).
+  std::int64_t last_zxid = 0;  // The copy's last zxid. 0 asks for a snapshot.
+  bool is_probe = false;       // End the link as soon as a leader has sent its epoch (M-309).
+  bool asks_position = false;  // End the link as soon as a leader has sent its last zxid (M-110).
 };
 
-// How much a link has read, whether or not that may be used yet.
+// How much a link has read, including data that is not yet known to be committed.
 struct LinkProgress {
-  std::int64_t zxid = 0;  // Of the last transaction, or of the snapshot or the copy that they follow.
-  std::int64_t time = 0;  // Of that transaction, on the leader's clock.
+  std::int64_t zxid = 0;  // The last transaction's zxid. Before the first, the zxid of the snapshot or existing copy.
+  std::int64_t time = 0;  // The last transaction's time, on the leader's clock.
   std::uint64_t transactions = 0;
   std::uint64_t bytes = 0;
   bool is_synced = false;
@@ -42,28 +42,28 @@ struct LinkProgress {
 // The leader has said UPTODATE, so everything that it has sent is committed (M-103).
 struct Synced {
   std::uint32_t epoch = 0;
-  std::string ensemble = {};              // The text of NEWLEADER.
-  std::int64_t zxid = 0;                  // The last one that it had sent by then.
-  std::shared_ptr<SourceCopy> copy = {};  // Set if it has sent a snapshot. The transactions follow that.
+  std::string ensemble = {};              // The configuration text from NEWLEADER.
+  std::int64_t zxid = 0;                  // The last zxid that the leader sent before UPTODATE.
+  std::shared_ptr<SourceCopy> copy = {};  // Set if the leader sent a snapshot. LinkNews::transactions continue from it.
 };
 
-// What has happened on a link since the last look, in the order of the fields.
+// The events on a link since the last Link::take(). They happened in the order of the fields.
 struct LinkNews {
-  std::string leader = {};  // Its address, once it has named its epoch.
+  std::string leader = {};  // The leader's address, once it has sent its epoch.
   bool has_begun_snapshot = false;
   std::optional<Synced> synced = {};
-  std::deque<std::string> transactions = {};  // Each decodes, and directly follows the one before.
-  std::size_t bytes = 0;                      // Of those.
-  std::optional<std::int64_t> heard = {};     // A packet has come, and this is the highest zxid so far.
+  std::deque<std::string> transactions = {};  // Well-formed transactions, in order and without gaps.
+  std::size_t bytes = 0;                      // The total size of `transactions`.
+  std::optional<std::int64_t> heard = {};     // If any packet has arrived, the highest zxid seen so far.
   std::optional<LinkProgress> progress = {};
   std::optional<std::int64_t> position = {};  // The answer to LinkRequest::asks_position.
-  // The link has ended. ErrorCode::diverged: the leader lacks transactions that the copy has.
+  // Set if the link has ended. ErrorCode::diverged means that the leader lacks transactions that the copy has.
   std::optional<Error> end = {};
 };
 
 class Link {
  public:
-  virtual ~Link() = default;  // Closes it.
+  virtual ~Link() = default;  // Closes the connection.
   [[nodiscard]] virtual LinkNews take() = 0;
 };
 

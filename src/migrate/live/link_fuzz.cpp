@@ -1,7 +1,8 @@
-// What ZooKeeper's leader and the sealers send during a live migration. Whatever a link accepts, every replica must be
-// able to apply, and to load from its own snapshot afterwards.
+// Fuzzes the messages from ZooKeeper's leader and from the sealers. A replica must be able to apply any data that a
+// link accepts, and then to load its own snapshot of the result.
 //
-// The input is a mode byte and then the leader's packets. The same bytes are also tried as each of the other messages.
+// The input is a mode byte followed by the leader's packets. The same bytes are also decoded as each other message
+// type.
 
 #include <algorithm>
 #include <cstddef>

@@ -15,7 +15,8 @@ std::int64_t transactions_between(std::int64_t from, std::int64_t to) {
   return to <= from || to < 0 ? 0 : to - std::max(from, wire::start_of_epoch(wire::epoch_of(to)));
 }
 
-// The positions go too, because ZooKeeper may have dropped what a server had only logged.
+// Also forgets the reported positions, because ZooKeeper may have discarded transactions that were logged but not
+// committed.
 void LinkGauge::restart(MonoTime now) {
   opened_ = now;
   progress_.reset();
@@ -57,13 +58,14 @@ void LinkGauge::note_position(std::int64_t zxid, MonoTime now) {
 }
 
 void LinkGauge::note_answer(std::int64_t zxid, MonoTime now) {
-  // The leader's word replaces what was believed: a sealer may have read another log, or the leader's clock was set.
+  // The leader's answer overrides earlier estimates. A sealer may have read the wrong log, or the leader's clock may
+  // have jumped.
   while (!positions_.empty() && positions_.back().zxid > zxid && positions_.back().known < asked_) {
     positions_.pop_back();
   }
   note_position(zxid, now);
   if (late_ms_ > 0) {
-    // If the link is still behind, it has been so at least since its last transaction was due.
+    // If the link is still behind, it has been behind for at least the last transaction's delay.
     if (!positions_.empty()) {
       positions_.front().known = std::min(positions_.front().known, after_ms(now, -late_ms_));
     }
@@ -82,7 +84,7 @@ bool LinkGauge::take_question(MonoTime now, bool is_silent) {
   if (!progress_) {
     return false;
   }
-  // While a snapshot is on its way, no transaction arrives that could be late.
+  // During a snapshot there are no transactions whose delay could be measured, so ask at a fixed interval.
   const MonoTime last = std::max(asked_, opened_);
   const bool is_late = is_silent || delay_ms(now) >= suspicious_delay_ms;
   const bool is_due =
@@ -102,7 +104,7 @@ std::uint64_t LinkGauge::queued_bytes() const {
   return count * (std::min<std::uint64_t>(mean, INT32_MAX) + packet_overhead_bytes);
 }
 
-// During a snapshot the leader has to queue for any learner, so more is tolerated then.
+// The limit is higher during a snapshot, because the leader then has to queue transactions even for a fast learner.
 bool LinkGauge::is_harmful(MonoTime now) const {
   constexpr std::uint64_t streaming_bytes_max = 64U << 20;
   constexpr std::uint64_t syncing_bytes_max = 128U << 20;

@@ -1,10 +1,10 @@
 #pragma once
 
-// LinkGauge measures how far a link is behind ZooKeeper's leader (M-110). The link itself cannot tell, because the
-// leader's pings wait in the same queue as its transactions. So the gauge takes ZooKeeper's position from the sealers'
-// logs, and says when to ask the leader over a second connection.
+// LinkGauge measures how far a link is behind ZooKeeper's leader (M-110). The link alone cannot show this, because the
+// leader's pings wait in the same queue as its transactions. The gauge therefore uses the log positions that sealers
+// report, and decides when to ask the leader for its last zxid over a second connection.
 //
-// It never compares the two machines' clocks. A transaction counts as late by how much longer it took than the fastest.
+// The two machines' clocks need not agree: a transaction's delay is measured relative to the fastest one seen.
 
 #include <cstdint>
 #include <deque>
@@ -22,19 +22,21 @@ class LinkGauge {
   void note_progress(const LinkProgress& progress, MonoTime now);
   // ZooKeeper has reached `zxid` by now.
   void note_position(std::int64_t zxid, MonoTime now);
-  // The leader has named its position in answer to the last question.
+  // Records the last zxid that the leader returned when it was asked (see take_question()).
   void note_answer(std::int64_t zxid, MonoTime now);
-  // Of transactions that are yet to come.
+  // Records the count and size of transactions that ZooKeeper has logged ahead of the copy, to estimate their mean
+  // size.
   void note_sizes(std::uint64_t transactions, std::uint64_t bytes);
-  // True: ask the leader now. A question costs it a few lines of log, so there is none while the link keeps up.
+  // Returns true if the leader should be asked for its last zxid now. Each query adds lines to ZooKeeper's log, so none
+  // is made while the link keeps up.
   [[nodiscard]] bool take_question(MonoTime now, bool is_silent = false);
 
-  // The highest zxid that ZooKeeper is known to have, if the link has not brought it; otherwise 0.
+  // Returns the highest zxid that ZooKeeper is known to have, or 0 if the link has already delivered it.
   [[nodiscard]] std::int64_t position() const { return positions_.empty() ? 0 : positions_.back().zxid; }
   [[nodiscard]] std::int64_t delay_ms(MonoTime now) const;
-  // An estimate of what waits for this link in the heap of ZooKeeper's leader.
+  // Estimates how many bytes ZooKeeper's leader has queued in its heap for this link.
   [[nodiscard]] std::uint64_t queued_bytes() const;
-  // The link must be closed, to protect that heap.
+  // Returns whether the link must be closed to protect the heap of ZooKeeper's leader.
   [[nodiscard]] bool is_harmful(MonoTime now) const;
 
  private:
@@ -53,13 +55,13 @@ class LinkGauge {
   MonoTime asked_{};
   std::optional<LinkProgress> progress_;
   std::deque<Position> positions_;          // Ascending, and all beyond the link's progress.
-  std::optional<std::int64_t> fastest_ms_;  // The least difference between a transaction's arrival and its time.
-  std::int64_t late_ms_ = 0;                // Of the last transaction.
-  Sizes received_;                          // Recent ones, also of earlier links.
+  std::optional<std::int64_t> fastest_ms_;  // The minimum of arrival time minus transaction timestamp.
+  std::int64_t late_ms_ = 0;                // The last transaction's delay beyond fastest_ms_.
+  Sizes received_;                          // Recently received transactions, including those of earlier links.
   Sizes logged_;
 };
 
-// How many transactions of the epoch of `to` follow `from`.
+// Returns the number of transactions in (from, to] that belong to the epoch of `to`.
 [[nodiscard]] std::int64_t transactions_between(std::int64_t from, std::int64_t to);
 
 }  // namespace quorate::migrate

@@ -39,7 +39,7 @@ void write_packet(std::string& out, PacketType type, std::int64_t zxid, ByteView
   writer.write_int(wire::Reader::null_vector);
 }
 
-// The epoch is always 0, because a leader that is starting would take a higher one from anybody (M-102).
+// Always announces epoch 0, because a starting leader would raise its own epoch to exceed any learner's (M-102).
 Observer::Observer(const LinkRequest& request, std::size_t snapshot_bytes_max, std::string& out)
     : copy_zxid_(request.last_zxid),
       asks_position_(request.asks_position),
@@ -122,7 +122,7 @@ Result<bool> Observer::read_snapshot() {
   return is_complete;
 }
 
-// -1 in place of an epoch keeps this answer out of the leader's election checks (M-102).
+// Answers LEADERINFO. Sending -1 as the epoch keeps this ACKEPOCH out of the leader's election checks (M-102).
 Result<void> Observer::greet(const Packet& packet, std::string& out) {
   synced_.epoch = wire::epoch_of(packet.zxid);
   if (synced_.epoch > wire::last_usable_epoch) {
@@ -133,7 +133,8 @@ Result<void> Observer::greet(const Packet& packet, std::string& out) {
   }
   std::string no_epoch;
   wire::Writer(no_epoch).write_int(-1);
-  // To a learner that claims the epoch's last zxid, the leader answers TRUNC with its own, and sends no data (M-110).
+  // To learn the leader's position, claim the epoch's highest possible zxid. The leader then answers TRUNC with its own
+  // last zxid, and sends no data (M-110).
   const std::int64_t claimed = asks_position_ ? wire::start_of_epoch(synced_.epoch + 1) - 1 : copy_zxid_;
   write_packet(out, PacketType::ack_epoch, claimed, no_epoch);
   stage_ = Stage::sync_kind;
@@ -149,12 +150,12 @@ Result<void> Observer::begin_sync(const Packet& packet) {
     return {};
   }
   if (packet.type == PacketType::trunc) {
-    return leader_is_behind("has only reached", packet.zxid, copy_zxid_);  // Never obeyed (M-103).
+    return leader_is_behind("has only reached", packet.zxid, copy_zxid_);  // The copy is never truncated (M-103).
   }
   if (packet.type == PacketType::diff) {
     stage_ = Stage::new_leader;
     if (copy_zxid_ == 0) {
-      synced_.copy = std::make_shared<SourceCopy>(std::string(), 0);  // Its whole history follows.
+      synced_.copy = std::make_shared<SourceCopy>(std::string(), 0);  // The DIFF holds the ensemble's whole history.
     }
     return {};
   }
@@ -171,7 +172,7 @@ Result<void> Observer::follow(const Packet& packet, std::string& out) {
   news_.heard = highest_ = std::max(highest_, packet.zxid);
   switch (packet.type) {
     case PacketType::ping:
-      if (stage_ != Stage::new_leader) {  // Before that, the leader takes nothing but the ACK.
+      if (stage_ != Stage::new_leader) {  // The leader accepts no ping before the ACK of NEWLEADER.
         write_packet(out, PacketType::ping, packet.zxid, empty_bytes);
       }
       return {};
@@ -225,7 +226,7 @@ Result<void> Observer::end_sync(const Packet& packet, std::string& out) {
 
 Result<void> Observer::commit(std::int64_t zxid, ByteView transaction) {
   if (zxid <= last_zxid_) {
-    return {};  // The leader began to forward before it took the snapshot.
+    return {};  // A duplicate: the leader began to forward transactions before it took the snapshot.
   }
   const std::optional<wire::TransactionHeader> header = wire::decode_transaction_header(transaction);
   if (!header || header->stamp.zxid != zxid ||

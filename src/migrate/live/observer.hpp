@@ -1,8 +1,8 @@
 #pragma once
 
-// Observer is the protocol of a link, on bytes (M-101 to M-105). It reports a transaction only when a majority of
-// ZooKeeper's voters is known to have it, and in an unbroken order. It sends nothing that could change ZooKeeper or
-// count in one of its quorums.
+// Observer speaks ZooKeeper's observer protocol for one link, without doing I/O (M-101 to M-105). It reports
+// transactions in order and without gaps, and only once a majority of ZooKeeper's voters is known to have them. It
+// sends nothing that could change ZooKeeper's state or count towards a quorum.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@
 
 namespace quorate::migrate {
 
-// zookeeper-files.md 7.3.
+// The packet types of ZooKeeper's quorum protocol (zookeeper-files.md 7.3).
 enum class PacketType : std::int32_t {
   proposal = 2,
   ack = 3,
@@ -46,7 +46,7 @@ class Observer {
   // Takes the leader's next bytes, and appends the answers to `out`. After an error the link must be closed; what
   // take() then returns is still valid.
   Result<void> receive(ByteView bytes, std::string& out);
-  // A copy in the result has yet to be built.
+  // Returns the events since the last call. If they include a SourceCopy, the caller must still build() it.
   [[nodiscard]] LinkNews take();
 
   [[nodiscard]] bool has_leader() const { return stage_ != Stage::leader_info; }
@@ -75,10 +75,10 @@ class Observer {
   Stage stage_ = Stage::leader_info;
   std::string input_;
   SnapshotScanner scanner_;
-  std::int64_t last_zxid_;    // Of the last transaction that the copy or the snapshot will have.
-  std::int64_t highest_ = 0;  // In any packet.
+  std::int64_t last_zxid_;    // The last transaction received, or else the zxid of the snapshot or copy.
+  std::int64_t highest_ = 0;  // The highest zxid in any packet.
   std::deque<std::pair<std::int64_t, std::string>> proposals_;
-  std::size_t early_bytes_ = 0;  // Of all proposals, and all transactions before UPTODATE.
+  std::size_t early_bytes_ = 0;  // The memory held by proposals and by transactions received before UPTODATE.
   LinkProgress progress_;
   Synced synced_;
   LinkNews news_;

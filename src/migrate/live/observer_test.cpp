@@ -41,7 +41,7 @@ std::string snapshot_stream(const std::string& znodes) {
   return jint(0) + jint(0) + stored("") + znodes + jtext("/") + jtext("BenWasHere");
 }
 
-// The error with which a link from the first transaction of epoch 2 ends.
+// Feeds `bytes` to an observer whose copy is at the first transaction of epoch 2, and returns the resulting error.
 Error refusal_of(const std::string& bytes, std::size_t snapshot_bytes_max = SIZE_MAX) {
   std::string out;
   const Result<void> received = Observer({.last_zxid = epoch_two + 1}, snapshot_bytes_max, out).receive(bytes, out);

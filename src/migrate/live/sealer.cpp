@@ -13,7 +13,7 @@ using Aftermath = SealerReport::Aftermath;
 constexpr std::int64_t stop_wait_ms = 60'000;   // After that, a stop is no longer expected to take effect.
 constexpr std::int64_t start_wait_ms = 30'000;  // After that, a server that has not come back is reported as down.
 
-// An order may be old, or come from a deposed leader, but what it shows as committed stays so.
+// This is safe even for a stale order or one from a deposed leader, because orders carry only committed state.
 bool shows_abort(const SealerOrder& order, std::uint64_t attempt) {
   return order.attempt > attempt || (order.attempt == attempt && order.phase != wire::MigrationPhase::switching);
 }
@@ -73,7 +73,7 @@ Result<Sealer::Next> Sealer::obey(const SealerOrder& order) {
   if (order.phase == wire::MigrationPhase::done) {
     return retire(order, *files);
   }
-  // Without a seal there is nothing to keep, but this process may have an attempt to see through.
+  // Handles an earlier attempt if it has left seal files, or if this process is still taking part in it.
   const bool takes_part = report_.stage >= SealerStage::sealed;
   if (files->has_trace || takes_part) {
     const std::uint64_t attempt = files->is_sealed ? files->seal->attempt : report_.attempt;
@@ -149,11 +149,12 @@ Result<Sealer::Next> Sealer::seal(const SealerOrder& order) {
   if (const Result<void> sealed = host_.seal({.cluster_id = order.cluster_id, .attempt = order.attempt}); !sealed) {
     return std::unexpected(sealed.error());
   }
-  // A process that has taken its place may have read the epoch before the seal was there (M-303).
+  // The same process must still be running. A restarted one may have read its epoch before the seal was in place
+  // (M-303).
   if (!host_.is_alive()) {
     return failure(ErrorCode::refused, "ZooKeeper stopped by itself while it was sealed");
   }
-  // What is skipped now need not be read during the pause.
+  // Advances the log cursor now, so that less has to be read while ZooKeeper is down.
   const Result<VoterHost::LogMatch> match = host_.follow_log(order.anchor);
   return match ? measure(order) : std::unexpected(match.error());
 }
@@ -172,7 +173,7 @@ Result<Sealer::Next> Sealer::begin_stop() {
   return Next::wait;
 }
 
-// It goes on reporting meanwhile, or it would never learn of the abort if the server does not end.
+// Keeps sending reports while it waits. Otherwise it would never learn of an abort if the server does not stop.
 Result<Sealer::Next> Sealer::await_end(const SealerOrder& order) {
   constexpr std::int64_t report_interval_ms = 500;
   const Result<bool> has_ended = host_.has_ended();
@@ -210,7 +211,8 @@ Result<Sealer::Next> Sealer::collect(const SealerOrder& order) {
   return Next::report;
 }
 
-// The trace goes last, so that a sealer that is killed in between still starts ZooKeeper.
+// Unseals and restarts the server after an abort. The seal's leftover file is removed last, so that a sealer restarted
+// in between still starts ZooKeeper.
 Result<Sealer::Next> Sealer::restore(const VoterHost::SealState& files) {
   report_.stage = SealerStage::unready;
   report_.trouble = "ZooKeeper is starting again";
@@ -224,7 +226,7 @@ Result<Sealer::Next> Sealer::restore(const VoterHost::SealState& files) {
   return unsealed ? Result<Next>(Next::step) : std::unexpected(unsealed.error());
 }
 
-// Only a running server ends this. A start command can succeed without starting anything (M-313).
+// Waits until the server is seen running, because a start command can succeed without starting anything (M-313).
 Result<Sealer::Next> Sealer::await_start() {
   const auto has_lasted = [this](MonoTime since, std::int64_t ms) { return host_.now() >= after_ms(since, ms); };
   // The stop command of a sealer that was killed may still be at work.
@@ -232,7 +234,7 @@ Result<Sealer::Next> Sealer::await_start() {
     stop_began_ = host_.now();
   }
   if (stop_began_ && !has_lasted(*stop_began_, stop_wait_ms)) {
-    // A stop that takes effect after the abort would otherwise leave the server down.
+    // Waits for a pending stop. If it took effect after the abort was handled, the server would stay down.
     if (host_.is_stopping() || (!has_seen_end_ && !host_.has_ended().value_or(true))) {
       report_.trouble = "its seal is removed, and the sealer waits to see whether ZooKeeper still stops";
       report_.aftermath = host_.is_stopping() ? Aftermath::starting : Aftermath::none;
@@ -260,7 +262,8 @@ Result<Sealer::Next> Sealer::await_start() {
   return done ? Result<Next>(Next::step) : std::unexpected(done.error());
 }
 
-// One old server and an emptied one would be a majority again (M-309).
+// Seals and stops the server for good after the take-over. Otherwise it could form a majority again together with a
+// wiped server (M-309).
 Result<Sealer::Next> Sealer::retire(const SealerOrder& order, const VoterHost::SealState& files) {
   if (!files.is_sealed) {
     if (!has_matched_ &&
@@ -273,7 +276,7 @@ Result<Sealer::Next> Sealer::retire(const SealerOrder& order, const VoterHost::S
     const Result<void> sealed = host_.seal({.cluster_id = order.cluster_id, .attempt = order.attempt});
     return sealed ? Result<Next>(Next::step) : std::unexpected(sealed.error());
   }
-  has_matched_ = true;  // The seal shows it, and an election may still overwrite that.
+  has_matched_ = true;  // The seal proves the match. Remember it, because an election may still overwrite the seal.
   if (stop_began_ && !has_seen_end_) {
     const Result<bool> has_ended = host_.has_ended();
     if (has_ended && !*has_ended && host_.now() < after_ms(*stop_began_, stop_wait_ms)) {

@@ -1,10 +1,10 @@
 #pragma once
 
-// Sealer is the logic of `quorate migrate seal`, beside one ZooKeeper server (M-301 to M-307). On the leader's orders
-// it seals that server so that it cannot start, stops it, and reports what it has logged.
+// Sealer is the logic of `quorate migrate seal`, which runs beside one ZooKeeper server (M-301 to M-307). On orders
+// from Quorate's leader, it seals the server so that it cannot restart, stops it, and reports the end of its log.
 //
-// It removes a seal only after an order has shown that the seal's attempt was aborted. All that it must remember is in
-// the seal, so it may be killed and started again between any two steps. It then takes no further part in that attempt.
+// It removes a seal only after an order shows that the seal's attempt was aborted. The seal is its only persistent
+// state, so it may be killed between any two steps. After a restart it takes no further part in that attempt.
 
 #include <cstdint>
 #include <optional>
@@ -27,8 +27,8 @@ class VoterHost {
  public:
   struct SealState {
     bool is_sealed = false;
-    // A seal has been begun, and forget_seal() has not been called. If an election has overwritten the seal, it is not
-    // known any more whose it was.
+    // Files of a seal remain: seal() has started, and forget_seal() has not run since. If an election has overwritten
+    // the seal, its cluster and attempt are no longer known.
     bool has_trace = false;
     std::optional<Seal> seal = {};
   };
@@ -38,19 +38,20 @@ class VoterHost {
 
   [[nodiscard]] virtual MonoTime now() = 0;
   virtual Result<Ensemble> read_ensemble() = 0;
-  // Finds the server that writes these files (M-310), to which the following calls then refer. False: none was found,
-  // which does not show that none runs.
+  // Finds the server that writes this host's ZooKeeper files (M-310). The calls below refer to that server. Returns
+  // false if none was found, which does not prove that none is running.
   virtual Result<bool> find_process() = 0;
-  // When none was found: fails if there are signs of one all the same.
+  // Call it if find_process() found nothing. Fails if there are still signs of a running server.
   virtual Result<void> check_absence() = 0;
   // Fails if the server cannot be sealed, or cannot be stopped in a way that the sealer survives (M-311).
   virtual Result<void> rehearse() = 0;
   [[nodiscard]] virtual bool is_alive() = 0;
-  // Sends SIGKILL, or begins the stop command. Either may hit something else, or nothing.
+  // Sends SIGKILL, or starts the stop command. Success does not prove that the server stops.
   virtual Result<void> stop() = 0;
   // The stop command is still running.
   [[nodiscard]] virtual bool is_stopping() = 0;
-  // After stop(): whether there is evidence that the server has ended. Errors: it is not going to.
+  // After stop(), returns whether there is evidence that the server has exited. An error means that the stop has
+  // failed.
   virtual Result<bool> has_ended() = 0;
   // Runs the start command, if there is one.
   virtual Result<void> start() = 0;
@@ -60,11 +61,13 @@ class VoterHost {
   virtual Result<void> unseal() = 0;
   virtual Result<void> forget_seal() = 0;
 
-  // Reads on in the log, and compares it with the copy's transaction `anchor`, or with an earlier one of them.
+  // Reads further in the server's log, and checks whether it has `anchor`, a transaction of the copy. If the log lags,
+  // the anchor of an earlier call is checked instead.
   virtual Result<LogMatch> follow_log(wire::Stamp anchor) = 0;
-  // Of a running server. `zxid` is as below.
+  // Measures how far a running server's log is ahead of `zxid`, which must not be older than any anchor.
   virtual Result<LogPosition> measure_log(std::int64_t zxid) = 0;
-  // Of a sealed server that has stopped. The tail has all that follows `zxid`, which is no older than any anchor.
+  // Reads the epochs of a sealed, stopped server and its transactions after `zxid`, which must not be older than any
+  // anchor.
   virtual Result<Remains> read_remains(std::int64_t zxid) = 0;
 };
 
@@ -72,10 +75,10 @@ class Sealer {
  public:
   enum class Next : std::uint8_t {
     step,      // Call step() again.
-    wait,      // The same, when the process has exited or after a short time.
+    wait,      // Call step() again when the process has exited, or after a short time.
     report,    // Send report(), and pass the answer to receive(). Without an answer, send it again.
     finished,  // Quorate has taken over, and this server is sealed and stopped.
-    gave_up,   // Quorate has taken over, but see trouble().
+    gave_up,   // Quorate has taken over, but sealing or stopping this server failed. See trouble().
   };
 
   Sealer(VoterHost& host, std::uint64_t server, std::uint64_t instance)
@@ -103,14 +106,14 @@ class Sealer {
 
   VoterHost& host_;
   SealerReport report_;
-  std::optional<SealerOrder> order_;  // The newest one, until all that it asks for is done.
+  std::optional<SealerOrder> order_;  // The latest order, until it has been carried out.
   std::string cluster_id_;
-  bool has_matched_ = false;            // The log has had a transaction of that cluster's copy.
-  std::optional<MonoTime> stop_began_;  // Until the server has ended, or is no longer expected to.
-  MonoTime report_due_{};               // While it waits for that.
+  bool has_matched_ = false;            // The server's log shares a transaction with the copy in cluster_id_.
+  std::optional<MonoTime> stop_began_;  // Set while the server is expected to stop.
+  MonoTime report_due_{};               // The time of the last report while waiting for the stop.
   bool has_looked_for_stop_ = false;
-  bool has_seen_end_ = false;        // Of the server that was found last.
-  std::optional<MonoTime> started_;  // When the start command ran, since the last seal was removed.
+  bool has_seen_end_ = false;        // The most recently found server has been seen to exit.
+  std::optional<MonoTime> started_;  // When the start command ran, if it has run since the last unsealing.
   std::string tail_;
 };
 

@@ -135,7 +135,7 @@ std::optional<SealerOrder> decode_order(ByteView bytes) {
                     .zxid = unpacker.read_zigzag(),
                     .anchor = {.zxid = unpacker.read_zigzag(), .time = unpacker.read_zigzag()},
                     .tail_received = unpacker.read_varint()};
-  // The id goes into the seal, which is one line of words.
+  // The cluster id is written into the seal file as one word, so its characters are restricted.
   const bool has_id = !order.cluster_id.empty() && order.cluster_id.size() <= 64 &&
                       order.cluster_id.find_first_not_of("0123456789abcdef-") == std::string::npos;
   return is_known && has_id && unpacker.finished() ? std::optional(std::move(order)) : std::nullopt;

@@ -1,4 +1,4 @@
-// A sealer whose commands do not do what they should. The simulator runs it against an ensemble.
+// Tests a sealer whose start and stop commands misbehave. The simulator tests sealers against a whole ensemble.
 
 #include "migrate/live/sealer.hpp"
 

@@ -8,7 +8,7 @@
 
 namespace quorate::migrate {
 
-// Unlike wire::Reader, it tells bytes that are still to come from bytes that are wrong.
+// Unlike wire::Reader, this distinguishes incomplete input from malformed input.
 class SnapshotScanner::Cursor {
  public:
   explicit Cursor(ByteView bytes) : rest_(bytes) {}
@@ -17,7 +17,7 @@ class SnapshotScanner::Cursor {
     is_short = is_short || count > rest_.size();
     return ok() ? std::exchange(rest_, rest_.substr(count)).substr(0, count) : ByteView();
   }
-  // A length or a count; null is 0.
+  // Reads a length or a count. The null value -1 is returned as 0.
   std::size_t take_count(std::size_t limit = INT32_MAX) {
     const ByteView bytes = take(sizeof(std::int32_t));
     const std::int32_t count = ok() ? formats::get_big<std::int32_t>(bytes.data()) : 0;

@@ -17,8 +17,8 @@
 namespace quorate::migrate {
 namespace {
 
-// ZooKeeper keeps the ephemerals of a session that it has lost track of, and its digest covers them. With a session of
-// their own they stay in the copy too, and expire after the switch.
+// Creates sessions for ephemerals whose session ZooKeeper has lost. ZooKeeper keeps such znodes and its digest covers
+// them, so the copy must keep them too. They expire after the switch.
 void adopt_orphans(DataTree& data) {
   constexpr std::int32_t timeout_ms = 1;
   for (const Znode& znode : data.znodes()) {
@@ -49,7 +49,8 @@ Result<void> check_item_sizes(const DataTree& data) {
   return {};
 }
 
-// What differs between ZooKeeper's own servers is left out.
+// Describes how the tree differs from `item`, or returns nullptr. Fields that differ even among ZooKeeper's own servers
+// are ignored.
 const char* difference_of(const wire::MigrationItem& item, const tree::Tree& tree) {
   if (item.session != 0) {
     const tree::Session* session = tree.sessions().find(SessionId{item.session});
@@ -103,7 +104,7 @@ Result<void> SourceCopy::build(const LoadOptions& options) {
     return failure(ErrorCode::corrupt, "the leader's snapshot lacks " + printable(*data.missing_parents().begin()));
   }
   loaded_.last_zxid = zxid_;
-  // The stamps of this znode follow the configuration's version, which may be ahead of the last transaction.
+  // The zxids of /zookeeper/config hold the configuration's version, which may be ahead of the last transaction.
   if (Znode* config = data.find(tree::members_path)) {
     for (std::int64_t* zxid : {&config->stat.czxid, &config->stat.mzxid, &config->stat.pzxid}) {
       *zxid = std::min(*zxid, zxid_);
@@ -147,7 +148,7 @@ void SourceCopy::write_items(std::string& out, std::size_t bytes) {
       wire::write_migration_item(writer, *item);
     }
     if (before > 0 && out.size() > limits::frame_bytes_ceiling) {
-      out.resize(before);  // Only a znode can be so large. It goes alone.
+      out.resize(before);  // Only a znode can be this large. It is deferred to the next payload.
       --position_;
       return;
     }

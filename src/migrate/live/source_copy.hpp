@@ -1,7 +1,7 @@
 #pragma once
 
-// SourceCopy is ZooKeeper's exact state at one zxid, made from a leader's snapshot and the transactions that came with
-// it (M-104). It is then walked once, in slices, either to fill the cluster's tree or to compare that with it.
+// SourceCopy is ZooKeeper's exact state at one zxid, built from a leader's snapshot and the transactions sent with it
+// (M-104). It is traversed once, in small steps, either to load the cluster's tree or to verify that tree.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,10 +23,10 @@ class SourceCopy {
   // An empty `snapshot` stands for the tree of a new ensemble.
   SourceCopy(std::string snapshot, std::int64_t zxid) : snapshot_(std::move(snapshot)), zxid_(zxid) {}
 
-  // `transaction` decodes, and follows the previous one.
+  // `transaction` must be well-formed and directly follow the previous one.
   void add(ByteView transaction) { transactions_.emplace_back(transaction); }
-  // It takes seconds for a large tree, so it does not belong on a loop. Errors: corrupt; refused for data that Quorate
-  // cannot hold. The rest is for a copy that has been built.
+  // Builds the state, which the functions below require. This takes seconds for a large tree, so do not call it on an
+  // event loop. Errors: corrupt; refused for data that Quorate cannot hold.
   Result<void> build(const LoadOptions& options);
 
   [[nodiscard]] std::int64_t zxid() const { return zxid_; }
@@ -39,7 +39,8 @@ class SourceCopy {
   [[nodiscard]] std::optional<std::string> compare(const tree::Tree& tree, std::size_t count);
 
  private:
-  // Sessions come first, and parents before their children. nullopt for the place of a deleted znode.
+  // Returns sessions first, and then znodes with parents before children. Returns nothing when it skips a deleted
+  // znode.
   std::optional<wire::MigrationItem> next_item();
 
   std::string snapshot_;
@@ -48,7 +49,7 @@ class SourceCopy {
   Loaded loaded_;
   std::map<std::int64_t, std::int32_t>::const_iterator session_;
   std::size_t position_ = 0;
-  std::size_t znodes_ = 0;  // Walked so far.
+  std::size_t znodes_ = 0;  // The number of znodes visited so far.
 };
 
 }  // namespace quorate::migrate

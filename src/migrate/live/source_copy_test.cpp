@@ -1,4 +1,4 @@
-// A copy on its way from a SourceCopy into a replica::ZooKeeperCopy, and the steps that follow there.
+// Tests loading a SourceCopy into a replica::ZooKeeperCopy, and applying the later migration steps to it.
 
 #include "migrate/live/source_copy.hpp"
 

@@ -10,7 +10,8 @@ namespace {
 
 using TransactionsByZxid = std::map<std::int64_t, ByteView>;
 
-// A server that never joined `epoch` may still hold proposals of an earlier one, which its leader has dropped.
+// Skips transactions of earlier epochs. A server that never joined `epoch` may still hold proposals that the new leader
+// discarded.
 Result<void> collect_tail(ByteView tail, std::uint32_t epoch, std::int64_t zxid, TransactionsByZxid& into) {
   for (wire::Reader reader(tail); reader.remaining() > 0;) {
     const ByteView transaction = reader.read_buffer();
@@ -43,7 +44,8 @@ Result<Tail> merge_tails(const std::map<std::uint64_t, const Remains*>& servers,
                          std::int64_t zxid) {
   Tail tail{.transactions = {}, .highest_epoch = epoch};
   TransactionsByZxid logged;
-  std::int64_t shown = 0;  // A server that was sent a snapshot has no log of what is in it.
+  // The highest snapshot zxid. A snapshot from the leader may hold transactions that are in no tail.
+  std::int64_t shown = 0;
   for (const auto& [id, remains] : servers) {
     if (remains->current_epoch > epoch) {
       return failure(ErrorCode::refused, fmt::format("server {} is in epoch {}, and the copy in epoch {}: ZooKeeper "

@@ -12,13 +12,13 @@
 namespace quorate::migrate {
 
 struct Tail {
-  std::vector<ByteView> transactions;  // They directly follow the copy, in order.
-  std::uint32_t highest_epoch = 0;     // That any of the servers has accepted.
+  std::vector<ByteView> transactions;  // The transactions that directly follow the copy, in order.
+  std::uint32_t highest_epoch = 0;     // The highest epoch that any of the servers has accepted.
 };
 
-// The copy has all that epochs before `epoch` committed, and ends at `zxid`. If every quorum of ZooKeeper has one of
-// `servers`, the copy and the result together have every acknowledged write. The result views `servers`.
-// Errors: refused, with the reason for the abort.
+// Merges the log tails of the stopped servers. The copy must end at `zxid` and have everything committed before
+// `epoch`. If every ZooKeeper quorum includes one of `servers`, the copy plus the result has every acknowledged write.
+// The result points into `servers`. Errors: refused, with the reason to abort.
 Result<Tail> merge_tails(const std::map<std::uint64_t, const Remains*>& servers, std::uint32_t epoch,
                          std::int64_t zxid);
 

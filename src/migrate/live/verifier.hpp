@@ -2,8 +2,9 @@
 
 // Verifier compares the whole copy with a second snapshot of ZooKeeper, at one zxid (M-206).
 //
-// It holds the copy before it asks for the snapshot, so the snapshot cannot be older. It then lets the copy advance to
-// the snapshot's zxid, compares the two in slices, and releases the copy. The follower's link is read all the while.
+// It pauses the copy before requesting the snapshot, so the snapshot cannot be older than the copy. It then advances
+// the copy to the snapshot's zxid, compares the two in small steps, and resumes. The follower keeps reading its link
+// throughout.
 
 #include <cstdint>
 #include <memory>
@@ -16,16 +17,16 @@ namespace quorate::migrate {
 
 class Verifier {
  public:
-  // The follower must be current.
+  // The follower must be up to date (see Follower::current_epoch()).
   Verifier(const FollowSettings& settings, replica::Replica& replica, Follower& follower, const LinkOpener& open);
   ~Verifier() { follower_.hold_at(std::nullopt); }
   Verifier(const Verifier&) = delete;
   Verifier& operator=(const Verifier&) = delete;
 
-  // Call it every turn, until it returns true or an error. True: the result has been applied to the replicated state.
-  // An error means that nothing could be compared.
+  // Call it in every event loop iteration. Returns true once the result has been applied to the replicated state, or an
+  // error if the comparison could not be made.
   Result<bool> turn();
-  // Whether the next turn has work to do without further input.
+  // Returns whether the next turn() has work to do without further input.
   [[nodiscard]] bool has_work() const { return has_work_; }
 
  private:

@@ -44,7 +44,7 @@ inline std::string bare_transaction(std::int64_t zxid, std::int32_t type, const 
 inline std::string create_body(std::string_view path, bool is_ephemeral = false, const std::string& acl = jacl()) {
   return jtext(path) + jtext("data") + acl + std::string(1, is_ephemeral ? '\1' : '\0') + jint(-1);
 }
-// It creates /n<zxid>.
+// Returns a transaction that creates /n<zxid>.
 inline std::string numbered_create(std::int64_t zxid) {
   return bare_transaction(zxid, 1, create_body("/n" + std::to_string(zxid)));
 }
