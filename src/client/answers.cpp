@@ -85,7 +85,7 @@ std::vector<std::string> names_of(const Fields& fields) {
   return {fields.names.begin(), fields.names.end()};
 }
 
-// One entry for each operation of the request.
+// Decodes the reply to a multi into one entry for each operation of the request.
 zk::Result<std::vector<wire::MultiEntry>> entries_of(const Answer& answer) {
   if (has_failed(answer)) {
     return error_of(answer);

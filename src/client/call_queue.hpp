@@ -16,21 +16,22 @@ namespace quorate::client {
 class CallQueue {
  public:
   void push(Request&& request);
-  // Queues a request that has a refusal, to be failed at the next opportunity.
+  // Queues a request that the client has refused to send. It is failed at the next opportunity.
   void push_refused(Request&& request);
   [[nodiscard]] std::vector<Request> take_refused();
   [[nodiscard]] Request& next_waiting() { return waiting_.front(); }
   [[nodiscard]] Request pop_waiting();
   // Gives the request its xid, appends its frame to `output`, and keeps it until it is answered.
   void send(Request&& request, MonoTime now, std::string& output);
-  // The request that this xid answers; nullopt if it is not the one whose turn it is.
+  // Removes and returns the request that a reply with this xid answers. Returns nullopt if the reply is out of order.
   [[nodiscard]] std::optional<Request> take_answered(std::int32_t xid, MonoTime now);
-  // Takes out what is overdue. A request in flight leaves a finished stand-in behind, which its reply will match.
+  // Removes and returns the overdue requests. A request in flight is replaced by a placeholder, so that its late reply
+  // can still be matched.
   [[nodiscard]] std::vector<Request> take_overdue(MonoTime now);
   // Takes out everything that is in flight or waiting, oldest first.
   [[nodiscard]] std::vector<Request> take_all();
 
-  // When take_overdue() or take_refused() may next find something.
+  // The earliest time at which take_overdue() or take_refused() may return a request.
   [[nodiscard]] MonoTime next_wakeup() const { return refused_.empty() ? earliest_deadline_ : MonoTime{}; }
   [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
   [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
@@ -45,9 +46,11 @@ class CallQueue {
   std::vector<Request> refused_;
   std::size_t waiting_bytes_ = 0;
   std::int32_t next_xid_ = 1;
-  // The latest reply to a call. Those to the session's own requests do not count, because every reconnect has some.
+  // When the latest reply to a user's call arrived. Replies to internal requests do not count, because every reconnect
+  // produces some.
   std::optional<MonoTime> answered_at_;
-  // No deadline is earlier. It is not raised when a request is answered, so the usual path costs one comparison.
+  // A lower bound of all deadlines. It is not raised when a request is answered, so the usual check costs one
+  // comparison.
   MonoTime earliest_deadline_ = end_of_time;
 };
 

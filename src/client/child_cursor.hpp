@@ -15,7 +15,7 @@
 
 namespace quorate::client {
 
-// A reply to getChildrenPage. A server that cannot page gives one last page without a start.
+// A reply to getChildrenPage. If the server cannot page, all children come in a single page, and `start` is unset.
 struct ReceivedPage {
   zk::Children children{};
   wire::ListingStart start{};
@@ -23,10 +23,12 @@ struct ReceivedPage {
   bool is_last = true;
 };
 
-// How far a listing in pages has come (S-226). It makes each request, and turns each reply into names that are new.
+// Tracks the progress of a paged listing of children (S-226). It builds each request, and extracts from each reply the
+// names that were not returned before.
 //
-// It remembers the names in the server's order, because the listing continues behind the latest one that still exists.
-// Each is offered in vain at most once, so deletions cannot keep a listing from ending.
+// It remembers the names in the server's order. A request carries the latest names as anchors, and the server continues
+// after the latest anchor that still exists. An anchor that the server reports as deleted is never sent again, so
+// deletions cannot keep a listing from ending.
 class ChildCursor {
  public:
   ChildCursor(std::string_view path, std::size_t page_bytes) : path_(path), page_bytes_(page_bytes) {}
@@ -34,11 +36,12 @@ class ChildCursor {
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] bool is_complete() const { return is_complete_; }
 
-  // The request for the next page, which views this object and `server_path`. The limits are those of zk::Options.
+  // Returns the request for the next page, which holds views into this object and `server_path`. The limits come from
+  // zk::Options.
   [[nodiscard]] wire::ChildrenPageRequest next_request(std::string_view server_path, std::size_t request_bytes_max,
                                                        std::size_t reply_bytes_max) const;
-  // Takes the outcome of that request. An error changes nothing. Errors: that of `page`; no_node if the znode was
-  // replaced; marshalling_error if the page does not lead any further.
+  // Takes the reply to next_request() and returns the new names. An error leaves the cursor unchanged. Fails with the
+  // error of `page`, with no_node if the znode was replaced, or with marshalling_error if the page makes no progress.
   [[nodiscard]] zk::Result<zk::Children> accept(zk::Result<ReceivedPage> page);
 
  private:
@@ -48,8 +51,10 @@ class ChildCursor {
   std::size_t page_bytes_;
   std::optional<std::int64_t> czxid_;
   wire::ListingStart start_;
-  std::deque<std::string> trail_;               // The names since start_, without those at the end that are gone.
-  std::set<std::string, std::less<>> earlier_;  // Those from before the listing began again on another connection.
+  // The names received since start_, minus trailing ones that the server reported as deleted.
+  std::deque<std::string> trail_;
+  // The names received before the listing restarted on another connection.
+  std::set<std::string, std::less<>> earlier_;
   std::size_t anchors_wanted_ = anchors_min;
   bool is_complete_ = false;
 };

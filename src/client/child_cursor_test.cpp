@@ -13,7 +13,7 @@
 namespace quorate::client {
 namespace {
 
-// A directory /d in a real tree, and the server's pages of it.
+// A znode /d in a real tree, whose children are served in pages as a server would serve them.
 class PagedDirectory {
  public:
   explicit PagedDirectory(int children) {
@@ -26,7 +26,7 @@ class PagedDirectory {
 
   void create(const std::string& name) { tree_.create(next(), {.path = "/d/" + name, .data = "", .acl = open_}); }
   void remove(const std::string& name) { tree_.remove(next(), {.path = "/d/" + name, .version = -1}); }
-  // A multi that deletes them, and then fails.
+  // Runs a multi that deletes the named children and then fails, so that it is rolled back.
   void remove_in_vain(const std::vector<std::string>& names) {
     std::vector<std::string> paths;
     paths.reserve(names.size());

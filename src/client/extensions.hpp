@@ -1,6 +1,6 @@
 #pragma once
 
-// What the session does with a request that only Quorate knows, once the server has said what it has (H-407).
+// Adapts a Quorate-only request to the extensions that the server supports (H-407).
 
 #include <string_view>
 
@@ -9,7 +9,8 @@
 
 namespace quorate::client {
 
-// Empty if the request can be sent, perhaps in an older form. Otherwise the end of a sentence about the server.
+// Returns an empty string if the request can be sent, perhaps in an older form. Otherwise returns the reason, which the
+// caller appends to the server's name.
 [[nodiscard]] inline std::string_view adapt_extension(Request& request, ServerLink::Extensions offered) {
   using enum ServerLink::Extensions;
   if (request.opcode == wire::Opcode::get_children_page) {

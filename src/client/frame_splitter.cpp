@@ -15,7 +15,7 @@ constexpr std::size_t partial_capacity_kept = 1U << 20;
 
 }  // namespace
 
-// How many bytes of the frame that begins with `start` have to be at hand, its length included.
+// Returns how many bytes, including the length prefix, are needed to return the frame that begins with `start`.
 std::size_t FrameSplitter::bytes_wanted(ByteView start) const {
   if (start.size() < frame_length_bytes) {
     return frame_length_bytes;

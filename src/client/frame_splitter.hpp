@@ -1,7 +1,7 @@
 #pragma once
 
-// Cuts the bytes from a server into frames. Whole frames are not copied. Of a frame above the limit only the header is
-// kept and the rest is skipped, so that one huge reply fails one call and not the connection (T-17).
+// Splits the bytes from a server into frames. A frame that arrives in one piece is not copied. If a frame exceeds the
+// limit, only its header is kept, so that a huge reply fails one call and not the connection (T-17).
 
 #include <cstddef>
 #include <optional>
@@ -14,15 +14,16 @@ namespace quorate::client {
 class FrameSplitter {
  public:
   struct Frame {
-    ByteView bytes{};        // Without the length. Valid until the next call of next().
-    std::size_t length = 0;  // As announced. If it exceeds bytes.size(), the frame was too large.
+    ByteView bytes{};        // The frame without its length prefix. Valid until the next call of next().
+    std::size_t length = 0;  // The value of the length prefix. If it exceeds bytes.size(), the frame was too large.
   };
 
   explicit FrameSplitter(std::size_t frame_bytes_max) : frame_bytes_max_(frame_bytes_max) {}
 
-  // Takes bytes from the front of `input`. nullopt: all were taken, and more are needed.
+  // Consumes bytes from the front of `input` and returns the next frame. Returns nullopt if the input runs out before a
+  // frame is complete.
   std::optional<Frame> next(ByteView& input);
-  // For a new connection.
+  // Discards any partial frame. Call it for each new connection.
   void restart();
 
  private:

@@ -88,7 +88,7 @@ HostList::HostList(std::vector<Endpoint> given, Prng& prng) : ring_(std::move(gi
   current_ = ring_.front();
 }
 
-// std::shuffle differs between standard libraries.
+// Avoids std::shuffle, whose result for a given seed differs between standard libraries.
 void HostList::shuffle(Prng& prng) {
   for (std::size_t left = ring_.size(); left > 1; --left) {
     std::swap(ring_[left - 1], ring_[prng.below(left)]);

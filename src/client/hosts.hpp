@@ -14,7 +14,7 @@
 namespace quorate::client {
 
 struct ConnectString {
-  std::vector<Endpoint> endpoints{};  // At least one, each once.
+  std::vector<Endpoint> endpoints{};  // Not empty, and without duplicates.
   std::string chroot{};               // Empty, or a path other than "/".
 };
 // Parses Options::servers. Errors: bad_arguments.
@@ -31,10 +31,10 @@ class HostList {
   // Moves on to the next server and returns it.
   const Endpoint& advance();
   [[nodiscard]] const Endpoint& current() const { return current_; }
-  // Makes a randomly chosen server the next one. false: the choice fell on the current one.
+  // Makes a randomly chosen server the next one. Returns false if the current server was chosen.
   bool choose_next(Prng& prng);
-  // Adds new members, and drops the servers that were members and are no longer. Given servers that the configuration
-  // never named stay, since they may be other names of members. false: the current server was dropped.
+  // Adds new members and drops former ones. Servers from the connect string that the configuration never listed are
+  // kept, since they may be aliases of members. Returns false if the current server was dropped.
   bool follow(std::vector<Endpoint> members, Prng& prng);
 
   [[nodiscard]] const std::vector<Endpoint>& all() const { return ring_; }

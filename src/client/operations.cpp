@@ -47,7 +47,7 @@ Operations::Operations(const zk::Options& options)
       request_bytes_max_(options.max_request_bytes),
       reply_bytes_max_(options.max_reply_bytes) {}
 
-// The path on the server. An invalid one refuses the request.
+// Returns `path` with the chroot prepended. If the path is invalid, marks the request as refused.
 std::string Operations::locate(Request& request, std::string_view path, bool is_sequential) const {
   request.chroot_bytes = chroot_.size();
   if (!(is_sequential ? tree::is_valid_path(std::string(path) + "0") : tree::is_valid_path(path))) {
@@ -208,7 +208,8 @@ Operation<std::int32_t> Operations::count_descendants(std::string_view path) con
 
 Operation<std::vector<std::string>> Operations::ephemerals(std::string_view prefix) const {
   Request request{.opcode = Opcode::get_ephemerals};
-  request.body = wire::encode_path(locate(request, prefix, true));  // Like a sequential path, it may end in a slash.
+  // A prefix may end in a slash, so it is validated like a sequential path.
+  request.body = wire::encode_path(locate(request, prefix, true));
   return {std::move(request), answers::paths};
 }
 

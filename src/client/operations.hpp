@@ -1,7 +1,7 @@
 #pragma once
 
 // Turns each call of the library into a Request, and its Answer into the public types. Paths are validated and the
-// chroot is applied here. Scope and zk::Client both use it; it is immutable, so any thread may.
+// chroot is applied here. Scope and zk::Client both use this class. It is immutable, and therefore thread-safe.
 
 #include <cstdint>
 #include <optional>
@@ -32,7 +32,7 @@ class Operations {
   [[nodiscard]] Operation<zk::Data> get(std::string_view path) const;
   [[nodiscard]] Operation<std::optional<zk::Stat>> exists(std::string_view path) const;
   [[nodiscard]] Operation<zk::Children> children(std::string_view path) const;
-  // The answer goes to `cursor.accept()`.
+  // The caller must pass the result to `cursor.accept()`.
   [[nodiscard]] Operation<ReceivedPage> children_page(const ChildCursor& cursor) const;
   [[nodiscard]] Operation<zk::NodeAcl> get_acl(std::string_view path) const;
   [[nodiscard]] Operation<zk::Stat> set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version) const;

@@ -1,6 +1,6 @@
 #pragma once
 
-// One call on its way through the session, and its answer.
+// A call as it passes through the session (Request), and its result (Answer).
 
 #include <cstddef>
 #include <cstdint>
@@ -20,38 +20,40 @@
 
 namespace quorate::client {
 
-// `exist` is a data watch on a znode that was missing; the two are set again differently after a reconnect.
+// `exist` is a data watch on a znode that was missing. After a reconnect, setWatches lists it separately from `data`.
 enum class WatchKind : std::uint8_t { data, exist, child, persistent, recursive };
 
 struct Request;
 
-// Valid only during the completion that receives it.
+// The result of a request. It is valid only during the callback that receives it.
 struct Answer {
   const Request& request;
-  const zk::Error* failure = nullptr;  // If set, no server answered, or its answer is of no use.
-  zk::Code code = zk::Code::ok;        // The server's.
+  const zk::Error* failure = nullptr;  // Set if no server answered, or if the reply is unusable.
+  zk::Code code = zk::Code::ok;        // The error code in the server's reply.
   ByteView body{};
 };
 
 struct Request {
-  // What most requests lack.
+  // Fields that most requests do not need. They are allocated on demand.
   struct Extras {
-    std::unique_ptr<zk::Error> refusal{};  // It fails with this and is not sent.
-    std::vector<std::string> paths{};      // Of a multi's operations, for messages.
+    std::unique_ptr<zk::Error> refusal{};  // If set, the request is not sent and fails with this error.
+    std::vector<std::string> paths{};      // The paths of a multi's operations, for error messages.
     Registration watch{};
-    EventHandler on_event{};  // Set if it asks for a watch, until the session has registered that.
+    EventHandler on_event{};  // The watch's handler, until the session registers the watch.
   };
 
   wire::Opcode opcode{};
   std::string body{};
-  std::size_t chroot_bytes = 0;  // What to remove from the front of the server's paths.
+  std::size_t chroot_bytes = 0;  // The length of the chroot prefix to strip from the server's paths.
   MonoTime deadline{};
-  zk::Duration patience{0};     // It is not overdue until this long after the latest reply to an earlier call.
-  std::int64_t session_id = 0;  // As in zk::CallOptions.
-  bool is_internal = false;     // The session's own: not counted, and not held back by limits or the circuit breaker.
-  bool is_extension = false;    // Only Quorate knows it, so the server is asked first (H-407).
-  bool needs_guards = false;    // An extension that only servers with getZnode have (U-202, U-203).
-  bool is_unpaged = false;      // A getChildrenPage that is sent as getChildren2, because the server cannot page.
+  // If positive, the deadline is extended to this long after the latest reply to an earlier call.
+  zk::Duration patience{0};
+  std::int64_t session_id = 0;  // See zk::CallOptions::session_id.
+  // The session itself made the request. It is exempt from statistics, limits and the circuit breaker.
+  bool is_internal = false;
+  bool is_extension = false;  // A Quorate-only request. The session first checks that the server supports it (H-407).
+  bool needs_guards = false;  // An extension that only servers with getZnode have (U-202, U-203).
+  bool is_unpaged = false;    // A getChildrenPage that is sent as getChildren2, because the server cannot page.
   std::shared_ptr<const bool> is_live{};                // If it points to false, `done` is not called.
   std::move_only_function<void(const Answer&)> done{};  // Empty once it was called.
   std::unique_ptr<Extras> extras{};
@@ -78,7 +80,7 @@ struct Request {
   [[nodiscard]] zk::Error error(zk::Code code, std::string_view why) const;
 };
 
-// A server's path as the client's user sees it.
+// Strips the chroot prefix from a path that the server returned.
 [[nodiscard]] std::string_view without_chroot(std::string_view path, std::size_t chroot_bytes);
 
 }  // namespace quorate::client

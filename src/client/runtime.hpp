@@ -1,9 +1,9 @@
 #pragma once
 
-// The threads behind a zk::Client, as the public recipe classes use them. The I/O thread owns the Session and all that
-// is built on it, and never runs a user's code. The callback thread runs nothing else.
+// The threads behind a zk::Client, and the interface through which the public recipe classes use them. The I/O thread
+// owns the Session and everything built on it, and never runs user code. The callback thread runs only user code.
 //
-// The threads live as long as somebody holds the Runtime. After Client::close() tasks still run, on a closed session.
+// The threads live as long as the Runtime. Tasks still run after Client::close(), on a closed session.
 
 #include <cstddef>
 #include <functional>
@@ -23,7 +23,7 @@ class TlsConnector;
 
 using SessionTask = std::move_only_function<void(Session&)>;
 
-// One blocked thread's wait, without its value. Used by Runtime::wait() and Finish only.
+// The state of one blocking wait, except for its result. Only Runtime::wait() and Finish use it.
 class Wait;
 
 // Ends a Runtime::wait() with a result. It can be copied, converts to zk::Callback<T>, and is used on the I/O thread.
@@ -37,7 +37,7 @@ class CallbackGate {
   CallbackGate();
   // Runs `task` unless the gate is closed.
   void pass(Task& task) const;
-  // On return no task is running behind this gate, unless it is the caller, and none will.
+  // Closes the gate, so that no further task runs. Waits for a running task, unless that task is the caller.
   void close() const;
 
  private:
@@ -52,12 +52,12 @@ class Deliverer {
   Deliverer(std::shared_ptr<CallbackQueue> queue, CallbackGate gate)
       : queue_(std::move(queue)), gate_(std::move(gate)) {}
 
-  // Runs `task` on the callback thread, after all that was delivered before, unless the gate is closed by then.
+  // Runs `task` on the callback thread after all earlier tasks, unless the gate is closed by then.
   void operator()(Task task) const;
   // Whether Options::max_queued_events tasks are waiting. A source of unlimited events must then merge or drop them.
   [[nodiscard]] bool is_backlogged() const;
-  // Returns a reference to a user's object for the I/O thread to hold. When its last copy goes, the object is released
-  // on the callback thread, because its destructor is the user's code too, and may wait for a callback.
+  // Wraps a user's object so that the I/O thread can hold it. When the last copy of the result is destroyed, the object
+  // is released on the callback thread, because its destructor is user code and may wait for a callback.
   template <class T>
   [[nodiscard]] std::shared_ptr<T> lend(std::shared_ptr<T> object) const {
     T* const address = object.get();
@@ -84,7 +84,7 @@ class Runtime {
 
   // Runs `task` on the I/O thread, in order with other tasks and the Client's calls. In a forked child it does nothing.
   void post(SessionTask task);
-  // The same, and waits until it has run, so that it may capture by reference. Errors: forked.
+  // Like post(), but waits until the task has run, so the task may capture by reference. Errors: forked.
   zk::Result<void> run(SessionTask task);
 
   // Runs `start(session, finish)` on the I/O thread and blocks until `finish` is called. If `timeout` passes first,
@@ -101,7 +101,7 @@ class Runtime {
   [[nodiscard]] bool is_forked() const;
   [[nodiscard]] const zk::Options& options() const { return options_; }
 
-  // For zk::Client.
+  // The following methods are used by zk::Client.
   [[nodiscard]] zk::Result<void> check_can_block() const;  // Errors: forked; would_deadlock on the I/O thread.
   [[nodiscard]] IoLoop& loop() const { return *loop_; }
   [[nodiscard]] CallbackQueue& callbacks() const { return *callbacks_; }
@@ -126,7 +126,7 @@ class Runtime {
 template <class T>
 class Finish {
  public:
-  Finish() = default;  // Does nothing.
+  Finish() = default;  // Calling a default-constructed Finish does nothing.
   Finish(std::shared_ptr<Wait> wait, std::optional<zk::Result<T>>* into) : wait_(std::move(wait)), into_(into) {}
 
   void operator()(zk::Result<T> result) const {
@@ -154,7 +154,7 @@ zk::Result<T> Runtime::wait(zk::Duration timeout, std::move_only_function<void(S
   return std::unexpected(std::move(ended.error()));
 }
 
-// Owns an object that lives on the I/O thread, such as a recipe's state machine: the whole of a public class's pimpl.
+// Owns an object that lives on the I/O thread, such as a recipe's state machine. Public classes use it as their pimpl.
 template <class Machine>
 class Hosted {
  public:
@@ -165,7 +165,7 @@ class Hosted {
   }
   Hosted(const Hosted&) = delete;
   Hosted& operator=(const Hosted&) = delete;
-  // Stops the user's callbacks, then destroys the machine on the I/O thread. A forked child leaves both alone.
+  // Stops the user's callbacks, then destroys the machine on the I/O thread. Does neither in a forked child.
   ~Hosted() {
     Machine* machine = machine_.release();
     if (!runtime_->is_forked()) {
@@ -179,7 +179,7 @@ class Hosted {
   zk::Result<void> run(Function task) const {
     return runtime_->run([&](Session&) { task(*machine_); });
   }
-  // The same without waiting.
+  // Runs `task(machine)` on the I/O thread without waiting for it.
   template <class Function>
   void post(Function task) const {
     runtime_->post([machine = machine_.get(), task = std::move(task)](Session&) mutable { task(*machine); });

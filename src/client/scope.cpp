@@ -12,8 +12,8 @@ namespace {
 constexpr zk::Duration retry_pause_min{10};
 constexpr zk::Duration retry_pause_max{1000};
 
-// One run of Scope::ensure_path(). It climbs until a create finds its parent, and then descends. The scope drops the
-// callbacks that hold it, so it never outlives its scope's use.
+// One run of Scope::ensure_path(). It walks up the path until a create succeeds, and then creates the znodes below.
+// Only the scope's callbacks refer to this object, so it never runs after the scope is reset or destroyed.
 class PathMaker : public std::enable_shared_from_this<PathMaker> {
  public:
   PathMaker(Scope& scope, std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call)
@@ -25,7 +25,7 @@ class PathMaker : public std::enable_shared_from_this<PathMaker> {
         call_(call) {}
 
   void create(const std::string& at) {
-    // "/" is missing only under a chroot, which must not vanish as a container would.
+    // "/" can be missing only under a chroot. It is created as persistent, because an empty container would be deleted.
     scope_.create(
         at, "", {.mode = at == "/" ? zk::CreateMode::persistent : mode_},
         [self = shared_from_this(), at](const zk::Result<zk::Created>& created) { self->on_created(at, created); },
@@ -35,7 +35,7 @@ class PathMaker : public std::enable_shared_from_this<PathMaker> {
  private:
   [[nodiscard]] zk::CallOptions remaining() const {
     if (scope_.session().options().restart_timeouts_on_reply) {
-      return call_;  // Each step follows a reply.
+      return call_;  // Each step follows a reply, so it gets the full timeout again.
     }
     const zk::Duration left(elapsed_us(scope_.session().now(), deadline_) / 1000);
     return {.timeout = left > zk::Duration::zero() ? left : zk::Duration(-1), .session_id = call_.session_id};

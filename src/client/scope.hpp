@@ -42,19 +42,22 @@ using EventHandler = std::move_only_function<void(const zk::Event&)>;
 using StateHandler = std::move_only_function<void(const zk::StateChange&)>;
 
 struct Synced {
-  MonoTime sent_at{};  // No later than the moment at which the request left: the leader heard of the session after it.
+  // The request was sent at or after this time, so the leader has heard from the session since then.
+  MonoTime sent_at{};
 };
 
-// What the server says about itself (U-201). ZooKeeper says nothing, and releases before 0.3.0 give no numbers.
+// The capabilities and limits that a server reports (U-201). ZooKeeper reports none, and Quorate releases before 0.3.0
+// omit the numeric fields.
 struct ServerFacts {
-  bool has_counters = false;  // It knows raiseCounter.
-  bool has_guards = false;    // It knows getZnode, and takes a Guard.
-  bool has_imports = false;   // It knows importZnode.
+  bool has_counters = false;  // The server supports raiseCounter.
+  bool has_guards = false;    // The server supports getZnode, and Guards in a multi.
+  bool has_imports = false;   // The server supports importZnode.
   std::optional<std::uint32_t> feature_level{};
-  std::optional<std::size_t> request_bytes_max{};  // Its jute.maxbuffer.
+  std::optional<std::size_t> request_bytes_max{};  // The server's jute.maxbuffer.
 };
 
-// A znode as it was at one moment (U-202). Without the admin permission, the hash of a digest id is "x".
+// A znode's data, ACL and kind, read atomically (U-202). Without the admin permission, the hash in a digest id is
+// replaced by "x".
 struct WholeZnode {
   zk::Data data{};
   zk::Acl acl{};
@@ -62,8 +65,8 @@ struct WholeZnode {
   std::int64_t ttl_ms = 0;
 };
 
-// A condition of a multi: the znode exists with these fields of its stat, of which -1 matches any value. Unlike a
-// version, they tell a znode from one that was created again (U-203). It needs the read permission.
+// A precondition of a multi: the znode must exist with these stat fields, where -1 matches any value. Unlike a version
+// check, a guard detects that the znode was deleted and created again (U-203). It needs the read permission.
 struct Guard {
   std::string path{};
   std::int64_t czxid = -1;
@@ -82,7 +85,8 @@ class Scope {
   [[nodiscard]] Session& session() const { return *session_; }
   // Drops all callbacks, watches, timers and listeners. The scope can be used again.
   void reset();
-  // Drops one watch, timer or listener; does nothing if it is gone. The server is told when a path's last watch goes.
+  // Cancels one watch, timer or listener, if it still exists. Cancelling a path's last watch also removes it from the
+  // server.
   void cancel(Handle handle);
 
   void create(std::string_view path, ByteView data, const zk::CreateOptions& how, zk::Callback<zk::Created> done,
@@ -106,16 +110,17 @@ class Scope {
                zk::CallOptions call = {});
   void raise_counter(std::string_view path, std::int32_t counter, zk::Callback<void> done);
   void count_descendants(std::string_view path, zk::Callback<std::int32_t> done);
-  // The page goes to `cursor.accept()`.
+  // The caller must pass the page to `cursor.accept()`.
   void children_page(const ChildCursor& cursor, zk::Callback<ReceivedPage> done);
   void server_facts(zk::Callback<ServerFacts> done);
-  // These two fail with unimplemented unless the server has_guards. The guards come first in the multi, in its results
-  // and in Error::failed_operation, and need feature level 4. Without any guard it is an ordinary multi.
+  // These two fail with unimplemented unless ServerFacts::has_guards is set. Guards need feature level 4. They precede
+  // the operations in the multi, so they also count in its results and in Error::failed_operation. Without guards,
+  // guarded_multi() is an ordinary multi.
   void whole_znode(std::string_view path, zk::Callback<WholeZnode> done);
   void guarded_multi(const std::vector<Guard>& guards, const std::vector<zk::Op>& operations,
                      zk::Callback<std::vector<zk::OpResult>> done);
-  // A multi whose creates take their version, ctime and mtime from `stats`, which has one for each create (U-205). Only
-  // for a server that has_imports.
+  // A multi whose creates take their version, ctime and mtime from `stats`, which has one element per create (U-205).
+  // Requires ServerFacts::has_imports.
   void import_multi(const std::vector<zk::Op>& operations, const std::vector<zk::Stat>& stats,
                     zk::Callback<std::vector<zk::OpResult>> done);
   // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.
@@ -131,20 +136,21 @@ class Scope {
                       zk::CallOptions call = {});
   Handle watch_children(std::string_view path, EventHandler on_event, zk::Callback<zk::Children> done,
                         zk::CallOptions call = {});
-  // A watch that stays, unless `done` gets an error. After each reconnect, and in each renewed session, it is set again
-  // and gets EventType::resync.
+  // Sets a persistent watch, unless `done` gets an error. After each reconnect, and in each renewed session, the watch
+  // is set again and gets EventType::resync.
   Handle add_watch(std::string_view path, zk::WatchMode mode, EventHandler on_event, zk::Callback<void> done,
                    zk::CallOptions call = {});
 
-  // Every later change of the session's state.
+  // Calls `on_change` for every later change of the session's state.
   Handle on_state(StateHandler on_change);
 
   // Timers. Those that are due run in the order of their times, then of their creation, and before any bytes that the
   // driver reports at the same or a later time (T-20). They keep running after the session has ended.
   Handle at(MonoTime when, Task task);
   Handle after(zk::Duration delay, Task task);
-  // For repeating a call after a transient error (T-19): runs `task` after a jittered pause that doubles with `attempt`
-  // (0, 1, ...) from 10 ms to 1 s, and not before the session has a connection and a closed circuit, or has ended.
+  // Schedules a retry after a transient error (T-19). `task` runs after a jittered pause that doubles with `attempt`
+  // (0, 1, ...) from 10 ms to 1 s. It also waits until the session is connected with its circuit breaker closed, or has
+  // ended.
   Handle retry(std::uint32_t attempt, Task task);
 
  private:
@@ -156,7 +162,7 @@ class Scope {
 
   Session* session_;
   std::weak_ptr<SessionCore> core_;
-  std::shared_ptr<bool> is_live_;  // Shared with pending calls. reset() clears it and takes a new one.
+  std::shared_ptr<bool> is_live_;  // Shared with pending calls. reset() sets it to false and allocates a new flag.
   std::uint64_t owner_;            // Marks this scope's watches, timers and listeners.
 };
 

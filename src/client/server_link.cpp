@@ -29,7 +29,7 @@ bool ServerLink::is_current(ConnectionId connection) const {
   return connection == connection_ && phase_ != Phase::idle && phase_ != Phase::stopped;
 }
 
-// A client that only sends pings too, since it has to hear the server as much as the server has to hear it.
+// A ping is also due if the client keeps sending but receives nothing, because it must know that the server is alive.
 MonoTime ServerLink::ping_due() const {
   return after(is_pinging_ ? last_sent_ : std::min(last_sent_, last_heard_), std::max(timeout_ / 3, zk::Duration(1)));
 }
@@ -57,8 +57,9 @@ std::optional<std::string> ServerLink::tick(MonoTime now) {
   if (now >= silence_limit()) {
     return "nothing was heard from the server for " + std::to_string(elapsed_us(last_heard_, now) / 1000) + " ms";
   }
-  // Bytes that waited out a pause of this process say nothing about the present. The session may be about to expire,
-  // and its server would still answer, even a sync. Only resuming it makes the leader decide (T-20).
+  // After a pause of this process, buffered replies do not prove that the session is still alive. It may be about to
+  // expire, and its server would still answer, even a sync. Reconnecting makes the leader decide whether it is alive
+  // (T-20).
   if (now >= after(last_sent_, timeout_ * 2 / 3)) {
     return "the client was paused and sent nothing for " + std::to_string(elapsed_us(last_sent_, now) / 1000) + " ms";
   }
@@ -74,7 +75,8 @@ MonoTime ServerLink::next_wakeup() const {
   return phase_ == Phase::stopped ? end_of_time : phase_ends_;
 }
 
-// The servers of one round are tried without a pause. Before a round, a random pause keeps clients apart (T-19).
+// Within a round, the servers are tried without a pause. A random pause before each round keeps clients from
+// reconnecting all at once (T-19).
 zk::Duration ServerLink::pause_before_next_attempt() {
   const std::size_t servers = hosts_.all().size();
   if (failed_attempts_ % servers != 0) {
@@ -92,7 +94,8 @@ void ServerLink::drop(MonoTime now, bool by_driver) {
   if (!by_driver) {
     actions_.push_back({.kind = SessionAction::Kind::close, .connection = connection_});
   }
-  // A server that grants the session and drops it at once must not be called on in a tight loop.
+  // A very short connection counts as a failure. Otherwise a server that grants the session and disconnects at once
+  // would be retried in a tight loop.
   const bool has_served = phase_ == Phase::serving && now >= after(entered_at_, useful_connection_min);
   failed_attempts_ = has_served ? 0 : failed_attempts_ + 1;
   phase_ = Phase::idle;
@@ -139,7 +142,7 @@ std::string& ServerLink::send(MonoTime now) {
 }
 
 void ServerLink::sent(std::size_t bytes) {
-  ensure(bytes <= output().size(), "no more is sent than there was");
+  ensure(bytes <= output().size(), "the bytes reported as sent do not exceed the pending output");
   output_sent_ += bytes;
   if (output_sent_ == output_.size() || output_sent_ >= std::max(output_compaction_bytes, output_.size() / 2)) {
     output_.erase(0, std::exchange(output_sent_, 0));

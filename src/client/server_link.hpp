@@ -1,7 +1,7 @@
 #pragma once
 
-// The session's connection to whichever server it has at the moment: which one to try next and when, the bytes that
-// wait to be sent, pings, and the timeouts for silence. It knows nothing of calls.
+// Manages the session's connection to its current server. It decides which server to try next and when, buffers
+// outgoing bytes, sends pings and detects a silent server. It knows nothing about individual calls.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,21 +24,22 @@ class ServerLink {
     handshake,       // The connect request is on its way.
     authenticating,  // The session is granted, and the credentials are on their way.
     serving,
-    stopped,  // For good.
+    stopped,  // No further attempt will be made.
   };
 
-  // Whether the present connection's server has Quorate's own requests.
+  // Which Quorate-only requests the current server supports.
   enum class Extensions : std::uint8_t { unknown, asked, present, without_guards, without_pages, absent };
 
   ServerLink(const zk::Options& options, Prng& prng);
 
-  // Starts an attempt or sends a ping if one is due. Returns why the connection has to be given up, if it has.
+  // Starts a connection attempt or sends a ping if one is due. Returns a reason if the connection must be dropped.
   [[nodiscard]] std::optional<std::string> tick(MonoTime now);
   [[nodiscard]] MonoTime next_wakeup() const;
-  // Ends the connection or attempt, and plans the next. `by_driver`: the driver has closed it already.
+  // Ends the connection or attempt, and schedules the next attempt. `by_driver` means that the driver has already
+  // closed the socket.
   void drop(MonoTime now, bool by_driver);
   void stop();
-  // Before a move that the client has chosen, which is no reason to back off.
+  // Resets the backoff. Called before the client switches servers voluntarily.
   void forget_failures() { failed_attempts_ = 0; }
 
   void enter(Phase phase, MonoTime now);
@@ -47,9 +48,10 @@ class ServerLink {
   void set_timeout(zk::Duration timeout) { timeout_ = timeout; }
   void heard(MonoTime now) { last_heard_ = now; }
   void heard_ping() { is_pinging_ = false; }
-  // From when a deadline may be counted if a sync that is sent now is answered (G-2). That is `now`, except just after
-  // a gap in sending: a follower answers at once but reports the session later, and may be cut off in between. The
-  // leader then knows only of the request before the gap.
+  // Returns the time from which a lock holder may count its deadline if a sync sent now is answered (G-2). This is
+  // normally `now`, but it is earlier just after an idle period. A follower answers at once and reports the session's
+  // activity to the leader later. If it is partitioned in between, the leader knows only of the request before the idle
+  // period.
   [[nodiscard]] MonoTime counts_from(MonoTime now) const;
   // The buffer to append a frame to.
   std::string& send(MonoTime now);
@@ -70,8 +72,9 @@ class ServerLink {
 
  private:
   struct Gap {
-    MonoTime covered_until{};  // What the request before the gap is good for.
-    MonoTime reported_at{};    // When the server has reported the request after it.
+    MonoTime covered_until{};  // The latest start of a deadline that the last request before the idle period justifies.
+    // By this time the server has reported the first request after the idle period to the leader.
+    MonoTime reported_at{};
   };
 
   [[nodiscard]] std::optional<Gap> gap_before(MonoTime now) const;
@@ -87,9 +90,9 @@ class ServerLink {
 
   Phase phase_ = Phase::idle;
   ConnectionId connection_{};
-  MonoTime phase_ends_{};  // When idle, the time of the next attempt; until serving, the attempt's deadline.
+  MonoTime phase_ends_{};  // When idle, the time of the next attempt. During an attempt, its deadline.
   std::size_t failed_attempts_ = 0;
-  MonoTime entered_at_{};  // The present phase.
+  MonoTime entered_at_{};  // When the current phase began.
   MonoTime last_sent_{};
   std::optional<Gap> gap_;
   MonoTime last_heard_{};

@@ -39,22 +39,23 @@ struct Endpoint {
 // "host:port", with brackets around an IPv6 address.
 [[nodiscard]] std::string describe(const Endpoint& endpoint);
 
-// Numbers the attempts to connect, from 1. Reports about any but the latest are ignored.
+// Numbers the connection attempts, from 1. The session ignores the driver's reports about all but the latest attempt.
 enum class ConnectionId : std::uint64_t {};
 
-// What the driver has to do. A session has one connection at most, and closes it before it asks for the next.
+// An action that the driver must carry out. A session has at most one connection, and closes it before it asks for the
+// next.
 struct SessionAction {
   enum class Kind : std::uint8_t { connect, close };
 
   Kind kind = Kind::connect;
   ConnectionId connection{};
-  Endpoint endpoint{};  // For `connect`.
+  Endpoint endpoint{};  // Set only for Kind::connect.
 };
 
 // Errors: bad_arguments, naming the option that is wrong.
 [[nodiscard]] zk::Result<void> check_options(const zk::Options& options);
 
-// A time that never comes, and to which any timeout can still be added.
+// Stands for "never". Any timeout can still be added to it without overflow.
 inline constexpr MonoTime end_of_time{std::int64_t{1} << 62};
 
 // `duration` after `start`. zk::forever gives end_of_time, and a negative duration gives `start`.
@@ -72,17 +73,18 @@ class Session {
   // Pending callbacks are destroyed without being run. A Scope may be destroyed later, but not used.
   ~Session();
 
-  // For recipes.
+  // ---- Methods for recipes.
 
   [[nodiscard]] zk::State state() const;
   [[nodiscard]] bool is_connected() const { return state() == zk::State::connected; }
-  // No call will ever succeed again: closed, auth_failed, or expired without Options::renew_session.
+  // Whether the session has ended permanently: closed, auth_failed, or expired without Options::renew_session.
   [[nodiscard]] bool has_ended() const;
   [[nodiscard]] std::int64_t id() const;  // 0 before the first session, and from an expiry to the next session.
   [[nodiscard]] const std::string& password() const;
-  [[nodiscard]] zk::Duration timeout() const;  // As last granted (T-23); before that, as asked for.
-  [[nodiscard]] MonoTime now() const;          // As last reported by the driver.
-  [[nodiscard]] MonoTime last_heard() const;   // When a server last sent anything, or accepted a connection.
+  // The timeout that a server last granted (T-23), or the requested one until then.
+  [[nodiscard]] zk::Duration timeout() const;
+  [[nodiscard]] MonoTime now() const;         // The time that the driver last reported.
+  [[nodiscard]] MonoTime last_heard() const;  // When a server last sent anything, or accepted a connection.
   [[nodiscard]] Prng& prng();
   [[nodiscard]] zk::Duration jitter(zk::Duration limit);  // Uniform between half of `limit` and all of it.
   [[nodiscard]] const zk::Options& options() const;
@@ -94,17 +96,17 @@ class Session {
   void reconnect(std::string_view reason);
   // Moves to a randomly chosen server once the calls in flight are answered. No call fails.
   void rebalance();
-  // The same, to the next server of its list.
+  // Like rebalance(), but moves to the next server in the list.
   void move_on();
-  // Sends closeSession behind the pending calls. The state becomes `closed` when that is answered, when the connection
-  // breaks, or after two seconds; without a connection, at the next tick().
+  // Sends closeSession after the pending calls. The state becomes `closed` when the reply arrives, when the connection
+  // breaks, or after two seconds. Without a connection, it becomes `closed` at the next tick().
   void close();
 
-  // For the driver.
+  // ---- Methods for the driver.
 
   void tick(MonoTime now);
   void on_connected(ConnectionId connection, MonoTime now);
-  void on_bytes(ConnectionId connection, ByteView bytes, MonoTime now);  // In pieces of any size.
+  void on_bytes(ConnectionId connection, ByteView bytes, MonoTime now);  // The bytes may arrive in pieces of any size.
   // The attempt failed or the connection ended. No `close` action follows for it.
   void on_closed(ConnectionId connection, std::string_view reason, MonoTime now);
   [[nodiscard]] std::optional<SessionAction> take_action();
@@ -114,7 +116,7 @@ class Session {
   // When tick() is due; now() or earlier if there is work. Any use of the session may change it.
   [[nodiscard]] MonoTime next_wakeup() const;
 
-  // For Scope and zk::Client.
+  // Only Scope and zk::Client use the core directly.
   [[nodiscard]] SessionCore& core() { return *core_; }
 
  private:

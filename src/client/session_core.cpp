@@ -12,7 +12,7 @@ namespace {
 using Phase = ServerLink::Phase;
 
 constexpr zk::Duration close_timeout{2000};
-// While this much waits for the socket, further requests stay in the queue, where they count as not executed.
+// While this many bytes are unsent, further requests stay queued, so that a failure reports them as not executed.
 constexpr std::size_t unsent_bytes_max = 256U << 10;
 constexpr std::size_t request_header_size = 8;
 
@@ -62,7 +62,7 @@ zk::Statistics SessionCore::statistics() const {
 // Registrations.
 
 void SessionCore::abandon() {
-  // The destructor of what a callback has captured may register further callbacks.
+  // Repeat until nothing is left, because destroying a callback's captures may register further callbacks.
   for (bool found = true; found;) {
     const auto calls = std::exchange(calls_, {});
     const auto watches = std::exchange(watches_, {});
@@ -110,7 +110,8 @@ void SessionCore::submit(Request&& request) {
     return;
   }
   if (request.has_watch() || !request.is_internal) {
-    remove_abandoned_watches();  // Behind this request, a removal could undo its watch, or come after a needless event.
+    // Removals go first, so that they neither undo this request's watch nor let it trigger a cancelled one.
+    remove_abandoned_watches();
   }
   if (request.has_watch()) {
     watches_.add(request);
@@ -136,7 +137,7 @@ bool SessionCore::can_send() const {
          link_.output().size() < unsent_bytes_max && link_.extensions() != ServerLink::Extensions::asked;
 }
 
-// Whether the next request, which only Quorate knows, may be sent. An unknown opcode would cost the connection.
+// Checks that the server supports the next, Quorate-only request. It would disconnect on an unknown opcode.
 bool SessionCore::clear_extension() {
   if (link_.extensions() == ServerLink::Extensions::unknown) {
     link_.set_extensions(ServerLink::Extensions::asked);
@@ -167,7 +168,7 @@ void SessionCore::send_waiting() {
     if (request.has_watch()) {
       if (request.opcode == wire::Opcode::add_watch) {
         if (!watches_.contains(request.extras->watch)) {
-          complete(request, Answer{.request = request});  // It was cancelled, and nobody would remove it.
+          complete(request, Answer{.request = request});  // A cancelled watch would leak on the server.
           continue;
         }
         if (request.watch_argument() == std::to_underlying(zk::WatchMode::recursive)) {
@@ -183,7 +184,7 @@ void SessionCore::send_waiting() {
   }
 }
 
-// Ahead of all that waits.
+// Sends the request immediately, ahead of all queued requests.
 void SessionCore::send_internal(Request request) {
   request.is_internal = true;
   request.deadline = end_of_time;
@@ -288,7 +289,7 @@ void SessionCore::on_connected(ConnectionId connection, MonoTime now) {
   }
   link_.enter(Phase::handshake, now_);
   frames_.restart();
-  // A read-only server is accepted only after every server was asked for more.
+  // A read-only server is accepted only after every server has been tried for a read-write session.
   wire::append_connect_frame(link_.send(now_),
                              {.last_zxid_seen = last_zxid_,
                               .timeout_ms = static_cast<std::int32_t>(options_.session_timeout.count()),
@@ -321,7 +322,7 @@ void SessionCore::on_closed(ConnectionId connection, std::string_view reason, Mo
   }
 }
 
-// What a server sends.
+// Messages from the server.
 
 void SessionCore::on_frame(const FrameSplitter::Frame& frame) {
   if (link_.phase() == Phase::handshake) {
@@ -376,7 +377,7 @@ void SessionCore::on_reply(Request& request, const wire::ServerMessage& reply, s
     timers_.release_parked();
   }
   breaker_.on_reply();
-  // Until the last setWatches is answered, some watches still depend on the older zxid for what they missed.
+  // Keep the old zxid until all watches are restored, because the remaining ones need it to get their missed events.
   if (request.opcode != wire::Opcode::set_watches && request.opcode != wire::Opcode::set_watches2 &&
       request.opcode != wire::Opcode::auth) {
     last_zxid_ = std::max(last_zxid_, reply.zxid);
@@ -432,7 +433,7 @@ void SessionCore::on_event(ByteView body) {
   }
 }
 
-// The session's life.
+// The session's life cycle.
 
 void SessionCore::begin_serving() {
   link_.enter(Phase::serving, now_);
@@ -467,7 +468,7 @@ void SessionCore::lose_connection(std::string_view reason, bool by_driver) {
   leave_server(reason, by_driver);
   std::vector<Request> pending = calls_.take_all();
   if (!was_serving) {
-    // Only credentials were sent. The calls that waited for this attempt wait for the next.
+    // Only credentials were sent on this connection. Unsent calls stay queued for the next attempt.
     for (Request& request : pending) {
       if (request.xid == 0) {
         calls_.push(std::move(request));
@@ -496,7 +497,7 @@ void SessionCore::expire() {
   leave_server(why, false);
   std::vector<Request> pending = calls_.take_all();
   id_ = 0;
-  last_zxid_ = Zxid{};  // The cluster's data may have been replaced. If not, the next session's entry is newer.
+  last_zxid_ = Zxid{};  // The cluster's data may have been replaced, and a new session is never stale.
   password_.clear();
   announce(zk::State::expired, why);
   for (Request& request : pending) {
@@ -562,7 +563,7 @@ void SessionCore::move_if_due() {
   }
 }
 
-// A sync needs the leader, so it also finds out a server that is cut off (T-22).
+// The probe is a sync. A sync needs the leader, so it also detects a partitioned server (T-22).
 void SessionCore::probe_if_due() {
   if (ending_ || !breaker_.begin_probe(now_)) {
     return;
@@ -579,7 +580,7 @@ void SessionCore::probe_if_due() {
   submit_internal(std::move(probe), after(now_, options_.circuit_breaker.probe_interval));
 }
 
-// After an error, the next connection tries again.
+// Reads and watches /zookeeper/config to keep the server list current. A failed read is retried on the next connection.
 void SessionCore::read_config() {
   if (!options_.follow_config || options_.tls.enabled || ending_ || watches_.contains(config_watch_)) {
     return;

@@ -1,9 +1,10 @@
 #pragma once
 
-// What stands behind Session: the life of a session across connections, and the rules for its calls. It coordinates a
-// ServerLink, a CallQueue, a WatchSet, a TimerQueue and a CircuitBreaker. Only Session, Scope and zk::Client use it.
+// The implementation of Session. It keeps a session alive across connections and enforces the rules for its calls. It
+// coordinates a ServerLink, a CallQueue, a WatchSet, a TimerQueue and a CircuitBreaker. Only Session, Scope and
+// zk::Client use it.
 //
-// Callbacks may call back into it. Whatever they ask for is only queued, and is carried out by tick().
+// Callbacks may call back into it. Their requests are only queued, and tick() carries them out.
 
 #include <cstdint>
 #include <memory>
@@ -29,7 +30,7 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
  public:
   SessionCore(const zk::Options& options, Prng prng, MonoTime now);
 
-  // The request's deadline is set. Its completion runs later, exactly once.
+  // Queues a request, whose deadline must be set. Its callback runs later, exactly once.
   void submit(Request&& request);
   // Runs `task` when all calls submitted so far have completed.
   void after_pending_calls(Task task) { barriers_.emplace_back(serial_, std::move(task)); }
@@ -65,8 +66,8 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
   void on_bytes(ConnectionId connection, ByteView bytes, MonoTime now);
   void on_closed(ConnectionId connection, std::string_view reason, MonoTime now);
   void on_login_refused(const std::string& reason) { end(zk::State::auth_failed, zk::Code::auth_failed, reason); }
-  // The server is probably making the SASL login wait for its turn. A session keeps that turn when it reconnects, but
-  // without one, every attempt would begin at the end of the queue.
+  // Called when the server has probably queued the SASL login. An existing session keeps its place in that queue across
+  // reconnects. A client without a session would start at the back each time, so its attempt is extended.
   void on_login_delayed(ConnectionId connection, MonoTime now) {
     if (id_ == 0 && link_.is_current(connection)) {
       link_.await_login(now);
@@ -76,7 +77,7 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
 
   [[nodiscard]] const zk::StateChange& last_change() const { return last_change_; }
   [[nodiscard]] bool has_ended() const { return ending_.has_value(); }
-  // Why no call can succeed any more, once that is so.
+  // The error that all calls get once the session has ended permanently. Empty until then.
   [[nodiscard]] const std::optional<zk::Error>& ending() const { return ending_; }
   [[nodiscard]] std::int64_t id() const { return id_; }
   [[nodiscard]] const std::string& password() const { return password_; }
@@ -107,13 +108,13 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
   void fail_overdue();
   void run_barriers();
 
-  // What a server sends.
+  // Messages from the server.
   void on_frame(const FrameSplitter::Frame& frame);
   void on_grant(ByteView frame);
   void on_reply(Request& request, const wire::ServerMessage& reply, std::size_t frame_bytes);
   void on_event(ByteView body);
 
-  // The session's life.
+  // The session's life cycle.
   void begin_serving();
   void lose_connection(std::string_view reason, bool by_driver = false);
   void leave_server(std::string_view reason, bool by_driver);
@@ -142,13 +143,14 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
   std::int64_t id_;
   std::string password_;
   Zxid last_zxid_{};
-  bool is_new_session_ = false;           // It was opened, and listeners have not heard of it yet.
+  bool is_new_session_ = false;           // A new session was opened, and listeners have not been told yet.
   bool is_read_only_ = false;             // The session belongs to one server without a leader, and cannot move.
   std::vector<std::string> auth_bodies_;  // Sent on every connection.
   Registration config_watch_{};
 
   std::optional<std::string> reconnect_reason_;
-  bool is_moving_ = false;  // Nothing more is sent; the connection ends when all is answered.
+  // The client is switching servers. It sends no more calls, and disconnects once all are answered.
+  bool is_moving_ = false;
   MonoTime move_at_ = end_of_time;
   MonoTime close_by_ = end_of_time;  // Set by request_close().
   std::optional<zk::Error> ending_;

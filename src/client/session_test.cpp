@@ -268,7 +268,7 @@ TEST_F(SessionTest, TheLastCancelledWatchOfAPathIsRemovedFromTheServer) {
   bed.set("/a", "2");
   EXPECT_EQ(alice.events(), 1U);
 
-  // A watch that follows a cancelled one at once is not undone by the removal.
+  // A watch that is set right after a cancellation must survive the removeWatches of that cancellation.
   scope.watch_data("/a", record(), {});
   bed.settle();
   scope.reset();
@@ -424,10 +424,10 @@ TEST_F(SessionTest, CloseDoesNotWaitLongForASilentServer) {
   EXPECT_EQ(bed.now(), after_ms(start, 2000));
 }
 
-// A session whose server is the test.
+// A fixture in which the test plays the server.
 class ScriptedSessionTest : public ::testing::Test {
  protected:
-  // Runs the session to its next attempt, and accepts that. Returns the connect request.
+  // Runs the session until it tries to connect, and accepts the connection. Returns the connect request.
   std::string accept() {
     for (;;) {
       now = std::max(now, session.next_wakeup());
@@ -448,7 +448,7 @@ class ScriptedSessionTest : public ::testing::Test {
     wire::encode_connect_reply(bytes, {.timeout_ms = 6000, .session = SessionId{id}, .is_read_only = is_read_only});
     feed(bytes);
   }
-  // One byte at a time.
+  // Passes the bytes to the session one at a time.
   void feed(ByteView bytes) {
     for (const char& byte : bytes) {
       session.on_bytes(connection, ByteView(&byte, 1), now);

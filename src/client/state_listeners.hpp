@@ -1,6 +1,6 @@
 #pragma once
 
-// Those who want to hear of a session's changes of state. A listener may add and cancel listeners, itself included.
+// The listeners for a session's state changes. A listener may add and cancel listeners, including itself.
 
 #include <cstdint>
 #include <map>
@@ -21,7 +21,8 @@ class StateListeners {
     }
   }
   void cancel(Registration key) {
-    const auto node = listeners_.extract(key);  // Destroyed outside the map, since what it captured may cancel others.
+    // Extract before destroying, because the destructors of the listener's captures may cancel other listeners.
+    const auto node = listeners_.extract(key);
   }
   void cancel_owner(std::uint64_t owner) {
     for (const Registration key : registrations_of(listeners_, owner)) {

@@ -11,7 +11,7 @@ void TimerQueue::add(Registration key, MonoTime when, bool needs_connection, Tas
 }
 
 void TimerQueue::cancel(Registration key) {
-  // The task is destroyed last, because what it has captured may cancel other timers.
+  // The task is destroyed last, because the destructors of its captures may cancel other timers.
   if (const auto node = timers_.extract(key)) {
     const Slot slot{node.mapped().when, key.serial, key};
     schedule_.erase(slot);

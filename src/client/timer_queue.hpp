@@ -18,7 +18,7 @@ class TimerQueue {
   void add(Registration key, MonoTime when, bool needs_connection, Task task);
   void cancel(Registration key);
   void cancel_owner(std::uint64_t owner);
-  // Runs the timers that are due. Those that they add wait for the next call.
+  // Runs the timers that are due. Timers that are added meanwhile wait for the next call.
   void run_due(MonoTime now, bool has_connection);
   void release_parked();
   [[nodiscard]] MonoTime next() const { return schedule_.empty() ? end_of_time : std::get<0>(*schedule_.begin()); }

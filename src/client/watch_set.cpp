@@ -26,7 +26,7 @@ WatchKind watch_kind_of(const Request& request) {
   return lists ? WatchKind::child : WatchKind::data;
 }
 
-// Whether a watch hears of this event on its own path (protocol 7.4).
+// Whether a watch of this kind fires for this type of event on the watched path itself (protocol 7.4).
 bool hears(WatchKind kind, zk::EventType type) {
   if (kind == WatchKind::persistent || type == zk::EventType::deleted) {
     return true;
@@ -65,7 +65,7 @@ class SetWatchesBuilder {
 
  private:
   Zxid seen_;
-  std::array<std::vector<std::string>, 5> lists_;  // By WatchKind.
+  std::array<std::vector<std::string>, 5> lists_;  // Indexed by WatchKind.
   std::size_t bytes_ = 0;
   std::vector<Request> requests_;
 };
@@ -109,7 +109,7 @@ void WatchSet::arm(Registration key, bool znode_is_missing) {
 }
 
 void WatchSet::cancel(Registration key, bool tell_server) {
-  // The handler is destroyed last, because what it has captured may cancel other watches.
+  // The handler is destroyed last, because the destructors of its captures may cancel other watches.
   const auto node = watches_.extract(key);
   if (!node) {
     return;
@@ -148,7 +148,7 @@ void WatchSet::select(std::string_view path, Wanted wanted, std::vector<Registra
   }
 }
 
-// An empty `path` stands for the watch's own. An earlier handler may have cancelled the watch.
+// Calls the watch's handler, unless an earlier handler has cancelled the watch. An empty `path` means the watched path.
 void WatchSet::notify(Registration key, zk::EventType type, std::string_view path, bool is_last) {
   const auto found = watches_.find(key);
   if (found == watches_.end()) {
@@ -221,8 +221,8 @@ void WatchSet::on_disconnect() {
   abandoned_.clear();
 }
 
-// A server sets the one-shot watches of a request before the persistent ones, which is the order that keeps the latter.
-// Only a child watch beside a recursive one has to come afterwards.
+// Within one request, a server sets the one-shot watches first, so they do not replace the persistent ones. A child
+// watch on the same path as a recursive watch would be replaced, so it goes into a later request.
 std::vector<Request> WatchSet::restore(Zxid seen) {
   SetWatchesBuilder builder(seen);
   std::vector<const std::string*> displaced;

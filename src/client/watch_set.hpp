@@ -1,8 +1,8 @@
 #pragma once
 
-// The watches of a session: who gets which event, and what the server has to be told.
+// The watches of a session. It routes events to handlers, and decides which watches to set or remove on the server.
 //
-// A watch is registered when its request is submitted, and armed when that is answered. Only armed watches get events.
+// A watch is registered when its request is submitted, and armed when the reply arrives. Only armed watches get events.
 //
 // ZooKeeper up to 3.8 keeps one mode for each path and connection, so a one-shot watch would replace a persistent one.
 // A one-shot watch is therefore not sent to the server while a persistent one there reports the same events, and a
@@ -23,29 +23,32 @@ namespace quorate::client {
 
 class WatchSet {
  public:
-  // Takes the handler out of a request that has a watch.
+  // Registers the request's watch, and moves the handler out of the request.
   void add(Request& request);
-  // Call just before such a request is sent. Sets its watch flag where the server needs one.
+  // Call just before a request with a watch is sent. Sets the request's watch flag if the server needs it.
   void on_send(Request& request);
   void arm(Registration key, bool znode_is_missing);
   // Forgets a watch without telling its handler. `tell_server` is false if the server refused to set it.
   void cancel(Registration key, bool tell_server = true);
   void cancel_owner(std::uint64_t owner);
 
-  // An event from the server.
+  // Passes an event from the server to the matching watches.
   void fire(zk::EventType type, std::string_view path);
-  // Call just before a user's removeWatches is sent, and when it was answered. The latter says whether any matched.
+  // Call on_send_removal() just before a user's removeWatches is sent, and remove() when it is answered. remove()
+  // returns whether any watch matched.
   void on_send_removal(std::string_view path, zk::WatchType type);
   bool remove(std::string_view path, zk::WatchType type);
   // Ends the armed watches with a last event.
   void end_all(zk::EventType type, bool keep_persistent);
 
   void on_disconnect();
-  // The requests that set all armed watches on a new connection, with the events missed since `seen`.
+  // Returns the requests that restore all armed watches on a new connection. The server then sends the events missed
+  // since `seen`.
   [[nodiscard]] std::vector<Request> restore(Zxid seen);
   // Tells the persistent watches that they may have missed events.
   void announce_resync();
-  // On ZooKeeper up to 3.8 a recursive watch displaces a child watch on its path. The requests that set that again.
+  // Returns the requests that restore the child watch on `path`. On ZooKeeper up to 3.8, a recursive watch replaces a
+  // child watch on the same path.
   [[nodiscard]] std::vector<Request> restore_child_watch(std::string_view path, Zxid seen) const;
   // The paths whose watches should be removed from the server.
   [[nodiscard]] std::vector<std::string> take_abandoned();
@@ -65,7 +68,7 @@ class WatchSet {
   };
   struct Path {
     std::vector<Registration> watches{};
-    // What was asked of the present connection.
+    // The kinds of watch that were requested on the current connection.
     bool has_one_shot = false;
     bool has_persistent = false;
     bool has_recursive = false;

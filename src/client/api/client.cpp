@@ -16,7 +16,7 @@ namespace {
 
 using client::Session;
 
-// The loop takes three descriptors and cannot do without them, so their lack is found here, where it can be reported.
+// The I/O loop needs three file descriptors and cannot report a failure to get them, so check beforehand.
 Result<void> check_descriptors() {
   std::array<net::Descriptor, 4> spare;
   for (net::Descriptor& descriptor : spare) {
@@ -28,7 +28,7 @@ Result<void> check_descriptors() {
   return {};
 }
 
-// Waits until `verdict(session)` gives a result, asking at once and at every change of state.
+// Waits until `verdict(session)` returns a result. It is called immediately, and then at every state change.
 template <class Verdict>
 Result<void> wait_for_state(client::Runtime& runtime, Duration timeout, Verdict verdict) {
   std::unique_ptr<client::Scope> scope;
@@ -55,7 +55,7 @@ Result<void> wait_for_state(client::Runtime& runtime, Duration timeout, Verdict 
   return result;
 }
 
-// `otherwise` is for a forked child.
+// Returns `read(session)`, evaluated on the I/O thread. In a forked child, returns `otherwise`.
 template <class T, class Read>
 T ask_session(client::Runtime& runtime, T otherwise, Read read) {
   (void)runtime.run([&](Session& session) { otherwise = read(session); });

@@ -11,7 +11,8 @@
 namespace quorate::client {
 namespace {
 
-// Numbers for watchers, their watches and listeners, above all that a session gives out.
+// Returns a new id for a watcher, watch or listener. The ids start at 2^63 so as not to collide with a session's
+// serials.
 std::uint64_t next_public_number() {
   static std::atomic<std::uint64_t> next{std::uint64_t{1} << 63U};
   return next++;
@@ -44,8 +45,8 @@ void ClientCalls::attach(Request& request, const zk::Watcher& watcher) const {
     }
     return;
   }
-  // While callbacks are behind, the events of a persistent watch shrink to one resync. It runs after all of them have
-  // happened, so the read that it causes sees them.
+  // While the callback thread is backlogged, the events of a persistent watch are replaced by one resync event. It is
+  // delivered after the dropped events occurred, so a read in its handler sees their changes.
   auto is_resync_queued = is_persistent ? std::make_shared<std::atomic<bool>>(false) : nullptr;
   const Deliverer deliver = runtime_.deliverer(watcher.shared_->gate);
   auto on_event =

@@ -54,7 +54,8 @@ class ClientCalls {
     if (!admitted) {
       return admitted;
     }
-    // One allocation serves both hops, since a closure of one pointer is stored in place.
+    // One allocation serves both the I/O thread and the callback thread. Each closure captures a single pointer, and so
+    // needs no allocation of its own.
     struct Pending {
       zk::Result<T> (*decode)(const Answer&);
       zk::Callback<T> done;
@@ -82,7 +83,7 @@ class ClientCalls {
   void unwatch(const zk::Watcher& watcher) const;
   zk::ListenerId add_listener(StateHandler listener);
   void remove_listener(zk::ListenerId id);
-  // Waits for the callbacks of all that has happened so far.
+  // Waits until the callbacks of all earlier calls and events have run.
   zk::Result<void> flush(zk::Duration timeout) const;
 
  private:

@@ -11,14 +11,18 @@
 
 namespace quorate::zk {
 
-// The I/O thread runs no code of the user's, so values are validated on the callback thread and kept behind a mutex.
+// The I/O thread runs no user code, so values are validated on the callback thread and guarded by a mutex.
 struct Configuration::Impl {
   Impl(const Client& client, std::string its_path, ConfigurationOptions its_options)
       : path(std::move(its_path)),
         options(std::move(its_options)),
         subscription(client, [this](client::Session& session, client::Deliverer deliver) {
           const client::NewestOnly<Result<Data>> pass(std::move(deliver), [this](const Result<Data>& value) {
-            value ? receive(*value) : report(value.error(), value.error().code != Code::no_node);
+            if (value) {
+              receive(*value);
+            } else {
+              report(value.error(), value.error().code != Code::no_node);
+            }
           });
           return std::make_unique<client::recipes::Subscription>(session, path, pass);
         }) {}
@@ -58,7 +62,8 @@ struct Configuration::Impl {
   std::condition_variable changed;
   client::recipes::LastGood last_good;
   std::optional<Error> failure;
-  client::Hosted<client::recipes::Subscription> subscription;  // Last, so that callbacks stop before the rest goes.
+  // Declared last, so that callbacks stop before the other members are destroyed.
+  client::Hosted<client::recipes::Subscription> subscription;
 };
 
 Configuration::Configuration(const Client& client, std::string path, ConfigurationOptions options)

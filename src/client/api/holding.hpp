@@ -1,7 +1,7 @@
 #pragma once
 
-// What the public classes of locks, barriers and the queue share: conversions from the session's time, and calls that
-// need no state machine of their own.
+// Helpers for the public lock, barrier and queue classes: conversions to the public types, and calls that need no state
+// machine of their own.
 
 #include <memory>
 #include <optional>
@@ -15,12 +15,12 @@
 namespace quorate::client {
 
 [[nodiscard]] zk::Grant to_grant(const recipes::Hold& hold);
-// nullopt if the deadline has passed by the clock.
+// Returns nullopt if nothing is held, or if the hold's deadline has already passed.
 [[nodiscard]] std::optional<zk::Grant> to_live_grant(const std::optional<recipes::Hold>& hold);
-// Events that run the user's callbacks on the callback thread.
+// Returns event handlers that run the user's callbacks on the callback thread.
 [[nodiscard]] recipes::HoldEvents to_hold_events(zk::HolderCallbacks callbacks, const Deliverer& deliver);
 
-// "PATH: timed out waiting for WHAT".
+// Returns an error with the message "PATH: timed out waiting for WHAT".
 [[nodiscard]] zk::Error wait_timed_out(const std::string& path, std::string_view what,
                                        zk::Outcome outcome = zk::Outcome::not_executed);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the public classes of the data recipes share: ways to run their machines on the I/O thread.
+// Helpers with which the public data recipes run their state machines on the I/O thread.
 
 #include <chrono>
 #include <functional>
@@ -16,12 +16,12 @@
 
 namespace quorate::client {
 
-// Makes a Machine from `arguments`, runs `start(machine, finish)` and waits. Each call has a machine of its own, so
-// calls from several threads do not meet, and one that has timed out makes no further request.
+// Constructs a Machine from `arguments`, runs `start(machine, finish)` and waits. Each call has its own machine, so
+// concurrent calls do not interfere, and a call that has timed out makes no further request.
 template <class T, class Machine, class Start, class... Arguments>
 zk::Result<T> run_once(Runtime& runtime, zk::Duration timeout, Start start, const Arguments&... arguments) {
   std::unique_ptr<Machine> machine;
-  Finish<T> kept;  // Without it, destroying the machine would end the wait as cancelled.
+  Finish<T> kept;  // Without this copy, destroying the machine would end the wait as cancelled.
   zk::Result<T> result = runtime.wait<T>(
       timeout,
       [&](Session& session, const Finish<T>& finish) {
@@ -44,7 +44,11 @@ zk::Result<T> when_ready(const Hosted<Machine>& hosted, zk::Duration timeout, Us
       [&](Machine& machine, const Finish<T>& finish) {
         kept = finish;
         ticket = machine.readiness().await([&machine, use, finish](const zk::Result<void>& ready) {
-          ready ? use(machine, finish) : finish(std::unexpected(ready.error()));
+          if (ready) {
+            use(machine, finish);
+          } else {
+            finish(std::unexpected(ready.error()));
+          }
         });
       },
       [&](Machine& machine) {
@@ -94,7 +98,7 @@ class NewestOnly {
   std::shared_ptr<Shared> shared_;
 };
 
-// Hosts a view that tells its user of changes: `snapshot(machine)` gives the value that `receive` gets.
+// Creates a view that passes `snapshot(machine)` to `receive` after every change.
 template <class Machine, class Value>
 std::unique_ptr<Machine> make_reporting_view(Session& session, std::string path, NewestOnly<zk::Result<Value>> receive,
                                              Value (*snapshot)(const Machine&)) {

@@ -13,7 +13,7 @@ struct Lock::Impl : client::Hosted<client::recipes::Lockable> {
   using Machine = client::recipes::Lockable;
   using Acquired = std::optional<client::recipes::Hold>;
 
-  // `which`: the LockKind of a Lock, or the slots of a Semaphore.
+  // `which` is the LockKind for a Lock, or the number of slots for a Semaphore.
   template <class Recipe, class Which>
   static std::unique_ptr<Impl> make(Client& owner, std::string lock_path, Which which, LockOptions options) {
     auto impl = std::make_unique<Impl>(owner, [&](client::Session& session, const client::Deliverer& deliver) {
@@ -66,7 +66,11 @@ Result<void> Lock::acquire_async(Callback<Grant> done) {
   return impl_->run([&](Impl::Machine& lock) {
     lock.acquire(client::recipes::Blocking::yes,
                  [report = impl_->on_callback_thread(std::move(done))](const Result<Impl::Acquired>& hold) mutable {
-                   hold ? report(client::to_grant(**hold)) : report(std::unexpected(hold.error()));
+                   if (hold) {
+                     report(client::to_grant(**hold));
+                   } else {
+                     report(std::unexpected(hold.error()));
+                   }
                  });
   });
 }

@@ -90,7 +90,11 @@ Result<void> Queue::take_async(Callback<QueueItem> done) {
   return impl_->consumer.run([&](Impl::Consumer& queue) {
     queue.take(client::recipes::Blocking::yes,
                [report = impl_->consumer.on_callback_thread(std::move(done))](Result<TakenItem> item) mutable {
-                 item ? report(to_queue_item(std::move(**item))) : report(std::unexpected(item.error()));
+                 if (item) {
+                   report(to_queue_item(std::move(**item)));
+                 } else {
+                   report(std::unexpected(item.error()));
+                 }
                });
   });
 }

@@ -14,7 +14,7 @@
 namespace quorate::client {
 namespace {
 
-// Signals belong to the program's own threads.
+// Starts a thread with all signals blocked, so that signals go to the application's own threads.
 template <class Body>
 std::thread start_without_signals(const char* name, Body body) {
   struct SignalsBlocked {
@@ -35,16 +35,16 @@ std::thread start_without_signals(const char* name, Body body) {
 
 }  // namespace
 
-// What the I/O thread knows of one wait.
+// The I/O thread's state for one blocking wait.
 struct WaitState {
   Session& session;
-  Latch& latch;             // On the waiting thread's stack, as is the next: valid until the wait is over.
-  zk::Result<void>& ended;  // Why it ended without a result.
+  Latch& latch;             // `latch` and `ended` are on the waiting thread's stack, and valid until the wait is over.
+  zk::Result<void>& ended;  // The error to return if the wait ends without a result.
   Registration timer{};
   bool is_over = false;
 
-  // The waiting thread is woken by a timer, when the code that ended the wait has returned: that code may still use
-  // what it has captured from that thread's stack.
+  // Wakes the waiting thread from a timer instead of immediately, because the caller may still use references into that
+  // thread's stack.
   void end() {
     if (!std::exchange(is_over, true)) {
       SessionCore& core = session.core();
@@ -107,7 +107,7 @@ Runtime::Runtime(const zk::Options& options, std::shared_ptr<TlsConnector> tls)
       loop_(std::make_shared<IoLoop>(options, callbacks_, std::move(tls))),
       threads_(std::make_unique<Threads>()),
       fork_depth_(fork_depth()) {
-  // Callbacks count themselves in the loop, so this thread keeps that alive too.
+  // Callbacks update counters in the loop, so the callback thread also keeps the loop alive.
   threads_->callbacks = start_without_signals("quorate-events", [queue = callbacks_, loop = loop_] { queue->run(); });
   try {
     threads_->io = start_without_signals("quorate-io", [loop = loop_, queue = callbacks_] {
@@ -123,7 +123,8 @@ Runtime::Runtime(const zk::Options& options, std::shared_ptr<TlsConnector> tls)
 
 Runtime::~Runtime() {
   if (is_forked()) {
-    // The threads do not exist here. Their own references keep the loop and the queue, whose locks may be held, alive.
+    // A forked child has no threads to join. The references that they held are leaked on purpose, so that the loop and
+    // the queue, whose locks may be held, are never destroyed.
     [[maybe_unused]] const Threads* const left = threads_.release();
     return;
   }

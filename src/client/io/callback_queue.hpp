@@ -19,11 +19,13 @@ class CallbackQueue {
 
   // After stop() has taken effect, a task is dropped.
   void push(Task task);
-  // The same for a task that counts towards is_backlogged(). Results of calls do not, as they have their own limit.
+  // Like push(), but the task counts towards is_backlogged(). Results of calls use push(), as they have their own
+  // limit.
   void push_event(Task task);
   [[nodiscard]] bool is_backlogged() const { return events_.load(std::memory_order_relaxed) >= events_max_; }
 
-  // Between these two, pushes do not wake the callback thread, so that one turn of the I/O loop costs one wake.
+  // Between hold() and release(), pushes do not wake the callback thread, so it is woken only once per iteration of the
+  // I/O loop.
   void hold();
   void release();
 

@@ -16,7 +16,8 @@ constexpr net::Tag alarm_tag{1};
 constexpr net::Tag transport_tag{2};
 constexpr std::size_t read_buffer_bytes = 128U << 10;
 
-// Recipes draw the unique parts of their znodes' names from it, so it has to differ between processes and machines.
+// Recipes use this generator for the unique parts of znode names, so its seed must differ between processes and
+// machines.
 Prng unpredictable_prng() {
   std::random_device device;
   const std::uint64_t high = device();
@@ -29,14 +30,14 @@ IoLoop::IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callba
     : operations_(options),
       callbacks_(std::move(callbacks)),
       session_(std::make_unique<Session>(options, unpredictable_prng(), net::monotonic_now())),
-      // The timeout of epoll stands still while the machine sleeps, and this clock does not (T-13).
+      // Unlike the timeout of epoll, CLOCK_BOOTTIME keeps running while the machine is suspended (T-13).
       alarm_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)),
       resolver_(waker_),
       buffer_(read_buffer_bytes),
       tls_(std::move(tls)) {
   ensure(poller_.add(waker_->number(), net::Interest::input_level, waker_tag) &&
              poller_.add(alarm_.number(), net::Interest::input_edge, alarm_tag),
-         "a client gets the few descriptors that it needs");
+         "the client's waker and timer can be added to the poller");
 }
 
 void IoLoop::enqueue(Job&& job) {
@@ -77,7 +78,7 @@ void IoLoop::run() {
     callbacks_->release();
   }
   close_transport();
-  session_->core().abandon();  // Separately, because destructors of callbacks may still ask for session().
+  session_->core().abandon();  // Destroy the callbacks first, because their destructors may still call session().
   session_.reset();
 }
 
@@ -90,7 +91,8 @@ void IoLoop::wait() {
     sleeps = inbox_.empty() && !is_stopping_;
     is_sleeping_ = sleeps;
   }
-  // An alarm that comes too early costs one turn, which is cheaper than setting it for every request.
+  // The alarm is never moved to a later time. An early wakeup costs one loop iteration, which is cheaper than a system
+  // call per request.
   if (sleeps && wakeup != end_of_time && (wakeup < alarm_at_ || alarm_at_ <= now)) {
     alarm_at_ = wakeup;
     const itimerspec when{.it_interval = {},
@@ -113,7 +115,7 @@ void IoLoop::wait() {
   }
 }
 
-// false: the loop has to stop.
+// Runs the posted tasks and submits the requests. Returns false if the loop must stop.
 bool IoLoop::take_jobs() {
   {
     const std::lock_guard lock(mutex_);
@@ -184,7 +186,8 @@ void IoLoop::establish() {
   const Result<bool> outcome = establish_stream(transport_->stream());
   if (!outcome) {
     if (outcome.error().code == ErrorCode::unsupported) {
-      untried_.clear();  // Or the failure of an address where nothing listens would hide that of the handshake.
+      // Skip the other addresses, or a "connection refused" from one of them would hide the TLS error.
+      untried_.clear();
     }
     try_next_address(outcome.error().message);
   } else if (*outcome) {
@@ -201,7 +204,7 @@ void IoLoop::establish() {
   }
 }
 
-// One read a turn, so that a flood of replies holds up neither pings nor new requests.
+// Reads only once per loop iteration, so that a flood of replies delays neither pings nor new requests.
 void IoLoop::receive() {
   if (!is_established_ || !is_readable_) {
     return;
@@ -210,7 +213,7 @@ void IoLoop::receive() {
   is_readable_ = !got.blocked || (has_hung_up_ && got.bytes > 0);
   if (login_) {
     login_->receive(ByteView(buffer_.data(), got.bytes));
-    follow_login();  // Before the end of the connection, which a refusal brings.
+    follow_login();  // The server closes the connection when it refuses a login, so report the refusal first.
   } else if (got.bytes > 0) {
     session_->on_bytes(connection_, ByteView(buffer_.data(), got.bytes), net::monotonic_now());
   }
@@ -234,14 +237,16 @@ void IoLoop::follow_login() {
     login_.reset();
     session_->on_bytes(connection_, held, net::monotonic_now());
   } else if (login_->awaits_verdict()) {
-    // Only from the second time on, so that one stalled server does not keep the client from trying the next.
+    // Extend the timeout only if an earlier connection also had to wait, so that one stalled server does not keep the
+    // client from trying the next.
     if (const auto earlier = std::exchange(unanswered_login_, connection_); earlier && *earlier != connection_) {
       session_->core().on_login_delayed(connection_, net::monotonic_now());
     }
   }
 }
 
-// The session has sent its handshake before the login says anything, and sends nothing more until the login is done.
+// Returns the bytes to send next. The session's handshake goes before the login's tokens, and the session sends nothing
+// more until the login is done.
 ByteView IoLoop::output() {
   return login_ && session_->output().empty() ? ByteView(login_->output()) : session_->output();
 }
@@ -258,7 +263,7 @@ void IoLoop::transmit() {
   }
   is_writable_ = !put.blocked && !put.ended;
   if (put.ended) {
-    // Replies that arrived before the break are still read, and the last read reports it.
+    // Keep reading, to get the replies that arrived before the connection broke. The last read reports the failure.
     is_readable_ = true;
     has_hung_up_ = true;
   }
@@ -266,7 +271,8 @@ void IoLoop::transmit() {
 
 void IoLoop::close_transport() {
   if (transport_) {
-    poller_.remove(transport_->stream().number());  // A child that is about to exec may hold the socket for a moment.
+    // Closing alone would not remove it from epoll while a child that is about to exec still holds the socket.
+    poller_.remove(transport_->stream().number());
     transport_.reset();
   }
   login_.reset();

@@ -28,7 +28,7 @@ class IoLoop {
  public:
   IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callbacks, std::shared_ptr<TlsConnector> tls);
 
-  // From any thread. Tasks and requests are taken up in the order in which they came.
+  // These methods are thread-safe. Tasks and requests are processed in the order in which they were submitted.
   void post(std::move_only_function<void(Session&)> task);
   void submit(Request&& request);
   void stop();
@@ -37,13 +37,13 @@ class IoLoop {
 
   // Returns after stop(), when all tasks have run and the session is destroyed.
   void run();
-  // On the I/O thread only.
+  // Only the I/O thread may call this.
   [[nodiscard]] Session& session() { return *session_; }
 
-  // What zk::Client counts outside the session, on several threads.
+  // Counters that zk::Client keeps outside the session, because several threads update them.
   struct Load {
-    std::atomic<std::size_t> calls{0};  // Asynchronous ones, until their callback runs.
-    std::atomic<std::size_t> bytes{0};  // Of their requests, until they are answered.
+    std::atomic<std::size_t> calls{0};  // Asynchronous calls whose callback has not run yet.
+    std::atomic<std::size_t> bytes{0};  // The total size of the unanswered asynchronous requests.
     std::atomic<std::size_t> calls_rejected{0};
     std::atomic<std::size_t> events_dropped{0};
     std::atomic<bool> is_closed{false};
@@ -72,7 +72,7 @@ class IoLoop {
   std::shared_ptr<net::Waker> waker_ = std::make_shared<net::Waker>();
   std::atomic<std::thread::id> thread_{};
 
-  std::mutex mutex_;  // Guards the next three.
+  std::mutex mutex_;  // Guards the next three members.
   std::vector<Job> inbox_;
   bool is_sleeping_ = false;
   bool is_stopping_ = false;
@@ -93,8 +93,8 @@ class IoLoop {
   std::optional<Endpoint> unresolved_;
   std::vector<net::Address> untried_;
   std::unique_ptr<Transport> transport_;
-  std::optional<SaslLogin> login_;                // While it lasts, it gets what is read.
-  std::optional<ConnectionId> unanswered_login_;  // The latest connection whose login has got no verdict.
+  std::optional<SaslLogin> login_;  // A login in progress. It receives the incoming bytes instead of the session.
+  std::optional<ConnectionId> unanswered_login_;  // The latest connection that had to wait for the result of its login.
   bool is_established_ = false;
   bool is_readable_ = false;
   bool is_writable_ = false;

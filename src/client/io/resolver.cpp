@@ -16,11 +16,11 @@ std::optional<Resolver::Addresses> Resolver::start(const Endpoint& endpoint) {
   if (const std::optional<net::Address> address = net::parse_address(endpoint.host, endpoint.port)) {
     return Addresses(std::vector{*address});
   }
-  // Clients start at different addresses of a name, as they do at different names.
+  // Start at an arbitrary address, so that clients spread over the addresses of a name.
   const Name fresh{.turn = static_cast<std::size_t>(raw(net::monotonic_now()))};
   Name& name = names_.try_emplace(describe(endpoint), fresh).first->second;
   if (name.question) {
-    // An earlier attempt timed out waiting for this question.
+    // An earlier attempt timed out waiting for this lookup.
     std::optional<Addresses> late = poll(endpoint);
     return late || name.known.empty() ? late : rotated(name);
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Resolves host names without making the I/O thread wait. Every attempt to connect asks the name service again, in a
-// thread that lives for that one question. While the name service fails or hangs, its last answer is used.
+// Resolves host names without blocking the I/O thread. Every connection attempt starts a new lookup on a short-lived
+// thread. If the name service fails or hangs, its last answer is used.
 
 #include <cstddef>
 #include <map>
@@ -23,14 +23,15 @@ class Resolver {
   explicit Resolver(std::shared_ptr<net::Waker> waker, net::NameLookup::Resolve resolve = net::resolve)
       : waker_(std::move(waker)), resolve_(std::move(resolve)) {}
 
-  // The addresses to try, or nullopt: call poll() after each wake. They start at another one for each attempt, so that
-  // an address that accepts connections but does not serve cannot hide the others.
+  // Returns the addresses to try. If it returns nullopt, the lookup is still running, and the caller must call poll()
+  // after each wakeup. The list is rotated for each attempt, so that an address that accepts connections but does not
+  // serve cannot hide the others.
   [[nodiscard]] std::optional<Addresses> start(const Endpoint& endpoint);
   [[nodiscard]] std::optional<Addresses> poll(const Endpoint& endpoint);
 
  private:
   struct Name {
-    std::optional<net::NameLookup> question{};  // At most one is open for each name.
+    std::optional<net::NameLookup> question{};  // The lookup in progress. Each name has at most one.
     std::vector<net::Address> known{};
     std::size_t turn = 0;
   };

@@ -42,7 +42,7 @@ struct SaslLogin::Mechanism {
   }
 };
 
-// What a step of the mechanism hands back.
+// The result of one step of the SASL mechanism.
 struct SaslLogin::Outcome {
   Result<std::string> token;
   std::atomic<bool> is_ready{false};
@@ -91,7 +91,7 @@ void SaslLogin::on_frame(const FrameSplitter::Frame& frame) {
     if (grant && !grant->is_refusal()) {
       begin_step(empty_bytes);
     } else {
-      stage_ = Stage::done;  // There is no session to log in to, and the state machine knows what that means.
+      stage_ = Stage::done;  // No session was granted, so skip the login and let the session handle the reply.
     }
   }
 }
@@ -128,7 +128,8 @@ void SaslLogin::begin_step(ByteView token) {
     // Detached, because a request to the KDC cannot be interrupted and closing a client must not wait for it.
     std::thread([mechanism = mechanism_, outcome = outcome_, waker = waker_, input = std::string(token)]() mutable {
       outcome->token = mechanism->step(input);
-      // Once the outcome is known the program may exit, and freeing a Kerberos context during the exit aborts it.
+      // Release the mechanism before publishing the outcome. Afterwards the program may exit, and freeing a Kerberos
+      // context during exit aborts the process.
       mechanism.reset();
       --running_steps();
       outcome->is_ready = true;

@@ -17,11 +17,11 @@ struct SaslClientOptions;
 
 namespace quorate::client {
 
-// For a login at the server `host`.
+// Converts the public SASL options into those for a login at the server `host`.
 [[nodiscard]] auth::SaslClientOptions sasl_client_options(const zk::SaslOptions& options, const std::string& host);
 
-// Whether a thread is still inside the Kerberos libraries, which may wait for a KDC long after its client was closed.
-// exit() would destroy their global state under it.
+// Whether a thread is still inside the Kerberos libraries. It may wait for a KDC long after its client was closed, and
+// exit() would destroy global state that it is using.
 [[nodiscard]] bool is_login_running();
 
 // The SASL exchange of one connection (protocol 6.7). It stands between the socket and the session's state machine, and
@@ -32,19 +32,19 @@ class SaslLogin {
   // With a `waker`, Kerberos steps run on a thread of their own, which wakes it; without one, they block the caller.
   SaslLogin(const zk::SaslOptions& options, const std::string& host, std::shared_ptr<net::Waker> waker);
 
-  // All that the server sends until is_done().
+  // Pass all bytes from the server to this method until is_done().
   void receive(ByteView bytes);
-  // After the waker was woken.
+  // Collects the result of a Kerberos step. Call it after each wakeup.
   void poll();
-  // To be sent; the owner erases what has left.
+  // The bytes to send. The caller erases those that it has sent.
   [[nodiscard]] std::string& output() { return output_; }
 
   [[nodiscard]] bool is_done() const { return stage_ == Stage::done && !failure_; }
-  // The server has sent its challenge, and has not answered the response to it.
+  // Whether the client has responded to the server's challenge and is waiting for the reply.
   [[nodiscard]] bool awaits_verdict() const { return stage_ == Stage::awaits_reply && xid_ > 1; }
-  // Once is_done(): what was held back, for the session.
+  // The bytes that were held back during the login. Pass them to the session once is_done().
   [[nodiscard]] ByteView held() const { return held_; }
-  // io: another attempt may succeed. Any other code is final.
+  // The login's error, if any. After ErrorCode::io another attempt may succeed. Any other code is final.
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
 
  private:
@@ -57,7 +57,7 @@ class SaslLogin {
   void begin_step(ByteView token);
 
   std::shared_ptr<Mechanism> mechanism_;  // Shared with the thread of a step, which may outlive the connection.
-  std::shared_ptr<Outcome> outcome_;      // Likewise.
+  std::shared_ptr<Outcome> outcome_;      // Also shared with the thread of a step.
   std::shared_ptr<net::Waker> waker_;
   Stage stage_ = Stage::awaits_grant;
   bool has_verified_server_ = false;

@@ -71,7 +71,8 @@ Result<void> TlsConnector::load() {
   if (!trust) {
     return failure(ErrorCode::invalid, options_.trust_store + " " + trust.error().message);
   }
-  // Each of two PEM files has its own encoding. If one is malformed, decode_key_store() finds its item missing.
+  // The key file and the certificate file may differ in text encoding, so each is decoded separately. If one is
+  // malformed, decode_key_store() reports the key or certificate as missing.
   const auto text_of = [](const auth::StoreContent& file) { return decode_text(file.bytes).value_or(file.bytes); };
   const std::string joined =
       options_.certificate.empty() ? present[1].bytes : text_of(present[1]) + "\n" + text_of(present[2]);

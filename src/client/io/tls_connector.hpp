@@ -1,6 +1,6 @@
 #pragma once
 
-// Puts TLS on the connections of a client, as its zk::TlsOptions say.
+// Sets up TLS on a client's connections according to its zk::TlsOptions.
 
 #include <memory>
 #include <quorate/tls.hpp>
@@ -21,7 +21,7 @@ class TlsConnector {
 
   // Loads the stores again if their files have changed and can be used. No other call may run at the same time.
   void refresh();
-  // `host` is the server's name or address as the user wrote it. Any thread may call it.
+  // Starts TLS on `stream`. `host` is the server's name or address as the user wrote it. Any thread may call this.
   void attach(net::Stream& stream, const std::string& host) const;
 
   [[nodiscard]] const zk::TlsOptions& options() const { return options_; }
@@ -34,12 +34,12 @@ class TlsConnector {
   net::tls::ContextPtr context_;
 };
 
-// Continues to connect, and then the TLS handshake if the stream has one. True: the stream can be used, and must be
-// read once without waiting for the poller. Call it whenever the poller reports the stream. A failed handshake is
-// ErrorCode::unsupported, which no other failure is.
+// Advances the TCP connect, and then the TLS handshake if there is one. Call it whenever the poller reports the stream.
+// Returns true once the stream is usable, and the caller must then read once without waiting for the poller.
+// ErrorCode::unsupported always means that the TLS handshake failed.
 Result<bool> establish_stream(net::Stream& stream);
 
-// Why a read has ended the stream.
+// Describes why the stream ended, given the result of its last read.
 std::string describe_end(const net::Stream& stream, const net::Transfer& end);
 
 }  // namespace quorate::client

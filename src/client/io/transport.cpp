@@ -10,7 +10,8 @@
 namespace quorate::client {
 namespace {
 
-// The sockets of all clients in the process. It is locked across a fork, so the child sees each one open or gone.
+// The sockets of all clients in the process. The mutex is held across fork(), so the child's list matches its open
+// sockets.
 struct OpenSockets {
   std::mutex mutex;
   std::vector<int> descriptors;

@@ -13,7 +13,7 @@
 
 namespace quorate::client {
 
-// Made by connect_tcp(). It keeps the socket in the list of those that a forked child closes.
+// A socket made by connect_tcp(). While this object lives, the socket is registered to be closed in a forked child.
 class Transport {
  public:
   explicit Transport(net::Stream stream) : stream_(std::move(stream)) {}
@@ -21,7 +21,7 @@ class Transport {
   Transport& operator=(const Transport&) = delete;
   ~Transport();
 
-  // It can be read and written once establish_stream() has returned true.
+  // The stream can be read and written once establish_stream() has returned true.
   [[nodiscard]] net::Stream& stream() { return stream_; }
 
  private:

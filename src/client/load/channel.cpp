@@ -30,7 +30,7 @@ Result<Channel> Channel::open(const Destination& server, const Settings& setting
 }
 
 bool Channel::read(std::span<char> buffer) {
-  ensure(!buffer.empty(), "a read needs room");
+  ensure(!buffer.empty(), "the read buffer is not empty");
   if (failure_ || !is_connected_) {
     return false;
   }
@@ -99,7 +99,7 @@ Result<std::vector<Destination>> resolve_servers(std::string_view servers,
                                                  const std::shared_ptr<const TlsConnector>& tls) {
   constexpr std::uint16_t default_port = 2181;
   std::vector<Destination> addresses;
-  std::optional<Error> unknown;  // The name of a machine that is gone keeps nobody from the others.
+  std::optional<Error> unknown;  // A name that does not resolve must not prevent the use of the other servers.
   while (!servers.empty()) {
     const Result<net::HostPort> parsed = net::parse_host_port(take_field(servers, ','), default_port);
     if (!parsed) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// A Connection over TCP: the thin shell that moves its bytes. The owner's loop says when.
+// Runs a Connection over a TCP socket. The owner's event loop decides when to read and write.
 
 #include <cstdint>
 #include <memory>
@@ -25,9 +25,9 @@ namespace quorate::client {
 // One address of a server, and how to talk to it.
 struct Destination {
   net::Address address;
-  std::string host{};                         // As the user named it, which is what its certificate must say.
+  std::string host{};                         // The name that the user gave, which the server's certificate must match.
   std::shared_ptr<const TlsConnector> tls{};  // Null for plaintext.
-  zk::SaslOptions sasl{};                     // For a Channel, which waits for the KDC if it has to.
+  zk::SaslOptions sasl{};                     // Used by Channel, which blocks while it waits for the KDC.
 
   // Starts to connect; establish_stream() continues.
   [[nodiscard]] Result<net::Stream> connect() const;
@@ -38,18 +38,18 @@ class Channel {
   // Starts to connect and registers with the poller; the handshake follows by itself.
   static Result<Channel> open(const Destination& server, const Settings& settings, net::Poller& poller, net::Tag tag);
 
-  // One read into `buffer`, which stays in use until the connection has been emptied with next(). True: there may be
-  // more to read.
+  // Reads once into `buffer`, which must stay unchanged until Connection::next() has returned false. Returns true if
+  // there may be more to read.
   bool read(std::span<char> buffer);
-  // Sends what the connection has ready, as far as there is room.
+  // Sends as much of the connection's output as the socket accepts.
   void flush();
-  // The poller reported `output`.
+  // Call when the poller reports that the socket is writable.
   void on_output();
   void tick(MonoTime now);
 
   [[nodiscard]] Connection& connection() { return connection_; }
   [[nodiscard]] const Connection& connection() const { return connection_; }
-  // Why this channel is of no more use; null while it is.
+  // The error that made this channel unusable, or null.
   [[nodiscard]] const Error* failure() const;
 
  private:
@@ -57,14 +57,15 @@ class Channel {
 
   net::Stream stream_;
   Connection connection_;
-  std::unique_ptr<SaslLogin> login_;  // Null without SASL. It stays, because the connection views what it held back.
+  // Null without SASL. It is kept after the login, because the connection holds a view of its held() bytes.
+  std::unique_ptr<SaslLogin> login_;
   bool is_connected_ = false;
   bool is_blocked_ = false;
   std::optional<Error> failure_;
 };
 
-// "host:port,host:port", resolved; names that are unknown are left out, unless all are. An error names the part that is
-// wrong.
+// Resolves a list "host:port,host:port". Names that do not resolve are skipped, and it fails if none resolves. An error
+// names the faulty part.
 Result<std::vector<Destination>> resolve_servers(std::string_view servers,
                                                  const std::shared_ptr<const TlsConnector>& tls = nullptr);
 

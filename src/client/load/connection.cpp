@@ -32,7 +32,8 @@ Connection::Connection(const Settings& settings)
       auth_bodies_(settings.auth_bodies),
       timeout_ms_(settings.timeout_ms),
       last_zxid_(settings.last_zxid_seen) {
-  ensure(settings.frame_bytes_max <= limits::frame_bytes_ceiling, "a frame's bound lies within what memory allows");
+  ensure(settings.frame_bytes_max <= limits::frame_bytes_ceiling,
+         "the frame size limit is at most frame_bytes_ceiling");
   wire::append_connect_frame(output_, {.last_zxid_seen = settings.last_zxid_seen,
                                        .timeout_ms = settings.timeout_ms,
                                        .session = settings.session,
@@ -41,13 +42,13 @@ Connection::Connection(const Settings& settings)
 
 std::int32_t Connection::take_xid() {
   const std::int32_t xid = next_xid_;
-  // Negative numbers have meanings of their own (protocol 2.1).
+  // Wrap around to 1, because negative xids are reserved (protocol 2.1).
   next_xid_ = xid == std::numeric_limits<std::int32_t>::max() ? 1 : xid + 1;
   return xid;
 }
 
 std::int32_t Connection::submit(wire::Opcode opcode, ByteView body, std::uint64_t tag) {
-  ensure(stage_ == Stage::open, "requests follow the handshake and end with closeSession");
+  ensure(stage_ == Stage::open, "requests are submitted only while the session is open");
   const std::int32_t xid = take_xid();
   pending_.push_back(Pending{.xid = xid, .tag = tag});
   wire::append_request_frame(output_, xid, opcode, body);
@@ -56,7 +57,7 @@ std::int32_t Connection::submit(wire::Opcode opcode, ByteView body, std::uint64_
 }
 
 std::int32_t Connection::submit_frame(ByteView frame, std::uint64_t tag) {
-  ensure(stage_ == Stage::open, "requests follow the handshake and end with closeSession");
+  ensure(stage_ == Stage::open, "requests are submitted only while the session is open");
   ensure(frame.size() >= frame_prefix_bytes, "a frame has a length and a header");
   const std::int32_t xid = take_xid();
   pending_.push_back(Pending{.xid = xid, .tag = tag});
@@ -74,7 +75,7 @@ std::int32_t Connection::submit_close(std::uint64_t tag) {
 }
 
 void Connection::receive(ByteView bytes) {
-  ensure(input_taken_ == input_.size(), "what arrived is taken out before more is handed in");
+  ensure(input_taken_ == input_.size(), "all earlier input is consumed before receive() is called again");
   if (failure_) {
     return;
   }
@@ -132,7 +133,7 @@ bool Connection::take_frame(ByteView frame, Incoming& into) {
                      "the server sent a reply of " + std::to_string(frame.size()) + " bytes, shorter than its header");
   }
   const Reply header{.xid = message->xid, .zxid = message->zxid, .error = message->error, .body = message->body};
-  // Headers given to one session never go back (protocol 2.2); 0 and -1 stand for "none".
+  // The zxids in a session's reply headers never decrease (protocol 2.2). 0 and -1 stand for "none".
   if (raw(header.zxid) > 0 && header.xid != event_xid) {
     if (header.zxid < last_zxid_) {
       return fail_with(ErrorCode::invalid, "the server's zxid went backwards: zxid " +
@@ -209,7 +210,7 @@ bool Connection::fail_with(ErrorCode code, std::string message) {
 }
 
 void Connection::sent(std::size_t bytes) {
-  ensure(bytes <= output_.size() - output_sent_, "no more is sent than there was");
+  ensure(bytes <= output_.size() - output_sent_, "the bytes reported as sent do not exceed the pending output");
   output_sent_ += bytes;
   if (output_sent_ == output_.size()) {
     output_.clear();

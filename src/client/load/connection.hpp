@@ -1,10 +1,10 @@
 #pragma once
 
-// One client connection as a pure state machine: bytes in, bytes out. It does the handshake (protocol 1.4), numbers the
-// requests, matches replies in order (protocol 2.4, rule 1), pings (protocol 8.2) and refuses whatever a correct server
-// cannot send. It knows no socket and no clock, so it is the same under the simulator, in tests and over TCP.
+// One client connection as a pure state machine. It does the handshake (protocol 1.4), numbers the requests, matches
+// replies in order (protocol 2.4, rule 1), pings (protocol 8.2) and rejects anything that a correct server cannot send.
+// It has no socket or clock, so the same code runs in the simulator, in tests and over TCP.
 //
-// The owner's loop: hand what was read to receive(), call next() until it yields nothing, send what output() holds.
+// The owner passes incoming bytes to receive(), calls next() until it returns false, and then sends output().
 
 #include <cstddef>
 #include <cstdint>
@@ -24,12 +24,13 @@
 namespace quorate::client {
 
 struct Settings {
-  std::int32_t timeout_ms = 30'000;  // Asked for; the server negotiates (protocol 1.5, step 6).
-  SessionId session{};               // 0: a new one. Otherwise it is resumed with `password`.
+  // The requested session timeout. The server may grant another (protocol 1.5, step 6).
+  std::int32_t timeout_ms = 30'000;
+  SessionId session{};  // The session to resume with `password`, or 0 for a new session.
   std::string password;
   Zxid last_zxid_seen{};
-  std::size_t frame_bytes_max = limits::frame_bytes_ceiling;  // Of what the server sends.
-  std::vector<std::string> auth_bodies{};                     // Of auth packets, which are sent before any request.
+  std::size_t frame_bytes_max = limits::frame_bytes_ceiling;  // The largest frame accepted from the server.
+  std::vector<std::string> auth_bodies{};  // The bodies of the auth packets to send before any request.
 };
 
 struct SessionOpened {
@@ -40,22 +41,22 @@ struct SessionOpened {
 struct Reply {
   std::int32_t xid = 0;
   Zxid zxid{};
-  std::int32_t error = 0;  // 0, or a number of protocol 13.
-  ByteView body;           // Behind the header.
-  std::uint64_t tag = 0;   // As handed to submit().
+  std::int32_t error = 0;  // 0, or an error code from protocol 13.
+  ByteView body;           // The bytes after the reply header.
+  std::uint64_t tag = 0;   // The tag that was passed to submit().
 };
 struct WatchEvent {
   Zxid zxid{};
-  std::int32_t type = 0;   // tree::EventType's numbers.
-  std::int32_t state = 0;  // 3: connected.
+  std::int32_t type = 0;   // A tree::EventType value.
+  std::int32_t state = 0;  // ZooKeeper's KeeperState, in which 3 means connected.
   std::string_view path;
 };
 using Incoming = std::variant<std::monostate, SessionOpened, Reply, WatchEvent>;
 
-// The length and the header in front of a request's body. What submit_frame() takes starts with this many bytes.
+// The size of the length prefix and the header that precede a request's body in a frame.
 inline constexpr std::size_t frame_prefix_bytes = 12;
 
-// A whole request frame, to be submitted as often as one likes. Its xid is left open.
+// Builds a request frame that can be submitted repeatedly. submit_frame() fills in the xid.
 [[nodiscard]] std::string make_frame(wire::Opcode opcode, ByteView body);
 
 class Connection {
@@ -64,31 +65,31 @@ class Connection {
 
   // Puts a request into the output and returns its xid. The session must be open and not closing.
   std::int32_t submit(wire::Opcode opcode, ByteView body, std::uint64_t tag);
-  // The same with a frame that make_frame() built; the cheapest way to send the same shape again and again.
+  // Like submit(), for a frame from make_frame(). This is the cheapest way to send many similar requests.
   std::int32_t submit_frame(ByteView frame, std::uint64_t tag);
-  // closeSession (protocol 3.22); its reply comes as any other, and the server closes after it.
+  // Submits closeSession (protocol 3.22). The server sends an ordinary reply and then closes the connection.
   std::int32_t submit_close(std::uint64_t tag);
 
-  // Takes what was read. All of it must have been taken out with next() before the next receive(). The bytes must stay
-  // until next() has yielded nothing.
+  // Accepts bytes from the server. The caller must then call next() until it returns false. Until then, `bytes` must
+  // stay valid and receive() must not be called again.
   void receive(ByteView bytes);
-  // The next thing that arrived; false when there is none, or after a failure. Views hold until the next call that
-  // yields false.
+  // Stores the next incoming message in `into`. Returns false if there is none or the connection has failed. Views in
+  // the message stay valid until a call returns false.
   bool next(Incoming& into);
 
-  // What waits to be sent; sent() takes the first bytes away.
+  // The bytes that wait to be sent. sent() removes bytes from the front.
   [[nodiscard]] ByteView output() const { return ByteView(output_).substr(output_sent_); }
   void sent(std::size_t bytes);
 
-  // To be called at least every tenth of the session's timeout: pings after a third of it without a request, and fails
-  // after two thirds without a word from the server.
+  // Call at least ten times per session timeout. Sends a ping after a third of the timeout without a request, and fails
+  // the connection if the server is silent for two thirds.
   void tick(MonoTime now);
 
   [[nodiscard]] bool is_open() const { return stage_ == Stage::open; }
   [[nodiscard]] SessionId session() const { return session_; }
   [[nodiscard]] Zxid last_zxid() const { return last_zxid_; }
   [[nodiscard]] std::size_t requests_pending() const { return pending_.size(); }
-  // Set once, for good: what the server did wrong, or that it is silent.
+  // The error that ended the connection, such as a protocol violation or a silent server. It is never cleared.
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
 
  private:
@@ -120,7 +121,7 @@ class Connection {
   std::string output_;
   std::size_t output_sent_ = 0;
   std::string kept_;  // The start of a frame whose end has not arrived.
-  ByteView input_;    // What receive() took: kept_, or the owner's bytes when nothing was kept.
+  ByteView input_;    // The bytes being parsed. It views kept_, or the caller's buffer if there was no partial frame.
   std::size_t input_taken_ = 0;
 
   bool sent_since_tick_ = true;

@@ -12,10 +12,11 @@ namespace quorate::client::load {
 namespace {
 
 constexpr std::size_t buffer_bytes = std::size_t{256} << 10;
-constexpr std::int64_t tick_ms = 100;  // Also the pause before a lost connection is opened anew.
+constexpr std::int64_t tick_ms = 100;  // The interval of tick(), and so the pause before a lost connection is reopened.
 constexpr net::Tag alarm_tag{UINT64_MAX};
-constexpr std::int64_t alarm_below_us = 20'000;  // Longer waits may be a millisecond late.
-constexpr std::size_t openings_in_flight = 64;   // Less than any server's accept backlog.
+// Only shorter waits use the timerfd. Longer ones may end a millisecond late.
+constexpr std::int64_t alarm_below_us = 20'000;
+constexpr std::size_t openings_in_flight = 64;  // Less than any server's accept backlog.
 
 }  // namespace
 
@@ -25,8 +26,9 @@ Fleet::Fleet(std::vector<Destination> servers, const Settings& settings)
       settings_(settings),
       buffer_(buffer_bytes) {
   ensure(!servers_.empty(), "there is a server to connect to");
-  ensure(alarm_.is_open(), "a start takes the few descriptors it needs before the connections can");
-  ensure(poller_.add(alarm_.number(), net::Interest::input_edge, alarm_tag).has_value(), "a new poller has room");
+  ensure(alarm_.is_open(), "the timerfd can be created");
+  ensure(poller_.add(alarm_.number(), net::Interest::input_edge, alarm_tag).has_value(),
+         "the timerfd can be added to the poller");
 }
 
 void Fleet::arm_alarm(MonoTime now, MonoTime deadline) {
@@ -55,7 +57,7 @@ Result<void> Fleet::start(std::size_t position) {
   return {};
 }
 
-// A server of a cluster may be down. Where all are, the last one's error says so.
+// Tries the other servers after one has failed. If all have failed, returns the last one's error.
 Result<void> Fleet::start_elsewhere(std::size_t position, Error error) {
   for (;;) {
     absent_.insert(at_[position]);
@@ -81,7 +83,7 @@ void Fleet::take_opening(std::size_t position) {
 }
 
 Result<void> Fleet::open(std::size_t count, MonoTime deadline) {
-  ensure(count >= channels_.size(), "a fleet grows");
+  ensure(count >= channels_.size(), "open() never reduces the number of connections");
   std::size_t is_standing = channels_.size();
   std::size_t next = channels_.size();
   channels_.resize(count);
@@ -112,7 +114,7 @@ Result<void> Fleet::open(std::size_t count, MonoTime deadline) {
         }
       }
     }
-    // Counted anew: a session may be lost again while others are awaited.
+    // Recount, because an established session may have been lost in the meantime.
     is_standing = 0;
     for (std::size_t position = 0; position < next; ++position) {
       is_standing += is_open(position) ? 1U : 0U;

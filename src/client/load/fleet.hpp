@@ -1,7 +1,7 @@
 #pragma once
 
-// Many channels on one loop: what every kind of load stands on. It reports which connections have something; the owner
-// takes it out. A connection that is lost is counted and opened anew, to the next server, after a pause.
+// A Fleet runs many channels on one event loop, and every load generator uses one. It reports which connections have
+// input, and the owner reads it. A lost connection is counted, and is reopened to the next server after a pause.
 
 #include <cstddef>
 #include <cstdint>
@@ -29,23 +29,24 @@ class Fleet {
  public:
   Fleet(std::vector<Destination> servers, const Settings& settings);
 
-  // Adds connections until there are `count`, and waits until all sessions stand. An error names the first reason.
+  // Adds connections until there are `count`, and waits until all sessions are established. An error names the first
+  // cause of failure.
   Result<void> open(std::size_t count, MonoTime deadline);
-  // Ends all sessions in order (closeSession) and waits for the replies, at most until the deadline.
+  // Sends closeSession on all connections and waits for the replies, at most until the deadline.
   void close(MonoTime deadline);
 
-  // Waits until a connection has something or the deadline is over, to the microsecond; `into` is replaced by the
-  // positions. Pings where it is time to.
+  // Waits until a connection has input or the deadline passes, with microsecond precision. Replaces the contents of
+  // `into` with the positions of the readable connections. Also sends pings that are due.
   void wait(MonoTime deadline, std::vector<std::size_t>& into);
-  // Reads once; take everything out of connection(position) with next() before the next read() of any connection. True:
-  // call it again.
+  // Reads once, and returns true if there may be more. All connections share one buffer, so drain connection(position)
+  // with next() before the next read() of any connection.
   bool read(std::size_t position);
   void flush(std::size_t position) { channels_[position]->flush(); }
 
   [[nodiscard]] Connection& connection(std::size_t position) { return channels_[position]->connection(); }
   [[nodiscard]] bool is_open(std::size_t position) const;
   [[nodiscard]] std::size_t size() const { return channels_.size(); }
-  // How many sessions this position has had: a change says that what was under way there is lost.
+  // The number of connections opened at this position so far. When it changes, the requests in flight there are lost.
   [[nodiscard]] std::uint32_t generation(std::size_t position) const { return generations_[position]; }
   [[nodiscard]] const Losses& losses() const { return losses_; }
 
@@ -57,13 +58,13 @@ class Fleet {
   void arm_alarm(MonoTime now, MonoTime deadline);
 
   net::Poller poller_;
-  net::Descriptor alarm_;  // A timerfd: the poller itself counts in milliseconds.
+  net::Descriptor alarm_;  // A timerfd, because the poller's own timeout has only millisecond precision.
   std::vector<Destination> servers_;
   Settings settings_;
   std::vector<std::optional<Channel>> channels_;
   std::vector<std::uint32_t> generations_;
-  std::vector<std::size_t> at_;   // The server of each position,
-  std::set<std::size_t> absent_;  // and those that took no session since open() began.
+  std::vector<std::size_t> at_;   // The index of the server that each position connects to.
+  std::set<std::size_t> absent_;  // The servers that have failed to open a session since open() began.
   std::vector<net::Ready> ready_;
   std::vector<char> buffer_;
   std::size_t next_server_ = 0;

@@ -19,12 +19,12 @@ enum class Kind : std::uint8_t {
   get,       // getData of a key.
   exists,    // exists of a key.
   children,  // getChildren of a directory of keys.
-  multi,     // check and setData of a key, setData of its neighbour, in one transaction.
-  lock,      // Ephemeral lock cycle: create ephemeral sequential, getChildren, delete; counted once.
+  multi,     // One transaction that checks a key and sets the keys that follow it.
+  lock,      // Create an ephemeral sequential znode, list its parent and delete it. Counts as one operation.
   watch,     // getData of a key, with a watch.
-  churn,     // A create and, without waiting for its reply, the delete of that znode; counted once.
+  churn,     // A create and a pipelined delete of the same znode. Counts as one operation.
   sync,      // sync of the root.
-  top,       // getChildren of the root, which has the directories of keys.
+  top,       // getChildren of the load's root, which lists the directories of keys.
 };
 inline constexpr std::size_t kind_count = 11;
 
@@ -32,7 +32,8 @@ inline constexpr std::size_t kind_count = 11;
 
 class Mix {
  public:
-  // "get=90,set=10"; a bare name has weight 1. Weights are relative; kinds not named do not occur.
+  // Parses text such as "get=90,set=10". Weights are relative. A bare name has weight 1, and an omitted kind has weight
+  // 0.
   static Result<Mix> parse(std::string_view text);
 
   [[nodiscard]] Kind pick(Prng& prng) const;
@@ -41,7 +42,7 @@ class Mix {
  private:
   std::array<std::uint32_t, kind_count> weights_{};
   std::uint64_t total_ = 0;
-  Kind first_{};  // What a mix of one kind always picks.
+  Kind first_{};  // The first kind with a positive weight. It is a shortcut for a mix of only one kind.
 };
 
 std::string describe(const Mix& mix);

@@ -16,7 +16,7 @@ namespace quorate::client::load {
 
 namespace {
 
-// Marks a request that makes room for operations and is none itself.
+// Tags a helper request, such as the create of a parent directory, that does not count as an operation.
 constexpr std::uint64_t housekeeping_tag = UINT64_MAX;
 constexpr std::int32_t node_exists = -110;
 constexpr std::int32_t flags_persistent = 0;
@@ -24,7 +24,7 @@ constexpr std::int32_t flags_ephemeral_sequential = 3;
 constexpr std::uint64_t creates_a_directory = 1000;
 constexpr std::string_view lock_name = "/lock-";
 
-// Lock cycle: what the reply that is awaited answers. The step after these is the removal.
+// The first two steps of a lock cycle, named after the reply that is awaited. The third step is the delete.
 constexpr std::uint8_t lock_created = 0;
 constexpr std::uint8_t lock_listed = 1;
 
@@ -71,7 +71,7 @@ void LoadResult::merge(const LoadResult& other) {
 
 MixLoad::MixLoad(Fleet& fleet, Workload& workload, const LoadOptions& options)
     : fleet_(fleet), workload_(workload), options_(options), prng_(options.seed), workers_(fleet.size()) {
-  ensure(options.depth > 0 && fleet.size() > 0, "a load has connections, and operations under way on them");
+  ensure(options.depth > 0 && fleet.size() > 0, "a load has at least one connection and a positive depth");
   for (std::size_t position = 0; position < workers_.size(); ++position) {
     Worker& worker = workers_[position];
     worker.slots.resize(options.depth);
@@ -79,7 +79,7 @@ MixLoad::MixLoad(Fleet& fleet, Workload& workload, const LoadOptions& options)
       worker.idle.push_back(static_cast<std::uint32_t>(slot));
     }
     worker.generation = fleet.generation(position);
-    // The session's id makes the place a new one in every run.
+    // The session id makes the directory's name unique to this run.
     worker.place = workload.layout().root + "/places/" +
                    numbered("s", static_cast<std::uint64_t>(raw(fleet.connection(position).session())), 20);
   }
@@ -131,7 +131,7 @@ void MixLoad::fill(std::size_t position, MonoTime now) {
 }
 
 void MixLoad::fill_due(MonoTime now) {
-  // A connection that has all its slots busy takes what is due when replies come; the schedule remembers it.
+  // A connection with no free slot starts its overdue operations later, when replies arrive.
   const std::uint64_t due = schedule_->due_in_all(now);
   const std::uint64_t first = due - std::min<std::uint64_t>(due - arrivals_, workers_.size());
   for (std::uint64_t arrival = first; arrival < due; ++arrival) {
@@ -203,7 +203,7 @@ void MixLoad::submit_key_operation(std::size_t position, std::uint32_t slot) {
     case Kind::churn:
       break;
   }
-  fail("creates and locks have paths of their own");
+  fail("create, lock and churn operations are submitted by their own functions");
 }
 
 std::string MixLoad::created_path(const Worker& worker, std::uint64_t number) const {

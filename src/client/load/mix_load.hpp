@@ -1,7 +1,7 @@
 #pragma once
 
-// The load itself: keeps `depth` operations under way on each connection (closed loop), or starts them on a schedule
-// (open loop), judges every reply, and measures.
+// The load generator. It either keeps `depth` operations in flight on each connection (closed loop), or starts them on
+// a schedule (open loop). It validates every reply and measures latencies.
 
 #include <array>
 #include <cstddef>
@@ -26,51 +26,51 @@ namespace quorate::client::load {
 
 struct LoadOptions {
   Mix mix;
-  std::size_t depth = 1;             // Operations under way on a connection.
-  double operations_a_second = 0.0;  // 0: closed loop.
+  std::size_t depth = 1;             // The maximum number of operations in flight per connection.
+  double operations_a_second = 0.0;  // The rate of an open loop, or 0 for a closed loop.
   std::uint64_t operations_max = 0;  // 0: no limit.
   std::uint64_t seed = 1;
   bool keeps_samples = false;
 };
 
 struct Sample {
-  MonoTime started{};  // The intended start in an open loop.
+  MonoTime started{};  // In an open loop, this is the scheduled start and not the actual one.
   std::uint32_t latency_us = 0;
   Kind kind{};
 };
 
 struct LoadResult {
-  std::array<Histogram, kind_count> latency_us;  // By kind; operations that were answered without an error.
-  std::map<std::int32_t, std::uint64_t> errors;  // By number.
-  std::uint64_t wrong = 0;                       // Answered, but not with what had to be there.
+  std::array<Histogram, kind_count> latency_us;  // The latencies of successful operations, indexed by Kind.
+  std::map<std::int32_t, std::uint64_t> errors;  // The number of replies with each error code.
+  std::uint64_t wrong = 0;                       // Replies without an error code but with the wrong content.
   std::string first_wrong;
-  std::uint64_t lost = 0;  // Under way on connections that broke.
+  std::uint64_t lost = 0;  // Operations that were in flight when their connection broke.
   std::vector<Sample> samples;
 
   [[nodiscard]] std::uint64_t operations() const;
-  [[nodiscard]] std::uint64_t failures() const;  // Errors, wrong and lost ones.
+  [[nodiscard]] std::uint64_t failures() const;  // The sum of `errors`, `wrong` and `lost`.
   void merge(const LoadResult& other);
 };
 
 class MixLoad {
  public:
-  // The fleet's sessions stand; the keys too, if the mix needs them.
+  // The fleet's sessions must be open, and the keys must exist if the mix uses them.
   MixLoad(Fleet& fleet, Workload& workload, const LoadOptions& options);
 
-  // Makes what creates and locks need: a directory for each connection.
+  // Creates a directory for each connection, if the mix has operations that create znodes.
   Result<void> make_places(MonoTime deadline);
   // Starts the first operations.
   void start(MonoTime now);
-  // Works until the time is over, or operations_max have been done.
+  // Runs until the deadline, or until operations_max operations have completed.
   void run_until(MonoTime deadline);
-  // Starts nothing more, and waits for what is under way.
+  // Stops starting operations, and waits for those in flight.
   void finish(MonoTime deadline);
-  // Forgets what was measured so far: the warm-up is over.
+  // Discards the measurements so far. Call it at the end of the warm-up.
   void reset_result();
 
   [[nodiscard]] const LoadResult& result() const { return result_; }
   [[nodiscard]] bool is_done() const;
-  // Operations that the schedule has due and that could not be started yet; 0 in a closed loop.
+  // The number of operations that are due but could not be started yet. It is 0 in a closed loop.
   [[nodiscard]] std::uint64_t behind(MonoTime now) const;
 
  private:
@@ -78,15 +78,16 @@ class MixLoad {
     Kind kind{};
     std::uint8_t step = 0;
     bool is_busy = false;
-    std::uint64_t key = 0;  // Of a create: its number on this connection.
+    std::uint64_t key = 0;  // The key's number. For a create, its sequence number on this connection.
     MonoTime started{};
-    std::string path;  // Of a lock: the znode that was made.
+    std::string path;  // The znode that a lock cycle has created.
   };
   struct Worker {
     std::vector<Slot> slots;
     std::vector<std::uint32_t> idle;
     std::uint32_t generation = 0;
-    std::uint64_t started = 0;  // Operations, ever: its place in the schedule.
+    // The number of operations started so far, which is the worker's position in the schedule.
+    std::uint64_t started = 0;
     std::uint64_t created = 0;
     std::string place;
   };
@@ -101,7 +102,8 @@ class MixLoad {
   void submit_lock_step(std::size_t position, std::uint32_t slot);
   void serve(std::size_t position);
   void take_reply(std::size_t position, const Reply& reply, MonoTime now);
-  // The next step of a lock cycle, or what is wrong; nullopt: the cycle is complete.
+  // Checks the reply to a step of a lock cycle and submits the next step. Returns an empty string if the cycle
+  // continues, a description if the reply is wrong, and nullopt if the cycle is complete.
   [[nodiscard]] std::optional<std::string_view> take_lock_step(std::size_t position, std::uint32_t slot, ByteView body);
   [[nodiscard]] std::string_view judge(std::size_t position, const Slot& slot, ByteView body);
   void complete(std::size_t position, std::uint32_t slot, MonoTime now);
@@ -116,7 +118,7 @@ class MixLoad {
   Prng prng_;
   std::vector<Worker> workers_;
   std::optional<Schedule> schedule_;
-  std::uint64_t arrivals_ = 0;  // Of the schedule, handed to their connections.
+  std::uint64_t arrivals_ = 0;  // The number of scheduled operations that fill_due() has handed to their connections.
   std::uint64_t started_in_all_ = 0;
   std::size_t busy_ = 0;
   bool is_finishing_ = false;

@@ -18,7 +18,8 @@ constexpr std::int32_t node_exists = -110;
 constexpr std::int32_t not_empty = -111;
 constexpr std::size_t removals_in_flight = 1000;
 
-// Takes out everything that connection `position` has; calls `on_reply` for each reply until one says that it failed.
+// Drains connection `position` and passes each reply to `on_reply`. After the first error, further replies are
+// discarded.
 template <class OnReply>
 Result<void> take_replies(Fleet& fleet, std::size_t position, OnReply on_reply) {
   Incoming incoming;
@@ -79,7 +80,7 @@ Result<void> create_paths(Fleet& fleet, const std::vector<std::string>& paths, M
 
 Preparation::Preparation(Fleet& fleet, Workload& workload, std::size_t depth)
     : fleet_(fleet), workload_(workload), depth_(depth), cursors_(fleet.size()) {
-  ensure(depth > 0 && fleet.size() > 0, "there is a connection, and room for a request");
+  ensure(depth > 0 && fleet.size() > 0, "a preparation has at least one connection and a positive depth");
   for (std::size_t position = 0; position < cursors_.size(); ++position) {
     cursors_[position].directory = position;
   }
@@ -144,7 +145,7 @@ Result<void> Preparation::run_until(MonoTime deadline) {
 }
 
 Removal::Removal(Fleet& fleet, std::string_view root) : fleet_(fleet) {
-  // Branch 0 stands above everything: when its one child is gone, all is done.
+  // Branch 0 is a dummy parent of the root. The removal is done when its only child is gone.
   branches_.push_back(Branch{.path = {}, .parent = 0, .children_left = 1});
   waiting_.push_back(Step{.is_listing = false, .parent = 0, .path = std::string(root)});
 }
@@ -160,7 +161,7 @@ void Removal::submit(Step step) {
 
 void Removal::on_gone(std::size_t parent) {
   Branch& branch = branches_[parent];
-  ensure(branch.children_left > 0, "no more children go than there were");
+  ensure(branch.children_left > 0, "no more children are removed than were listed");
   if (--branch.children_left > 0) {
     return;
   }
@@ -176,7 +177,7 @@ void Removal::on_listed(std::size_t branch, ByteView body) {
   branches_[branch].children_left = listing.names.size() + 1;
   for (const std::string_view name : listing.names) {
     const std::string path = branches_[branch].path + "/" + std::string(name);
-    // Depth first: what waits stays few.
+    // Going depth first keeps the queue short.
     waiting_.push_front(Step{.is_listing = false, .parent = branch, .path = path});
   }
   on_gone(branch);

@@ -1,7 +1,7 @@
 #pragma once
 
-// Makes the znodes a load works on, and removes them: pipelined over the fleet's connections, in slices, so that the
-// owner can show progress.
+// Creates and removes the znodes that a load works on. Requests are pipelined over the fleet's connections. The work is
+// done in time slices, so that the caller can show progress.
 
 #include <cstddef>
 #include <cstdint>
@@ -28,13 +28,14 @@ class Preparation {
  public:
   Preparation(Fleet& fleet, Workload& workload, std::size_t depth);
 
-  // Works until all is done or the time is over. An error says what the server answered, or that a connection was lost.
+  // Runs until all keys exist or the deadline passes. Fails if the server returns an error or a connection is lost.
   Result<void> run_until(MonoTime deadline);
   [[nodiscard]] bool is_done() const { return keys_done_ == workload_.layout().keys; }
   [[nodiscard]] std::uint64_t keys_done() const { return keys_done_; }
 
  private:
-  // Each connection makes whole directories, one after the other: so a parent always comes before its children.
+  // One connection's progress. It creates a directory and then all of its keys, so a parent always precedes its
+  // children.
   struct Cursor {
     std::uint64_t directory = 0;
     std::uint64_t key = 0;
@@ -64,7 +65,7 @@ class Removal {
   [[nodiscard]] std::uint64_t removed() const { return removed_; }
 
  private:
-  // A znode that had children when its removal was tried: it is tried again when they are gone.
+  // A znode whose delete failed because it had children. The delete is retried once they are gone.
   struct Branch {
     std::string path;
     std::size_t parent = 0;
@@ -72,7 +73,7 @@ class Removal {
   };
   struct Step {
     bool is_listing = false;
-    std::size_t parent = 0;  // The branch above; of a listing, the branch itself.
+    std::size_t parent = 0;  // The parent's index in branches_. For a listing, the index of the listed znode itself.
     std::string path;
   };
 

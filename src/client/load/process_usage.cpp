@@ -21,7 +21,7 @@ std::string read_small(const std::string& path) {
   return count > 0 ? std::string(bytes.data(), static_cast<std::size_t>(count)) : std::string();
 }
 
-// Field number `wanted` (from 0) of words with spaces between.
+// Parses the space-separated field at index `wanted`. Returns 0 if it is missing or not a number.
 std::int64_t number_at(std::string_view text, std::size_t wanted) {
   const std::vector<std::string_view> fields = split(trimmed(text, "\n"), ' ');
   return wanted < fields.size() ? parse_number<std::int64_t>(fields[wanted]).value_or(0) : 0;
@@ -37,7 +37,7 @@ Result<ProcessUsage> read_usage(const std::vector<int>& pids) {
     const std::string folder = "/proc/" + std::to_string(pid);
     const std::string stat = read_small(folder + "/stat");
     const std::string statm = read_small(folder + "/statm");
-    // The program's name stands in brackets and may hold spaces; what follows it is words (proc(5)).
+    // The program's name is in parentheses and may contain spaces, so count fields from the last ')' (proc(5)).
     const std::size_t name_end = stat.rfind(')');
     if (name_end == std::string::npos || name_end + 2 > stat.size() || statm.empty()) {
       return failure(ErrorCode::not_found, "the process " + std::to_string(pid) + " cannot be read");

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a process has used, from /proc; and what this thread has.
+// Reads the CPU time and memory use of processes from /proc.
 
 #include <cstdint>
 #include <vector>
@@ -10,7 +10,7 @@
 namespace quorate::client::load {
 
 struct ProcessUsage {
-  std::int64_t cpu_us = 0;  // User and system, in steps of 10 ms.
+  std::int64_t cpu_us = 0;  // User plus system time, with a resolution of 10 ms.
   std::int64_t resident_bytes = 0;
 };
 

@@ -8,8 +8,8 @@ namespace quorate::client::load {
 
 Schedule::Schedule(MonoTime start, double operations_a_second, std::uint64_t connections)
     : start_(start), interval_us_(1e6 / operations_a_second), connections_(connections) {
-  ensure(operations_a_second > 0.0, "a schedule has a rate");
-  ensure(connections > 0, "a schedule has somebody to do it");
+  ensure(operations_a_second > 0.0, "a schedule has a positive rate");
+  ensure(connections > 0, "a schedule has at least one connection");
 }
 
 MonoTime Schedule::intended_in_all(std::uint64_t number) const {
@@ -23,7 +23,7 @@ std::uint64_t Schedule::due_in_all(MonoTime now) const {
   }
   const auto passed_us = static_cast<double>(elapsed_us(start_, now));
   std::uint64_t count = static_cast<std::uint64_t>(passed_us / interval_us_) + 1;
-  // The division may be one off at a boundary; the intended times decide.
+  // Rounding may make the count off by one, so correct it against the intended times.
   while (count > 0 && intended_in_all(count - 1) > now) {
     --count;
   }
@@ -34,7 +34,7 @@ std::uint64_t Schedule::due_in_all(MonoTime now) const {
 }
 
 MonoTime Schedule::intended(std::uint64_t connection, std::uint64_t sequence) const {
-  ensure(connection < connections_, "a connection of this schedule");
+  ensure(connection < connections_, "the connection index is within the schedule's range");
   return intended_in_all(sequence * connections_ + connection);
 }
 

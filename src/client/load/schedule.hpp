@@ -1,8 +1,8 @@
 #pragma once
 
-// When operations are meant to start at a fixed rate, whether or not the server keeps up. A latency is counted from the
-// intended start; so an operation that had to wait because the server stood still counts the standstill, as a real
-// user's would. (A closed loop stops asking while the server stands still, and so hides it: coordinated omission.)
+// The intended start times of operations at a fixed rate, whether or not the server keeps up. Latency is measured from
+// the intended start, so it includes the time lost to a stalled server, as it would for a real user. A closed loop
+// stops sending during a stall and so hides it, which is known as coordinated omission.
 
 #include <cstdint>
 
@@ -17,7 +17,7 @@ class Schedule {
 
   // The intended start of this connection's operation number `sequence` (from 0).
   [[nodiscard]] MonoTime intended(std::uint64_t connection, std::uint64_t sequence) const;
-  // How many operations of all connections are meant to have started.
+  // The number of operations, over all connections, that should have started by `now`.
   [[nodiscard]] std::uint64_t due_in_all(MonoTime now) const;
   [[nodiscard]] MonoTime intended_in_all(std::uint64_t number) const;
 

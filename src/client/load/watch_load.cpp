@@ -66,7 +66,7 @@ Result<void> WatchLoad::gather(bool are_events, MonoTime since) {
         has_more = fleet_.read(position);
         const std::int64_t latency_us = elapsed_us(since, net::monotonic_now());
         while (fleet_.connection(position).next(incoming)) {
-          // What follows a failure is taken out as well: a connection is always left empty.
+          // Keep draining after a failure, because a connection must be empty before the next read.
           outcome = outcome ? take(incoming, are_events, latency_us) : outcome;
         }
       }

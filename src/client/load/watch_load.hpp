@@ -1,6 +1,7 @@
 #pragma once
 
-// Watch fan-out: every connection watches one znode; a change is made; how long until all of them have been told?
+// Measures watch fan-out. Every connection watches the same znode, and the load times how long a change takes to reach
+// them all.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,9 +17,9 @@
 namespace quorate::client::load {
 
 struct WatchResult {
-  Histogram all_us;    // From sending the change until the last watcher had its event: one value a round.
-  Histogram first_us;  // Until the first one had it.
-  Histogram each_us;   // Each watcher's own.
+  Histogram all_us;    // The time from sending the change to the last watcher's event, once per round.
+  Histogram first_us;  // The time from sending the change to the first watcher's event.
+  Histogram each_us;   // The time from sending the change to each watcher's event.
 };
 
 class WatchLoad {
@@ -26,14 +27,15 @@ class WatchLoad {
   // Every connection of the fleet is a watcher; connection 0 also makes the changes.
   WatchLoad(Fleet& fleet, std::string path);
 
-  // Rounds of: all set a data watch, one change, all notified. Stops at the deadline after a whole round.
+  // Runs whole rounds until the deadline. In a round, all connections set a data watch, the znode is changed, and all
+  // get their event.
   Result<void> run_until(MonoTime deadline);
   void reset_result() { result_ = WatchResult{}; }
   [[nodiscard]] const WatchResult& result() const { return result_; }
 
  private:
   Result<void> run_round();
-  // Waits until `left` watch replies, or events, have come.
+  // Waits until every connection has received its event (`are_events`) or the reply to its watch request.
   Result<void> gather(bool are_events, MonoTime since);
   Result<void> take(const Incoming& incoming, bool are_events, std::int64_t latency_us);
   void note_event(std::uint64_t latency_us);

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t directory_digits = 7;
 constexpr std::size_t key_digits = 9;
-constexpr std::size_t directory_tail_bytes = 2 + directory_digits;  // "/d0000000", and then "/k000000000"
+constexpr std::size_t directory_tail_bytes = 2 + directory_digits;  // The length of "/d0000000".
 constexpr std::size_t stat_bytes = 68;
 constexpr std::size_t stat_data_length_offset = 52;
 constexpr std::size_t length_bytes = 4;
@@ -32,7 +32,7 @@ Digits digits_of(std::uint64_t key) {
   return digits;
 }
 
-// splitmix64 (Steele, Lea, Flood 2014): the bytes of a value, different for each key.
+// The splitmix64 mixer (Steele, Lea, Flood 2014). It generates different value bytes for each key.
 std::uint64_t scrambled(std::uint64_t state) {
   state = (state ^ (state >> 30)) * 0xBF58476D1CE4E5B9U;
   state = (state ^ (state >> 27)) * 0x94D049BB133111EBU;
@@ -56,7 +56,7 @@ Workload::Workload(const Layout& layout)
       exists_(plan_path_request(wire::Opcode::exists)),
       multi_(plan_multi()),
       create_(plan_create()) {
-  ensure(layout.keys > 0 && layout.keys <= keys_max, "a load has keys, at most what nine digits name");
+  ensure(layout.keys > 0 && layout.keys <= keys_max, "a load has between 1 and keys_max keys");
   const std::string directory = path_.substr(0, layout.root.size() + directory_tail_bytes);
   directory_frame_ = make_frame(wire::Opcode::create, create_body(directory, {}, 0));
   children_frame_ = make_frame(wire::Opcode::get_children, wire::encode_read(directory, false));
@@ -194,7 +194,7 @@ std::string_view Workload::judge(Kind kind, std::uint64_t key, ByteView body) {
     case Kind::lock:
       break;
   }
-  fail("a lock cycle is judged by its owner, step by step");
+  fail("the replies of a lock cycle are checked by MixLoad");
 }
 
 std::string_view Workload::judge_stat(ByteView stat) const {

@@ -1,10 +1,10 @@
 #pragma once
 
-// The requests of a load and what their replies must be. Frames are built once; an operation only changes digits in
-// them. Every znode's name and data follow from its number, so each reply can be judged byte by byte.
+// The requests of a load and the checks of their replies. Frames are built once, and each operation only patches its
+// key into them. A znode's name and data are derived from its number, so each reply can be checked byte by byte.
 //
-// The layout below the root: d<7 digits>/k<9 digits>, a hundred keys to a directory. A key's data starts with its
-// number and goes on with bytes that do not compress.
+// The layout below the root is d<7 digits>/k<9 digits>, with a hundred keys per directory. A key's data is its number
+// followed by incompressible bytes.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,27 +22,27 @@ struct Layout {
   std::string root = "/quorate-bench";
   std::uint64_t keys = 1000;
   std::size_t value_bytes = 100;
-  std::size_t multi_sets = 1;  // A multi checks a key and sets so many of the keys that follow it.
+  std::size_t multi_sets = 1;  // A multi checks one key and sets this many of the following keys.
 };
 inline constexpr std::uint64_t keys_a_directory = 100;
-inline constexpr std::uint64_t keys_max = 1'000'000'000;  // What nine digits can name.
+inline constexpr std::uint64_t keys_max = 1'000'000'000;  // A key's number has at most nine digits.
 
 class Workload {
  public:
   explicit Workload(const Layout& layout);
 
-  // Frames, valid until the next call for the same kind; submit_frame() copies them.
+  // Each returned frame is valid until the next call of the same method. submit_frame() copies it.
   ByteView set_frame(std::uint64_t key);
   ByteView get_frame(std::uint64_t key);
   ByteView watch_frame(std::uint64_t key);
   ByteView exists_frame(std::uint64_t key);
-  ByteView children_frame(std::uint64_t key);  // Of the key's directory.
+  ByteView children_frame(std::uint64_t key);  // Lists the directory that contains the key.
   ByteView multi_frame(std::uint64_t key);
   ByteView create_key_frame(std::uint64_t key);
   ByteView create_directory_frame(std::uint64_t directory);
 
-  // Whether a reply without an error is right: its shape, its length, its content. Null views: it is; otherwise what is
-  // wrong. The reply to create_key is judged as `create`.
+  // Checks the structure, length and content of a successful reply. Returns an empty view if it is correct, and
+  // otherwise a description of the fault. Use Kind::create for the reply to create_key_frame().
   [[nodiscard]] std::string_view judge(Kind kind, std::uint64_t key, ByteView body);
 
   [[nodiscard]] std::string_view key_path(std::uint64_t key);
@@ -51,14 +51,14 @@ class Workload {
   [[nodiscard]] const Layout& layout() const { return layout_; }
 
  private:
-  // A frame with places that a key's number goes to.
+  // A prebuilt frame, with the offsets at which a key's path and data are patched in.
   struct Template {
     std::string frame;
-    std::size_t path = 0;            // Offset of the key's path; its digits lie at fixed places within.
-    std::size_t value = 0;           // Offset of its data, 0: none.
-    std::size_t neighbour_path = 0;  // The same for the neighbour, 0: none.
+    std::size_t path = 0;            // Offset of the key's path, within which the digits have fixed positions.
+    std::size_t value = 0;           // Offset of the key's data, or 0 if the frame has none.
+    std::size_t neighbour_path = 0;  // In a multi, offset of the following key's path. Otherwise 0.
     std::size_t neighbour_value = 0;
-    std::size_t neighbour_stride = 0;  // From one neighbour's places to those of the next.
+    std::size_t neighbour_stride = 0;  // The distance in bytes between consecutive setData operations of a multi.
   };
 
   void place_path(std::string& bytes, std::size_t at, std::uint64_t key) const;
@@ -74,7 +74,7 @@ class Workload {
   [[nodiscard]] std::string_view judge_multi(ByteView body) const;
 
   Layout layout_;
-  std::string path_;  // A key's path, digits open.
+  std::string path_;  // A key's path, whose digits are overwritten for each key.
   std::string expected_value_;
   Template set_;
   Template get_;

@@ -9,7 +9,8 @@
 namespace quorate::client::recipes {
 namespace {
 
-// T-12: a write without a reply has succeeded if the barrier is as wanted. Otherwise the doubt remains.
+// Resolves a write whose reply was lost (T-12). Reports success if the barrier is in the wanted state, and otherwise
+// the original error `doubt`.
 void settle_barrier_doubt(Retrier calls, const std::string& path, bool wants_closed, const zk::Error& doubt,
                           zk::Callback<void> done) {
   calls.sync([=, done = std::move(done)](const zk::Result<Synced>& synced) mutable {
@@ -23,16 +24,20 @@ void settle_barrier_doubt(Retrier calls, const std::string& path, bool wants_clo
   });
 }
 
-// Its pending callbacks keep it alive.
+// One wait for a barrier to open. Its pending callbacks keep it alive.
 class BarrierWait : public std::enable_shared_from_this<BarrierWait> {
  public:
   BarrierWait(Scope& scope, std::string path, zk::Callback<void> done)
       : scope_(scope), path_(std::move(path)), done_(std::move(done)) {}
 
-  // T-11: a lagging server may not know yet that the barrier was closed.
+  // Syncs first, because a lagging server may not know yet that the barrier was closed (T-11).
   void start() {
     Retrier(scope_).sync([self = shared_from_this()](const zk::Result<Synced>& synced) {
-      synced ? self->look() : self->finish(std::unexpected(synced.error()));
+      if (synced) {
+        self->look();
+      } else {
+        self->finish(std::unexpected(synced.error()));
+      }
     });
   }
 
@@ -41,12 +46,20 @@ class BarrierWait : public std::enable_shared_from_this<BarrierWait> {
     const auto self = shared_from_this();
     Retrier(scope_).watch_exists(
         path_,
-        [self](const zk::Event& event) { event.type == zk::EventType::deleted ? self->finish({}) : self->look(); },
+        [self](const zk::Event& event) {
+          if (event.type == zk::EventType::deleted) {
+            self->finish({});
+          } else {
+            self->look();
+          }
+        },
         [self](const zk::Result<std::optional<zk::Stat>>& found) {
           if (!found) {
             self->finish(std::unexpected(found.error()));
           } else if (!*found || (self->czxid_ != 0 && (*found)->czxid != self->czxid_)) {
-            self->finish({});  // Another znode: it was opened while the client was away (T-10).
+            // A different czxid means that the barrier was opened and closed again while the client was disconnected
+            // (T-10).
+            self->finish({});
           } else {
             self->czxid_ = (*found)->czxid;
           }
@@ -79,7 +92,11 @@ void close_barrier(Scope& scope, const std::string& path, zk::Callback<void> don
     } else {
       calls.ensure_path(std::string(tree::parent_of(path)), zk::CreateMode::persistent,
                         [&scope, path, done = std::move(done)](zk::Result<void> parent) mutable {
-                          parent ? close_barrier(scope, path, std::move(done)) : done(std::move(parent));
+                          if (parent) {
+                            close_barrier(scope, path, std::move(done));
+                          } else {
+                            done(std::move(parent));
+                          }
                         });
     }
   });

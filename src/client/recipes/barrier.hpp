@@ -1,7 +1,7 @@
 #pragma once
 
-// The barrier that is closed while a persistent znode exists. Each function runs on a scope of its own, and resetting
-// that scope ends it. They behave as the methods of zk::Barrier.
+// The implementation of zk::Barrier, which is closed while a persistent znode exists. Each call needs a scope of its
+// own, and resetting that scope cancels it.
 
 #include <string>
 

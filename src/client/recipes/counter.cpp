@@ -109,7 +109,7 @@ bool Counter::was_not_applied(const std::optional<zk::Data>& found) const {
     return false;
   }
   const std::int64_t writes = std::int64_t{found->stat.version} - (doubt_->before ? doubt_->before->version : -1);
-  // Equal bytes prove nothing: another client may have added the same amount.
+  // If the one write since then stored our value, it may be ours or that of another client that added the same amount.
   return writes == 0 || (writes == 1 && found->bytes != doubt_->written);
 }
 
@@ -167,7 +167,8 @@ void Counter::on_write_error(const zk::Error& error, Doubt doubt) {
     doubt_ = std::move(doubt);
   }
   if (error.code == zk::Code::bad_version || error.code == zk::Code::node_exists || error.code == zk::Code::no_node) {
-    scope_.succeeded();  // Another client was faster. A growing pause would starve this one.
+    // Another client was faster. Reset the backoff, because a growing pause would starve this client.
+    scope_.succeeded();
     scope_.back_off(again);
   } else if (!scope_.repeats(error, again)) {
     finish(std::unexpected(error));

@@ -9,7 +9,7 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::Counter. It runs one operation at a time, and never applies a change twice (T-12).
+// The state machine behind zk::Counter. It runs one operation at a time, and never applies a change twice (T-12).
 class Counter {
  public:
   Counter(Session& session, std::string path, zk::CounterFormat format);
@@ -21,7 +21,7 @@ class Counter {
  private:
   // Gives the value to store in place of the present one.
   using Change = std::move_only_function<zk::Result<std::int64_t>(std::int64_t)>;
-  // A write whose reply was lost, and the znode that it was conditional on (none: it was a create).
+  // A write whose reply was lost. `before` is the stat that it was conditional on, or empty if it was a create.
   struct Doubt {
     std::optional<zk::Stat> before;
     std::string written;

@@ -71,7 +71,7 @@ void DoubleBarrier::give_up(const zk::Error& error) {
   }
 }
 
-// The name is new in each session, so a znode of an earlier one is never taken for ours (T-05).
+// Each attempt draws a new name, so a znode from an earlier session is never mistaken for ours (T-05).
 void DoubleBarrier::start() {
   withdraw();
   phase_ = Phase::entering;
@@ -89,10 +89,15 @@ void DoubleBarrier::start() {
 
 void DoubleBarrier::look() {
   scope_.reset();
-  phase_ == Phase::entering ? look_to_enter() : look_to_leave();
+  if (phase_ == Phase::entering) {
+    look_to_enter();
+  } else {
+    look_to_leave();
+  }
 }
 
-// Every write is decided anew from a listing, so a conflict and a lost reply (T-02, T-12) need no other handling.
+// After every write, the next step is decided from a fresh listing. That also handles conflicts and lost replies (T-02,
+// T-12).
 void DoubleBarrier::write(std::vector<zk::Op> operations) {
   scope_.reset();
   calls().multi(std::move(operations), [this](const zk::Result<std::vector<zk::OpResult>>& result) {
@@ -101,7 +106,13 @@ void DoubleBarrier::write(std::vector<zk::Op> operations) {
       look();
     } else if (is_in_doubt(result.error())) {
       scope_.retry(tries_++, [this] {
-        calls().sync([this](const zk::Result<Synced>& synced) { synced ? look() : fail(synced.error()); });
+        calls().sync([this](const zk::Result<Synced>& synced) {
+          if (synced) {
+            look();
+          } else {
+            fail(synced.error());
+          }
+        });
       });
     } else {
       fail(result.error());
@@ -112,7 +123,13 @@ void DoubleBarrier::write(std::vector<zk::Op> operations) {
 void DoubleBarrier::look_to_enter() {
   calls().watch_children(
       path_, [this](const zk::Event&) { look(); },
-      [this](const zk::Result<zk::Children>& listed) { listed ? examine_to_enter(*listed) : fail(listed.error()); });
+      [this](const zk::Result<zk::Children>& listed) {
+        if (listed) {
+          examine_to_enter(*listed);
+        } else {
+          fail(listed.error());
+        }
+      });
 }
 
 void DoubleBarrier::examine_to_enter(const zk::Children& listed) {
@@ -128,8 +145,13 @@ void DoubleBarrier::examine_to_enter(const zk::Children& listed) {
     }
   } else if (listed.names.empty() && listed.stat.czxid == 0 && path_ != "/") {
     scope_.reset();
-    calls().ensure_path(path_, zk::CreateMode::persistent,
-                        [this](const zk::Result<void>& made) { made ? look() : fail(made.error()); });
+    calls().ensure_path(path_, zk::CreateMode::persistent, [this](const zk::Result<void>& made) {
+      if (made) {
+        look();
+      } else {
+        fail(made.error());
+      }
+    });
   } else if (!is_ready) {
     write({zk::Op::check(path_, version), zk::Op::create(own, "", {.mode = zk::CreateMode::ephemeral})});
   } else if (members.empty()) {
@@ -138,14 +160,18 @@ void DoubleBarrier::examine_to_enter(const zk::Children& listed) {
   // Otherwise an earlier round is under way, and the watch reports each of its steps.
 }
 
-// `ready` stays for as long as a member's znode does, so it cannot come and go unseen (T-10).
+// `ready` is not deleted while this member's znode exists, so the member cannot miss it (T-10).
 void DoubleBarrier::wait_for_ready() {
   scope_.reset();
   ownership_.stop();
   const auto again = [this](const zk::Event&) { look(); };
   calls().watch_exists(child_path(path_, name_), again, [this, again](const zk::Result<std::optional<zk::Stat>>& own) {
     if (!own || !*own) {
-      own ? look() : fail(own.error());
+      if (own) {
+        look();
+      } else {
+        fail(own.error());
+      }
       return;
     }
     calls().watch_exists(ready_, again, [this](const zk::Result<std::optional<zk::Stat>>& ready) {
@@ -165,13 +191,18 @@ void DoubleBarrier::entered(std::int64_t round) {
       phase_ = Phase::inside;
       std::exchange(done_, {})({});
     } else {
-      owned.error().code == zk::Code::no_node ? look() : fail(owned.error());
+      if (owned.error().code == zk::Code::no_node) {
+        look();
+      } else {
+        fail(owned.error());
+      }
     }
   });
   scope_.reset();
 }
 
-// If `ready` is still this round's after the listing, then all who were listed are members of this round.
+// Lists the members and then checks `ready`. If it still has this round's czxid, all listed members belong to this
+// round.
 void DoubleBarrier::look_to_leave() {
   calls().children(path_, [this](zk::Result<zk::Children> listed) {
     if (!listed) {

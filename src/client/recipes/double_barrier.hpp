@@ -1,11 +1,12 @@
 #pragma once
 
-// One member of Curator's double barrier: members are ephemeral children of P, and whoever counts enough of them
-// creates P/ready. On leaving, the lowest member waits for the highest and goes last, and the others wait for it.
+// One member of Curator's double barrier. Members are ephemeral children of the barrier's znode P. A member that sees
+// enough of them creates P/ready. On leaving, the member with the lowest name waits for the highest and leaves last,
+// and the others wait for the lowest.
 //
-// Two additions make the path safe to use again (T-18). Creating `ready` raises the version of P, and both joining and
-// deleting `ready` check that version, so a slow member cannot touch a later round. And a member knows its round by the
-// zxid that created `ready`, so it never waits for the members of the next one.
+// Two additions make the path safe to reuse (T-18). First, creating `ready` raises the version of P. Joining and
+// deleting `ready` both check that version, so a slow member cannot affect a later round. Second, a member identifies
+// its round by the czxid of `ready`, so it never waits for the members of the next round.
 
 #include <cstdint>
 #include <functional>
@@ -17,7 +18,7 @@
 
 namespace quorate::client::recipes {
 
-// It behaves as zk::DoubleBarrier. invalid_state and bad_arguments are reported at once.
+// Implements zk::DoubleBarrier. invalid_state and bad_arguments are reported synchronously.
 class DoubleBarrier {
  public:
   DoubleBarrier(Session& session, std::string path, std::uint32_t members,
@@ -55,9 +56,9 @@ class DoubleBarrier {
   Phase phase_ = Phase::outside;
   zk::Callback<void> done_;
   std::int64_t session_id_ = 0;
-  std::string name_;         // Of the member's znode. Empty if none can exist.
+  std::string name_;         // The name of this member's znode. Empty if the znode cannot exist.
   std::int64_t round_ = 0;   // The zxid that created `ready`.
-  std::uint32_t tries_ = 0;  // Writes without a reply.
+  std::uint32_t tries_ = 0;  // The number of writes whose reply was lost, for the backoff.
   Ownership ownership_;
   Scope scope_;
 };

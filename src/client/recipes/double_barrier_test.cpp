@@ -14,12 +14,22 @@ struct BarrierMember {
       : client(owner), barrier(owner.session(), "/d", 3, [this](const zk::Error&) { ++losses; }) {}
 
   void enter() {
-    barrier.enter(
-        [this](const zk::Result<void>& result) { result ? void(++entered) : void(error = result.error().code); });
+    barrier.enter([this](const zk::Result<void>& result) {
+      if (result) {
+        ++entered;
+      } else {
+        error = result.error().code;
+      }
+    });
   }
   void leave() {
-    barrier.leave(
-        [this](const zk::Result<void>& result) { result ? void(++left) : void(error = result.error().code); });
+    barrier.leave([this](const zk::Result<void>& result) {
+      if (result) {
+        ++left;
+      } else {
+        error = result.error().code;
+      }
+    });
   }
   void die() {
     client.pause();
@@ -84,11 +94,11 @@ TEST_F(DoubleBarrierTest, AMemberThatDiesOrGivesUpBeforeTheStartDoesNotCount) {
   c.enter();
   bed.settle();
   EXPECT_EQ(b.entered + c.entered, 0);
-  a.client.restore();  // T-05: it enters again in its new session.
+  a.client.restore();  // `a` enters again in its new session (T-05).
   EXPECT_TRUE(bed.run_until([&] { return a.entered + b.entered + c.entered == 3; }));
 }
 
-// T-18: whichever member it is, and whether it has begun to leave or not.
+// Each member dies in turn, both before and after it has begun to leave (T-18).
 TEST(DoubleBarrierDeath, TheOthersLeaveWithoutADeadMember) {
   for (std::size_t step = 0; step < 6; ++step) {
     testing::Testbed bed;
@@ -140,7 +150,7 @@ TEST_F(DoubleBarrierTest, ALeftOverReadyAndARunningRoundLetNobodyIn) {
 // T-18, T-09
 TEST_F(DoubleBarrierTest, ASlowLeaverDoesNotWaitForTheNextRound) {
   enter_all();
-  // The lowest member goes last, so the others would wait for it. The slow one is the highest.
+  // Make the member with the highest name the slow one, because the others would wait for the lowest.
   const std::vector<std::string> names = bed.children("/d");
   const std::int64_t highest = bed.get("/d/" + names.at(2))->stat.ephemeral_owner;
   std::array all{&a, &b, &c};

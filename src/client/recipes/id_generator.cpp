@@ -17,7 +17,8 @@ void IdGenerator::next(zk::Callback<std::int64_t> done) {
 
 void IdGenerator::draw() {
   const std::string child = child_path(path_, "id-" + std::to_string(scope_.session().prng().next_u64()));
-  const zk::CreateOptions open{.acl = {zk::AclEntry{}}};  // Nobody else ever sees it, and the set must be allowed.
+  // The set needs write permission. An open ACL is safe, because no other client ever sees the znode.
+  const zk::CreateOptions open{.acl = {zk::AclEntry{}}};
   scope_.multi({zk::Op::create(child, "", open), zk::Op::set(child, ""), zk::Op::remove(child)},
                [this](const zk::Result<std::vector<zk::OpResult>>& results) {
                  if (!results) {

@@ -7,13 +7,14 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::IdGenerator. An id is the creation zxid of a child that one multi creates, sets (which yields
-// its Stat) and deletes. So a lost reply leaves nothing behind (T-02), and no 32-bit sequence number runs out (T-08).
+// The state machine behind zk::IdGenerator. A single multi creates a child, sets it to obtain its Stat, and deletes it.
+// The id is that child's czxid. A lost reply therefore leaves nothing behind (T-02), and there is no 32-bit sequence
+// number to run out (T-08).
 class IdGenerator {
  public:
   IdGenerator(Session& session, std::string path);
 
-  // One call at a time.
+  // Only one call may be pending at a time.
   void next(zk::Callback<std::int64_t> done);
 
  private:

@@ -97,7 +97,11 @@ void TwoPhaseCommit::create() {
       recognize();
     } else if (created.error().code == zk::Code::no_node) {
       scope_.ensure_path(path_above(path_), zk::CreateMode::persistent, [this](const zk::Result<void>& made) {
-        made ? create() : on_error(made.error(), &TwoPhaseCommit::create);
+        if (made) {
+          create();
+        } else {
+          on_error(made.error(), &TwoPhaseCommit::create);
+        }
       });
     } else {
       may_have_created_ = may_have_created_ || created.error().outcome == zk::Outcome::unknown;
@@ -106,7 +110,7 @@ void TwoPhaseCommit::create() {
   });
 }
 
-// "It exists" may be the echo of a create whose reply was lost.
+// Checks whether node_exists was caused by our own earlier create, whose reply was lost.
 void TwoPhaseCommit::recognize() {
   scope_.get(path_, [this](const zk::Result<zk::Data>& data) {
     if (!data) {
@@ -148,7 +152,7 @@ void TwoPhaseCommit::read_written() {
 
 void TwoPhaseCommit::read(void (TwoPhaseCommit::*then)(const Tally&), Step again) {
   scope_.reset();
-  // The sync keeps a lagging server from denying a transaction that has begun (T-11).
+  // Sync first, because a lagging server might not have the transaction yet (T-11).
   scope_.sync(path_, [this, again](const zk::Result<Synced>& synced) {
     if (!synced) {
       on_error(synced.error(), again);
@@ -166,7 +170,11 @@ void TwoPhaseCommit::read(void (TwoPhaseCommit::*then)(const Tally&), Step again
       return;
     }
     scope_.children(path_, [this, then, again, decision](zk::Result<zk::Children> children) {
-      children ? (this->*then)({decision, std::move(children->names)}) : on_error(children.error(), again);
+      if (children) {
+        (this->*then)({decision, std::move(children->names)});
+      } else {
+        on_error(children.error(), again);
+      }
     });
   });
 }
@@ -182,7 +190,11 @@ void TwoPhaseCommit::decide_abort() {
 }
 
 void TwoPhaseCommit::abort_undecided(const Tally& tally) {
-  tally.decision ? finish(*tally.decision) : decide(zk::Decision::abort);
+  if (tally.decision) {
+    finish(*tally.decision);
+  } else {
+    decide(zk::Decision::abort);
+  }
 }
 
 void TwoPhaseCommit::follow() {
@@ -233,7 +245,11 @@ void TwoPhaseCommit::erase_decided(const Tally& tally) {
   operations.push_back(zk::Op::remove(path_));
   scope_.reset();
   scope_.multi(operations, [this](const zk::Result<std::vector<zk::OpResult>>& removed) {
-    removed ? finish(zk::Decision{}) : on_error(removed.error(), &TwoPhaseCommit::erase);
+    if (removed) {
+      finish(zk::Decision{});
+    } else {
+      on_error(removed.error(), &TwoPhaseCommit::erase);
+    }
   });
 }
 

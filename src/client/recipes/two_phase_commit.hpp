@@ -11,9 +11,9 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::Transaction; one operation at a time. The transaction's znode holds the decision, and one
-// child for each participant holds its vote. Each is written once, conditional on version 0, so there is only one
-// decision, and any write can be repeated after a lost reply and judged by reading the znode (T-12).
+// The state machine behind zk::Transaction. It runs one operation at a time. The transaction's znode holds the
+// decision, and each participant's vote is in a child. Every write is conditional on version 0, so there is only one
+// decision. After a lost reply, a write can safely be repeated, and reading the znode shows its result (T-12).
 class TwoPhaseCommit {
  public:
   static constexpr std::size_t participants_max = 1000;
@@ -52,8 +52,9 @@ class TwoPhaseCommit {
 
   std::string path_;
   std::vector<std::string> participants_;
-  std::string marker_;  // The data of an undecided transaction. It tells our own create from somebody else's.
-  std::string target_;  // The znode that write_once() writes, and what it writes.
+  // The random data of the undecided transaction. It distinguishes our create from another client's.
+  std::string marker_;
+  std::string target_;  // write_once() writes wanted_ to this znode.
   zk::Decision wanted_ = zk::Decision::abort;
   bool may_have_created_ = false;
   std::size_t missing_votes_ = 0;

@@ -1,6 +1,6 @@
 #pragma once
 
-// A contender for a lock or a semaphore in the testbed, which remembers what it was told.
+// A contender for a lock or a semaphore in the testbed. It records all results and events.
 
 #include <memory>
 #include <optional>
@@ -15,7 +15,7 @@
 namespace quorate::client::testing {
 
 struct Contender {
-  // `which`: a LockKind, or the slots of a semaphore.
+  // `which` is the LockKind for a lock, or the number of slots for a semaphore.
   Contender(TestClient& owner, const std::string& path, recipes::LockKind which = recipes::LockKind::mutex,
             recipes::LockSettings settings = {})
       : client(owner),

@@ -63,7 +63,7 @@ struct TestClient::Link {
         address("10.0." + std::to_string(seed / 250 % 250) + "." + std::to_string(seed % 250)),
         session(options, Prng(seed), server.now) {}
 
-  // Moves everything that can move. false: there was nothing.
+  // Ticks the session and transfers pending bytes in both directions. Returns false if nothing happened.
   bool step() {
     if (fault == Fault::paused) {
       collect();
@@ -118,7 +118,8 @@ struct TestClient::Link {
     return moved;
   }
 
-  // Counts a request and springs the trap that is set for it.
+  // Counts a request and applies any drop_request() or drop_reply() set for it. Returns false if the request is
+  // dropped.
   bool passes(ByteView frame) {
     wire::Reader reader(frame.substr(4));
     const std::int32_t xid = reader.read_int();
@@ -166,7 +167,7 @@ struct TestClient::Link {
       return false;
     }
     if (has_lost_bytes && socket) {
-      break_connection();  // A stream cannot go on with a gap.
+      break_connection();  // A TCP stream cannot continue after bytes were lost.
     }
     const bool moved = !inbound.empty() || is_broken;
     if (!inbound.empty()) {
@@ -178,7 +179,7 @@ struct TestClient::Link {
     return moved;
   }
 
-  // The server's record of closed connections goes by slot, and a slot is used again.
+  // The server records closed connections by slot. Slots are reused, so the generation (`life`) is compared too.
   [[nodiscard]] bool is_open() const {
     if (!socket) {
       return false;
@@ -215,7 +216,7 @@ struct TestClient::Link {
   bool has_sent_handshake = false;
   bool has_got_handshake = false;
   bool has_lost_bytes = false;
-  bool is_broken = false;  // The client has not been told yet.
+  bool is_broken = false;  // The connection broke, and the client has not been told yet.
   std::optional<std::int32_t> lost_xid;
   std::string inbound;
 
@@ -325,7 +326,7 @@ struct Testbed::World {
     }
   }
 
-  // True if there was a request.
+  // Answers the pending history requests. Returns whether there were any.
   bool answer_history() {
     const std::vector<replica::HistoryRequest> requests = std::exchange(server.history_requests, {});
     for (const replica::HistoryRequest& request : requests) {
@@ -363,7 +364,7 @@ TestClient& Testbed::add_client(const zk::Options& options) {
 
 TestClient& Testbed::connect(const zk::Options& options) {
   TestClient& client = add_client(options);
-  ensure(run_until([&] { return client.session().is_connected(); }), "the server gives sessions");
+  ensure(run_until([&] { return client.session().is_connected(); }), "a new client gets a session");
   return client;
 }
 
@@ -378,10 +379,10 @@ MonoTime Testbed::now() const {
 }
 
 void Testbed::settle() {
-  // After the clients' last move the server gets a second round, for requests that wait behind one another.
+  // Wait for two quiet rounds, because the server may need another one for requests that were queued behind others.
   int quiet_rounds = 0;
   for (int round = 0; quiet_rounds < 2; ++round) {
-    ensure(round < 1'000'000, "the clients come to rest without time passing: nothing retries without a pause");
+    ensure(round < 1'000'000, "settle() ends, because no client retries without a pause");
     world_->server.run();
     bool moved = world_->answer_history();
     // A callback may add a client.

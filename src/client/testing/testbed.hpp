@@ -45,22 +45,22 @@ class TestClient {
   void black_hole();
   // Stops the client as SIGSTOP would, until restore(): it gets no ticks and no bytes.
   void pause();
-  // Keeps what the server sends from the client until restore(). Requests still arrive.
+  // Holds back the server's messages until restore(). Requests still reach the server.
   void hold_replies();
   void restore();
-  // From now on, requests and what the server sends each take this long to arrive.
+  // Sets the network delay in each direction.
   void set_delay(zk::Duration one_way);
   // Breaks the connection once; the client reconnects by itself.
   void disconnect();
-  // After `skip` others, the next request with this opcode is executed, but the connection breaks before its reply.
+  // Lets `skip` requests with this opcode pass. The next one is executed, but the connection breaks before its reply.
   void drop_reply(wire::Opcode opcode, std::size_t skip = 0);
-  // The same, but the connection breaks before the server sees the request.
+  // Like drop_reply(), but the connection breaks before the server sees the request.
   void drop_request(wire::Opcode opcode, std::size_t skip = 0);
   // Ends the session at the server now and breaks the connection. The client learns of it when it next connects.
   void expire();
 
-  // Since the start or reset_counts(): requests that reached the server (the total leaves out pings), and watch events
-  // that it sent.
+  // The numbers of requests that the server received and of watch events that it sent, since the start or
+  // reset_counts(). The total of requests excludes pings.
   [[nodiscard]] std::size_t requests() const;
   [[nodiscard]] std::size_t requests(wire::Opcode opcode) const;
   [[nodiscard]] std::size_t events() const;
@@ -83,14 +83,14 @@ class Testbed {
   [[nodiscard]] static zk::Options default_options();
   // A new client with an open session. It lives as long as the testbed.
   TestClient& connect(const zk::Options& options = default_options());
-  // The same before its first attempt to connect.
+  // Like connect(), but returns before the client's first connection attempt.
   TestClient& add_client(const zk::Options& options = default_options());
 
   [[nodiscard]] MonoTime now() const;
   // Runs until nothing is left to do at the present time.
   void settle();
   void advance(zk::Duration duration);
-  // Lets time pass until `condition` holds. false: it did not within `limit`.
+  // Lets time pass until `condition` holds. Returns false if `limit` passes first.
   [[nodiscard]] bool run_until(const std::function<bool()>& condition, zk::Duration limit = zk::Duration(120'000));
   // Calls `start(zk::Callback<T>)` and lets time pass until the callback has run; system_error if it never does.
   template <class T, class Start>
@@ -101,11 +101,11 @@ class Testbed {
     return std::move(*result).value_or(zk::error(zk::Code::system_error, "the callback never ran"));
   }
 
-  // The tree, through a session of the testbed's own. Each of these settles, and takes no time.
+  // These methods access the tree through the testbed's own session. Each calls settle(), and no virtual time passes.
   [[nodiscard]] bool exists(std::string_view path);
   [[nodiscard]] std::optional<zk::Data> get(std::string_view path);
   [[nodiscard]] std::vector<std::string> children(std::string_view path);  // Sorted; empty if there is no such znode.
-  // Creates missing parents too, and returns the path that was made. It, set() and remove() must succeed.
+  // Creates missing parents too, and returns the created path. create(), set() and remove() abort if they fail.
   std::string create(std::string_view path, std::string_view data = "",
                      zk::CreateMode mode = zk::CreateMode::persistent);
   void set(std::string_view path, std::string_view data);

@@ -9,7 +9,11 @@ void CacheCursor::resume(std::size_t paths_max, std::move_only_function<void(std
   changed_.clear();
   paths_max_ = paths_max;
   done_ = std::move(done);
-  position_ ? catch_up(*position_) : finish(false);
+  if (position_) {
+    catch_up(*position_);
+  } else {
+    finish(false);
+  }
 }
 
 void CacheCursor::catch_up(const zk::Position& from) {
@@ -26,7 +30,11 @@ void CacheCursor::catch_up(const zk::Position& from) {
       }
     }
     const bool is_affordable = changed_.size() <= paths_max_;
-    is_affordable && page->state == zk::ChangePage::State::more ? catch_up(page->next) : finish(is_affordable);
+    if (is_affordable && page->state == zk::ChangePage::State::more) {
+      catch_up(page->next);
+    } else {
+      finish(is_affordable);
+    }
   });
 }
 

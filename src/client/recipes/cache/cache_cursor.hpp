@@ -11,10 +11,11 @@
 
 namespace quorate::client::recipes {
 
-// A TreeCache's place in the server's history, so that after a reconnect it reloads only what has changed (H-603).
+// A TreeCache's position in the server's history, so that after a reconnect it reloads only what has changed (H-603).
 //
-// A server sends the watch events of a change before any reply that lies beyond it. So while the cache's watch is in
-// force and its copy is verified, the end of the history is a position before which the cache has missed nothing.
+// A server sends the watch events of a change before any reply that reflects the change. So while the cache's watch is
+// set and its contents are verified, the cache has seen everything up to the end of the history that the server
+// reports.
 class CacheCursor {
  public:
   using Paths = std::set<std::string>;
@@ -23,11 +24,12 @@ class CacheCursor {
   CacheCursor(Session& session, std::string root, std::function<bool()> is_verified)
       : root_(std::move(root)), is_verified_(std::move(is_verified)), scope_(session) {}
 
-  // The watch is in force again. `done` gets the paths whose data, ACL or children have changed since the position. It
-  // gets nullopt, perhaps at once, if that cannot be told or they are more than `paths_max`: on ZooKeeper, an older
-  // Quorate or another cluster, at a gap, or if a change is withheld.
+  // Call when the watch is set again. `done` gets the paths whose data, ACL or children have changed since the saved
+  // position. It gets nullopt, possibly synchronously, if there are more than `paths_max` or the changes are unknown.
+  // They are unknown on ZooKeeper, an older Quorate or another cluster, at a gap in the history, or if the server
+  // withholds a change.
   void resume(std::size_t paths_max, std::move_only_function<void(std::optional<Paths>)> done);
-  // The watch may miss events from now on. It drops the callback of resume().
+  // Call when the watch may start to miss events. Drops the callback of resume().
   void suspend() { scope_.reset(); }
 
  private:

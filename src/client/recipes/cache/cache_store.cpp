@@ -76,7 +76,7 @@ void CacheStore::apply(const zk::Event& event, MonoTime now) {
   if (slot != slots_.end() && event.type == zk::EventType::deleted) {
     const Entry* parent = event.path == "/" ? nullptr : find(tree::parent_of(event.path));
     if (parent != nullptr && parent->children) {
-      forget(event.path);  // The parent's list answers for it.
+      forget(event.path);  // The parent's list of children will show that the znode is missing.
     } else {
       store(event.path, std::nullopt, now);
     }

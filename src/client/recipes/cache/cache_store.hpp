@@ -16,16 +16,16 @@
 
 namespace quorate::client::recipes {
 
-// What a TreeCache knows about znodes, within a size bound that evicts the least recently used entries.
+// The cached znodes of a TreeCache. Above its size limits, it evicts the least recently used entries.
 class CacheStore {
  public:
   using Names = std::set<std::string, std::less<>>;
 
   struct Entry {
-    std::optional<zk::Data> data;              // nullopt: there is no such znode.
-    std::optional<Names> children;             // nullopt: not known.
-    std::optional<MonoTime> changed_at;        // An event said that `data` is outdated.
-    std::optional<MonoTime> unverified_since;  // Events may have been missed.
+    std::optional<zk::Data> data;              // Empty if the znode does not exist.
+    std::optional<Names> children;             // Empty if the children are not known.
+    std::optional<MonoTime> changed_at;        // When an event made `data` outdated, if one did.
+    std::optional<MonoTime> unverified_since;  // If set, events may have been missed since this time.
     MonoTime read_at{};                        // When the read that returned `data` was sent.
   };
 
@@ -33,14 +33,15 @@ class CacheStore {
 
   // Pointers are valid until the next change.
   [[nodiscard]] const Entry* find(std::string_view path) const;
-  // The entry that answers for `path`, marked as used: its own, or that of an ancestor that rules the znode out.
+  // look_up() returns the entry for `path` (`is_own`), or that of an ancestor whose children show that `path` does not
+  // exist. It marks the entry as recently used.
   struct Answer {
     const Entry* entry = nullptr;
     bool is_own = false;
   };
   [[nodiscard]] Answer look_up(std::string_view path);
 
-  // Results of reads.
+  // These methods record the results of reads.
   void store(const std::string& path, std::optional<zk::Data> data, MonoTime read_at);
   void store_children(const std::string& path, const std::vector<std::string>& names);
   void forget_children(std::string_view path);
@@ -48,7 +49,7 @@ class CacheStore {
 
   void apply(const zk::Event& event, MonoTime now);
   void mark_all_unverified(MonoTime since);
-  // No event was missed, except for these paths. An entry that an event has outdated stays unverified too.
+  // Marks all entries as verified, except those in `paths` and those that an event has made outdated.
   void verify_all_but(const std::set<std::string>& paths);
   [[nodiscard]] bool has_unverified() const;
   [[nodiscard]] std::vector<std::string> unverified_paths() const;

@@ -22,7 +22,7 @@ std::optional<zk::Position> ChangeFeed::position() const {
   return fetched_.empty() && !is_incomplete_ ? options_.from : delivered_;
 }
 
-// The watch only shortens the wait, so the feed goes on without one that cannot be set.
+// The watch only reduces latency, so the feed continues by polling if the watch cannot be set.
 void ChangeFeed::watch() {
   is_watching_ = true;
   const auto on_event = [this](const zk::Event& event) {
@@ -44,7 +44,7 @@ void ChangeFeed::ask() {
     watch();
   }
   if (!options_.from) {
-    life_.sync(path_, {});  // A lagging server would find an earlier start for the same time.
+    life_.sync(path_, {});  // A lagging server would map the start time to a position that is too early.
   }
   const zk::ChangeQuery query{.recursive = options_.recursive,
                               .with_data = options_.with_data,
@@ -64,7 +64,11 @@ void ChangeFeed::on_page(zk::Result<zk::ChangePage> page) {
   is_asking_ = false;
   life_.succeeded();
   if (!page) {
-    page.error().code == zk::Code::unimplemented ? try_elsewhere(page.error()) : fail(page.error());
+    if (page.error().code == zk::Code::unimplemented) {
+      try_elsewhere(page.error());
+    } else {
+      fail(page.error());
+    }
   } else if (!options_.cluster_id.empty() && page->cluster_id != options_.cluster_id) {
     fail({.code = zk::Code::history_gap,
           .message = path_ + ": the position belongs to another cluster; this one may have been restored"});
@@ -103,7 +107,7 @@ void ChangeFeed::try_elsewhere(const zk::Error& error) {
   }
   if (waiting_) {
     life_.session().move_on();
-    ask();  // It waits in the client until the session has moved.
+    ask();  // The request stays queued until the session has moved to the next server.
   }
 }
 

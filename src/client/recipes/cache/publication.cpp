@@ -14,8 +14,13 @@ void Publication::set() {
     if (stat) {
       std::exchange(done_, {})(stat->version);
     } else if (stat.error().code == zk::Code::no_node && version_ == zk::any_version) {
-      scope_.ensure_path(path_above(path_), zk::CreateMode::persistent,
-                         [this](const zk::Result<void>& made) { made ? create() : on_error(made.error()); });
+      scope_.ensure_path(path_above(path_), zk::CreateMode::persistent, [this](const zk::Result<void>& made) {
+        if (made) {
+          create();
+        } else {
+          on_error(made.error());
+        }
+      });
     } else {
       on_error(stat.error());
     }

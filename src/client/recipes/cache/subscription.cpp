@@ -16,10 +16,16 @@ Subscription::Subscription(Session& session, std::string path, Listener listener
   synchronize();
 }
 
-// A server that lags could show an outdated value, or none, as if it were current (T-11).
+// Syncs before reading, because a lagging server could return an outdated value or none at all (T-11).
 void Subscription::synchronize() {
   attempt_.reset();
-  attempt_.sync(path_, [this](const zk::Result<Synced>& synced) { synced ? read() : on_error(synced.error()); });
+  attempt_.sync(path_, [this](const zk::Result<Synced>& synced) {
+    if (synced) {
+      read();
+    } else {
+      on_error(synced.error());
+    }
+  });
 }
 
 void Subscription::read() {

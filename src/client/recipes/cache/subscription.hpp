@@ -8,8 +8,8 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::Configuration: it follows the data of one znode through changes, deletions, reconnects and new
-// sessions, and always ends at the newest value (T-09).
+// The state machine behind zk::Configuration. It follows the data of one znode through changes, deletions, reconnects
+// and new sessions, and always ends up with the newest value (T-09).
 class Subscription {
  public:
   // Gets each new value; no_node when the znode turns out to be missing; or a final error.
@@ -28,7 +28,7 @@ class Subscription {
 
   std::string path_;
   Listener listener_;
-  std::optional<std::int64_t> reported_zxid_;  // 0: it was reported missing.
+  std::optional<std::int64_t> reported_zxid_;  // The mzxid last reported, or 0 if the znode was reported missing.
   std::optional<MonoTime> stale_since_;
   Scope life_;
   Retrying attempt_;

@@ -155,12 +155,12 @@ bool TreeCache::has_expired(const CacheStore::Entry& entry) {
 }
 
 void TreeCache::schedule(const std::string& path) {
-  // One that is left out here is read when somebody asks for it.
+  // Bound the backlog. A path that is skipped here is loaded on demand.
   if (delayed_.size() + queued_.size() >= options_.max_entries && store_.find(path) == nullptr) {
     return;
   }
   if (delayed_.empty()) {
-    // Never 0, so that a load that the client refuses at once cannot spin.
+    // The delay is never 0, so that a load that fails immediately is not retried in a busy loop.
     const zk::Duration delay(1 + life_.session().prng().between(0, options_.reload_jitter.count()));
     loading_.after(delay, [this] {
       queued_.merge(delayed_);
@@ -204,14 +204,15 @@ void TreeCache::on_data(const std::string& path, zk::Result<zk::Data> data, Mono
   }
   Answer answer{.data = data ? std::optional(std::move(*data)) : std::nullopt};
   if (const CacheStore::Entry* old = store_.find(path); old != nullptr && has_expired(*old)) {
-    store_.forget_children(path);  // They are as old as the data was.
+    store_.forget_children(path);  // The list of children has expired along with the data.
   }
   store_.store(path, answer.data, asked);
   const CacheStore::Entry* entry = store_.find(path);
   const bool is_asked = std::ranges::any_of(loads_[path], &Reader::with_children);
   const bool is_warming = options_.warm && entry != nullptr && !entry->children;
   if (answer.data && answer.data->stat.num_children > 0 && (is_asked || is_warming)) {
-    // These readers leave the shared load, because one that joined later could get data that an event has outdated.
+    // Take the load out of loads_ so that no more readers join it. An event may make its data outdated before the
+    // listing arrives.
     ++counts_.requests;
     const auto listing = listings_.insert(listings_.end(), take_load(path));
     loading_.children(path, [this, listing, answer](zk::Result<zk::Children> children) mutable {
@@ -253,7 +254,7 @@ void TreeCache::on_load_error(Load load, const zk::Error& error) {
     schedule(load.path);
     has_failed_load_ = !delayed_.empty();
   } else {
-    store_.forget(load.path);  // Such as a znode whose ACL now forbids reading it.
+    store_.forget(load.path);  // The error is permanent. For example, the znode's ACL now forbids reading it.
   }
   finish_load(std::move(load), std::unexpected(error));
 }

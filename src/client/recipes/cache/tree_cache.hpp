@@ -17,10 +17,10 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::TreeCache: it decides when the store may answer, and loads what it may not. Reads go out only
-// while the recursive watch is in force, so everything in the store, absence included, is covered by it (T-25). The
-// watch misses events without a connection, so after each reconnect the history says which entries to read again. If it
-// cannot, all are.
+// The state machine behind zk::TreeCache. It answers reads from the store when it can, and otherwise loads from the
+// server. It loads only while the recursive watch is set, so the watch covers every entry, including those for missing
+// znodes (T-25). The watch misses events while disconnected, so after a reconnect the cache asks the server's history
+// which entries to reload. If the history is unavailable, it reloads all of them.
 class TreeCache {
  public:
   struct Answer {
@@ -32,7 +32,7 @@ class TreeCache {
   TreeCache(Session& session, std::string root, const zk::CacheOptions& options);
 
   [[nodiscard]] Readiness& readiness() { return readiness_; }
-  // For a cache that is ready. `done` runs at once unless the server has to be asked.
+  // The cache must be ready. `done` runs synchronously unless the server has to be asked.
   void read(const std::string& path, bool with_children, zk::Callback<Answer> done);
   [[nodiscard]] zk::CacheStatistics statistics() const;
 
@@ -62,7 +62,7 @@ class TreeCache {
   void on_children(Load load, Answer answer, zk::Result<zk::Children> children);
   void on_load_error(Load load, const zk::Error& error);
   void finish_load(Load load, const zk::Result<Answer>& result);
-  // Whether loading znodes that nobody has asked for would only evict others.
+  // Whether prefetching more znodes would only evict others.
   [[nodiscard]] bool is_full() const;
 
   std::string root_;
@@ -70,11 +70,12 @@ class TreeCache {
   CacheStore store_;
   Readiness readiness_;
   bool is_watching_ = false;
-  std::set<std::string> delayed_;                     // Background loads that wait for the jitter timer,
-  std::set<std::string> queued_;                      // and for their turn.
-  std::map<std::string, std::vector<Reader>> loads_;  // In flight, with the readers that have joined them (T-19).
-  std::list<Load> listings_;                          // Those that have their data and wait for the list of children.
-  bool has_failed_load_ = false;  // One is among the delayed ones, so the first load is not complete.
+  std::set<std::string> delayed_;  // Background loads that wait for the jitter timer.
+  std::set<std::string> queued_;   // Background loads that wait because too many are in flight.
+  // The loads in flight, each with the readers that share it (T-19).
+  std::map<std::string, std::vector<Reader>> loads_;
+  std::list<Load> listings_;      // Loads that have their data and wait for the list of children.
+  bool has_failed_load_ = false;  // A failed load waits in delayed_ for a retry, so the initial load is not complete.
   zk::CacheStatistics counts_;
   CacheCursor cursor_;
   CacheCursor::Paths interrupted_;  // Loads that a lost connection has cut short.

@@ -247,8 +247,8 @@ struct CachingReader {
   int outdated_after_write = 0;
 };
 
-// For ten minutes, each reader reads each of 10 znodes 10 times a second. One of them changes every 3 s, at a random
-// moment between two rounds, and is read once more 0 to 9 ms after that. The readers are 5 ms from the server.
+// For ten minutes, each reader reads each of 10 znodes 10 times a second. Every 3 s one znode changes at a random
+// moment between two rounds, and is read once more 0 to 9 ms later. The readers are 5 ms from the server.
 TEST_F(CacheTest, watching_costs_fewer_requests_and_is_outdated_only_while_an_event_travels) {  // CACHE-04, SCALE-03
   constexpr int rounds = 6000;
   std::map<std::string, int> truth;

@@ -23,7 +23,7 @@ void ChildrenView::refresh() {
     list();
     return;
   }
-  // Behind the sync come the events that were missed without a connection, and a server that does not lag (T-11).
+  // Once the sync is answered, the server is up to date and has sent the events missed while disconnected (T-11).
   reads_.sync(path_, [this](const zk::Result<Synced>& synced) {
     if (!synced) {
       on_error(synced.error());
@@ -138,7 +138,7 @@ void ChildrenView::on_state(const zk::StateChange& change) {
   }
 }
 
-// Starts from nothing, because it is not known which watches are set.
+// Starts again from scratch, because after an error it is unknown which watches are set.
 void ChildrenView::on_error(const zk::Error& error) {
   reads_.reset();
   stale_since_ = stale_since_.value_or(life_.session().now());

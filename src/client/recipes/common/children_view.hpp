@@ -12,8 +12,9 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::GroupView and zk::Resolver: a copy of a znode's children with their data. It reads and watches
-// in one call and reads again after each event (T-09), and shows changes only once a whole round of reads is complete.
+// The state machine behind zk::GroupView and zk::Resolver. It keeps a copy of a znode's children and their data. Every
+// read sets a watch, and every event causes another read (T-09). Changes become visible only when a whole round of
+// reads is complete.
 class ChildrenView {
  public:
   static constexpr std::size_t children_max = 100'000;  // T-17
@@ -42,7 +43,7 @@ class ChildrenView {
   std::map<std::string, std::string> shown_;
   std::optional<MonoTime> stale_since_;
 
-  // What the next round has to do.
+  // The work for the next round of reads.
   bool needs_sync_ = true;
   bool needs_list_ = true;
   std::set<std::string> changed_;
@@ -51,8 +52,9 @@ class ChildrenView {
   bool is_in_round_ = false;
   std::set<std::string> unread_;
   std::size_t in_flight_ = 0;
-  std::map<std::string, std::optional<std::string>> found_;  // Changes to `shown_`; nullopt: it is gone.
-  std::set<std::string> watched_;                            // Children with a data watch, or queued to get one.
+  // Pending changes to `shown_`, where nullopt means that the child was deleted.
+  std::map<std::string, std::optional<std::string>> found_;
+  std::set<std::string> watched_;  // Children with a data watch, or queued to get one.
 
   Scope life_;
   Retrying reads_;

@@ -10,10 +10,10 @@ namespace quorate::client::recipes {
 // The last valid value of a subscription, and the count of values that the subscriber never saw.
 class LastGood {
  public:
-  // Takes note of a value that the subscriber has judged.
+  // Records a new value. `is_valid` is the result of the subscriber's validation.
   void see(zk::Data data, bool is_valid) {
     if (seen_) {
-      // A znode that was created anew counts from version 0. What the old one went through at its end is unknown.
+      // A re-created znode starts at version 0. Missed final updates of the deleted znode cannot be counted.
       const std::int64_t next = seen_->czxid == data.stat.czxid ? std::int64_t{seen_->version} + 1 : 0;
       skipped_ += data.stat.version > next ? static_cast<std::uint64_t>(data.stat.version - next) : 0;
     }

@@ -14,13 +14,13 @@ namespace quorate::client::recipes {
 
 class Ownership {
  public:
-  // Runs once at most after each confirmation. It may destroy this object.
+  // Runs at most once after each successful confirm(). It may destroy this object.
   using OnLost = std::function<void(zk::Loss::Reason, const std::string& message)>;
 
   Ownership(Session& session, OnLost on_lost) : on_lost_(std::move(on_lost)), scope_(session) {}
 
-  // Sets the watches and returns the zxid that created the znodes, which one multi has made. A loss before that is an
-  // error instead: no_node, session_expired, closed or auth_failed.
+  // Watches the znodes, which must have been created by one multi, and passes their czxid to `done`. If they are lost
+  // before that, OnLost does not run and `done` gets no_node, session_expired, closed or auth_failed.
   void confirm(const std::vector<std::string>& paths, std::int64_t session_id, zk::Callback<std::int64_t> done);
   void stop();
 
@@ -29,7 +29,7 @@ class Ownership {
   void lose(const zk::Error& error);
 
   OnLost on_lost_;
-  zk::Callback<std::int64_t> done_;  // Until all are confirmed.
+  zk::Callback<std::int64_t> done_;  // The callback of confirm(), until all znodes are confirmed.
   std::int64_t session_id_ = 0;
   std::int64_t czxid_ = 0;
   std::size_t unconfirmed_ = 0;

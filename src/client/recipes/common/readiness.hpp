@@ -7,12 +7,12 @@
 
 namespace quorate::client::recipes {
 
-// Whether a long-lived recipe can be used, and the callers that wait for that. A failure is final.
+// Tracks whether a long-lived recipe is ready for use, and holds the callbacks that wait for it. A failure is final.
 class Readiness {
  public:
   enum class Ticket : std::uint64_t {};
 
-  // Runs `done` once the recipe is ready or has failed, which may be now.
+  // Runs `done` once the recipe is ready or has failed, possibly synchronously.
   Ticket await(zk::Callback<void> done);
   // Drops a callback that has not run.
   void withdraw(Ticket ticket) { waiting_.erase(ticket); }

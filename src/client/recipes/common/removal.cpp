@@ -37,7 +37,7 @@ class Remover : public std::enable_shared_from_this<Remover> {
       if (removed) {
         self->finish({});
       } else if (is_in_doubt(removed.error()) || removed.error().code == zk::Code::no_node ||
-                 removed.error().code == zk::Code::system_error) {  // Such as a disk that stays full.
+                 removed.error().code == zk::Code::system_error) {  // For example, the server's disk is full.
         self->scope_.retry(self->tries_++, [self] { self->search(); });
       } else {
         self->fail(removed.error());
@@ -63,7 +63,7 @@ class Remover : public std::enable_shared_from_this<Remover> {
     });
   }
 
-  // The end of the session deletes the znodes too.
+  // The end of the session counts as success, because it deletes the ephemeral znodes too.
   void fail(const zk::Error& error) {
     const bool is_over = error.code == zk::Code::session_expired || error.code == zk::Code::closed;
     finish(is_over ? zk::Result<void>() : std::unexpected(error));

@@ -28,7 +28,7 @@ void Retrier::session_id(zk::Callback<std::int64_t> done) const {
     done(session.id());
     return;
   }
-  // Any call waits for a session, and says why there will be none.
+  // Make an arbitrary call. It waits for a session, or fails with the reason why there will be none.
   exists("/", [self = *this, done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
     if (!found && found.error().code != zk::Code::no_auth) {
       done(std::unexpected(found.error()));
@@ -74,13 +74,14 @@ void Retrier::multi(std::vector<zk::Op> operations, zk::Callback<std::vector<zk:
 }
 
 void Retrier::ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done) const {
-  // An empty container on the way may be deleted between two steps (T-24). A missing chroot gives no_node for good.
+  // Retry no_node, because an empty container on the path may be deleted between two steps (T-24). The retries are
+  // limited, because a missing chroot gives no_node forever.
   constexpr std::uint32_t vanishings_max = 4;
   auto call = [path, mode, vanishings = std::make_shared<std::uint32_t>(0)](Scope& scope, zk::Callback<void> then,
                                                                             zk::CallOptions options) {
     auto on_result = [vanishings, then = std::move(then)](zk::Result<void> made) mutable {
       if (!made) {
-        made.error().outcome = zk::Outcome::not_executed;  // Doing it twice is harmless.
+        made.error().outcome = zk::Outcome::not_executed;  // ensure_path() is idempotent, so it can always be retried.
         if (made.error().code == zk::Code::no_node && ++*vanishings <= vanishings_max) {
           made.error().code = zk::Code::throttled;  // Any transient code makes repeat() try again.
         }

@@ -23,20 +23,21 @@ class Retrier {
   // the next session if there is one.
   explicit Retrier(Scope& scope, std::int64_t session_id = 0) : scope_(&scope), session_id_(session_id) {}
 
-  // The id of the present session, as soon as there is one. Unlike the others, it may run `done` at once.
+  // Passes the current session's id to `done` as soon as there is a session. Only this method may run `done`
+  // synchronously.
   void session_id(zk::Callback<std::int64_t> done) const;
 
   void sync(zk::Callback<Synced> done) const;
   void get(const std::string& path, zk::Callback<zk::Data> done) const;
   void exists(const std::string& path, zk::Callback<std::optional<zk::Stat>> done) const;
-  // A znode that does not exist has no children, and a Stat of zeros.
+  // A missing znode is not an error. It is reported with no children and a Stat of zeros.
   void children(const std::string& path, zk::Callback<zk::Children> done) const;
   void multi(std::vector<zk::Op> operations, zk::Callback<std::vector<zk::OpResult>> done) const;
   void ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done) const;
 
   void watch_data(const std::string& path, OnEvent on_event, zk::Callback<zk::Data> done) const;
   void watch_exists(const std::string& path, OnEvent on_event, zk::Callback<std::optional<zk::Stat>> done) const;
-  // If the znode does not exist, it has no children and its creation is watched.
+  // If the znode does not exist, reports no children and watches for its creation.
   void watch_children(const std::string& path, OnEvent on_event, zk::Callback<zk::Children> done) const;
 
  private:

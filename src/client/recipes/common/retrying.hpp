@@ -11,9 +11,9 @@
 
 namespace quorate::client::recipes {
 
-// A Scope that repeats a step after errors that will pass: a broken connection, overload, or a session that is renewed.
-// The pause grows until succeeded() is called (T-19). Unlike Retrier, which repeats single calls, it is for recipes
-// that have to read again before they repeat a write.
+// A Scope that retries a step after transient errors: a broken connection, overload, or an expired session that is
+// renewed. The pause grows until succeeded() is called (T-19). Unlike Retrier, which repeats single calls, it suits
+// recipes that must read again before they repeat a write.
 class Retrying : public Scope {
  public:
   using Scope::Scope;
@@ -21,7 +21,8 @@ class Retrying : public Scope {
   [[nodiscard]] bool will_pass(const zk::Error& error) const {
     return !session().has_ended() && (error.is_transient() || error.code == zk::Code::session_expired);
   }
-  // Schedules `step` if `error` will pass. false: it will not, and the caller has to deal with it.
+  // Schedules `step` and returns true if `error` is transient. Otherwise returns false, and the caller must handle the
+  // error.
   bool repeats(const zk::Error& error, Task step) {
     if (will_pass(error)) {
       back_off(std::move(step));
@@ -35,7 +36,8 @@ class Retrying : public Scope {
   std::uint32_t attempts_ = 0;
 };
 
-// The parent's path; "/" for a path that has none, so that the call on the path itself reports the mistake.
+// Returns the parent's path. For a malformed path it returns "/", and leaves the error to the call that uses the path
+// itself.
 [[nodiscard]] inline std::string path_above(std::string_view path) {
   const std::size_t slash = path.rfind('/');
   return slash == 0 || slash == std::string_view::npos ? "/" : std::string(path.substr(0, slash));

@@ -20,8 +20,8 @@ using wire::reader_mark;
 using wire::sequence_digits;
 using wire::sequence_number;
 
-// A parent's counter has 32 bits (T-08). From `renew_at` on, a recipe replaces the parent when it finds it empty, which
-// starts the counter anew. From `refuse_at` on, it fails with limit_reached.
+// A parent's sequence counter has 32 bits (T-08). Once it reaches `renew_at`, a recipe resets it by re-creating the
+// parent when that is empty. Once it reaches `refuse_at`, the recipe fails with limit_reached.
 struct SequenceLimits {
   std::int64_t renew_at = std::int64_t{1} << 30;
   std::int64_t refuse_at = (std::int64_t{1} << 31) - (std::int64_t{1} << 20);
@@ -31,7 +31,7 @@ struct SequenceLimits {
 [[nodiscard]] zk::Result<void> check_recipe_path(std::string_view path);
 [[nodiscard]] zk::Error sequence_used_up(std::string_view parent);
 
-[[nodiscard]] std::string draw_hex(Prng& prng);  // Thirty-two digits.
+[[nodiscard]] std::string draw_hex(Prng& prng);  // Returns 32 random hex digits.
 [[nodiscard]] std::string draw_uuid(Prng& prng);
 
 }  // namespace quorate::client::recipes

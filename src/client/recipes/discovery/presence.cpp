@@ -65,8 +65,13 @@ void Presence::create() {
     if (created || created.error().code == zk::Code::node_exists) {
       verify();
     } else if (created.error().code == zk::Code::no_node) {
-      attempt_.ensure_path(path_above(path_), zk::CreateMode::persistent,
-                           [this](const zk::Result<void>& made) { made ? create() : on_error(made.error()); });
+      attempt_.ensure_path(path_above(path_), zk::CreateMode::persistent, [this](const zk::Result<void>& made) {
+        if (made) {
+          create();
+        } else {
+          on_error(made.error());
+        }
+      });
     } else {
       on_error(created.error());
     }
@@ -78,7 +83,13 @@ void Presence::verify() {
   attempt_.reset();
   attempt_.watch_exists(
       path_, [this](const zk::Event&) { verify(); },
-      [this](const zk::Result<std::optional<zk::Stat>>& stat) { stat ? on_verified(*stat) : on_error(stat.error()); });
+      [this](const zk::Result<std::optional<zk::Stat>>& stat) {
+        if (stat) {
+          on_verified(*stat);
+        } else {
+          on_error(stat.error());
+        }
+      });
 }
 
 void Presence::on_verified(const std::optional<zk::Stat>& stat) {
@@ -87,11 +98,15 @@ void Presence::on_verified(const std::optional<zk::Stat>& stat) {
     report_loss("the znode was deleted");
     create();
   } else if (stat->ephemeral_owner != session) {
-    report_loss("the znode belongs to another session");  // The watch reports when it goes.
+    report_loss("the znode belongs to another session");  // The watch fires when that znode is deleted.
   } else if (!is_data_stored_) {
     const auto on_set = [this](const zk::Result<zk::Stat>& set) {
       is_data_stored_ = set.has_value();
-      set || set.error().code == zk::Code::no_node ? verify() : on_error(set.error());
+      if (set || set.error().code == zk::Code::no_node) {
+        verify();
+      } else {
+        on_error(set.error());
+      }
     };
     attempt_.reset();
     attempt_.set(path_, data_, zk::any_version, on_set, {.session_id = session});
@@ -113,7 +128,7 @@ void Presence::on_state(const zk::StateChange& change) {
   } else if (change.state == zk::State::expired) {
     report_loss("the session expired");
   } else if (silence_ == Handle{}) {
-    // Nobody tells a client that is cut off of its expiry (T-04).
+    // A partitioned client is not told that its session has expired, so assume it after the session timeout (T-04).
     const MonoTime limit = after(life_.session().last_heard(), life_.session().timeout());
     silence_ = life_.at(limit, [this] { report_loss("no server was reached for a session timeout"); });
   }

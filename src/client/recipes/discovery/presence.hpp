@@ -9,11 +9,11 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::GroupMember and service registration: it keeps one ephemeral znode in place, and creates it
-// again after a deletion (T-24) or in a new session. The znode is ours only if the present session owns it (T-05).
+// The state machine behind zk::GroupMember and service registration. It keeps one ephemeral znode in place, and creates
+// it again after a deletion (T-24) or in a new session. The znode is ours only if the current session owns it (T-05).
 class Presence {
  public:
-  // As zk::MembershipListener. It must not destroy this object.
+  // See zk::MembershipListener. The listener must not destroy this object.
   using Listener = std::move_only_function<void(const zk::Result<void>&)>;
 
   Presence(Session& session, const std::string& group, const std::string& id, std::string data, Listener listener);
@@ -24,7 +24,8 @@ class Presence {
   // Ready while the znode is in place.
   [[nodiscard]] Readiness& readiness() { return readiness_; }
   void set_data(std::string data);
-  // The deletion is repeated until it is done or the session is over, also when this object is gone (T-03).
+  // Deletes the znode. The deletion is retried until it succeeds or the session ends, even after this object is
+  // destroyed (T-03).
   void leave(zk::Callback<void> done);
 
  private:

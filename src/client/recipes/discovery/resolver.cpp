@@ -8,7 +8,8 @@
 namespace quorate::client::recipes {
 namespace {
 
-// FNV-1a. Clients of all versions must agree on it, and the installed library links no third-party code.
+// The FNV-1a hash. It is implemented here because all client versions must compute the same value, and the installed
+// library links no third-party code.
 std::uint64_t fold_into(std::uint64_t hash, std::string_view bytes) {
   for (const char byte : bytes) {
     hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3U;

@@ -10,11 +10,11 @@
 
 namespace quorate::client::recipes {
 
-// The machine behind zk::Resolver: the live instances of a service, and three ways to choose one. Each of those fails
-// with no_node if there is none.
+// The state machine behind zk::Resolver. It tracks the live instances of a service and offers three ways to choose one.
+// Each fails with no_node if there is no instance.
 class Resolver {
  public:
-  // `on_change` is as for ChildrenView.
+  // `on_change` follows the same rules as in ChildrenView.
   Resolver(Session& session, std::string path, Task on_change);
 
   [[nodiscard]] Readiness& readiness() { return view_.readiness(); }
@@ -23,7 +23,7 @@ class Resolver {
 
   [[nodiscard]] zk::Result<zk::ServiceInstance> round_robin();
   [[nodiscard]] zk::Result<zk::ServiceInstance> random();
-  // Rendezvous hashing: the instance whose address has the highest hash together with the key.
+  // Uses rendezvous hashing, which chooses the instance with the highest hash of key and address.
   [[nodiscard]] zk::Result<zk::ServiceInstance> for_key(std::string_view key) const;
 
  private:

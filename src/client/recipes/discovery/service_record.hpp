@@ -10,11 +10,11 @@
 
 namespace quorate::client::recipes {
 
-// Errors: bad_arguments. `registered_ms` counts from 1970.
+// `registered_ms` is in milliseconds since the Unix epoch. Errors: bad_arguments.
 [[nodiscard]] zk::Result<std::string> encode_service_record(std::string_view service_path,
                                                             const zk::ServiceInstance& instance,
                                                             std::int64_t registered_ms);
-// Reads either form. nullopt: it is neither, or the instance is disabled or not alive.
+// Decodes a Curator or serverset record. Returns nullopt if it is neither, or if the instance is disabled or not alive.
 [[nodiscard]] std::optional<zk::ServiceInstance> decode_service_record(std::string_view id, std::string_view bytes);
 
 }  // namespace quorate::client::recipes

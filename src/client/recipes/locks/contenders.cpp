@@ -13,7 +13,7 @@ namespace {
 
 using ContenderList = std::vector<zk::Contender>;
 
-// Reads the znodes of a line. Those that go meanwhile are left out.
+// Reads the znode of each contender in `line`. Znodes that are deleted meanwhile are left out.
 void read_contenders(Retrier calls, const std::string& path, std::vector<LineEntry> line,
                      zk::Callback<ContenderList> done) {
   struct Reading {
@@ -67,7 +67,7 @@ void read_line(Scope& scope, const std::string& path, zk::Callback<ContenderList
 }
 
 ContenderList join_semaphore_lines(ContenderList leases, ContenderList waiters, std::uint32_t slots) {
-  // The holder of the mutex is listed once, by its lease.
+  // The holder of the mutex may already have a lease. If so, list only the lease.
   const bool is_listed = !waiters.empty() && std::ranges::any_of(leases, [&](const zk::Contender& lease) {
     return lease.session_id == waiters.front().session_id && lease.fence > waiters.front().fence;
   });
@@ -111,7 +111,7 @@ void list_semaphore_contenders(Scope& scope, const std::string& path, std::uint3
     done(std::unexpected(checked.error()));
     return;
   }
-  // The mutex is read first, so that a contender that moves on meanwhile is not missed.
+  // Read the mutex first, so that a contender that moves from the mutex to a lease meanwhile is not missed.
   read_line(scope, child_path(path, "locks"),
             [&scope, path, slots, done = std::move(done)](zk::Result<ContenderList> waiters) mutable {
               if (!waiters) {

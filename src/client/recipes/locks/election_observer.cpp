@@ -15,10 +15,16 @@ ElectionObserver::ElectionObserver(Session& session, std::string path, Listener 
   start();
 }
 
-// T-11: the first answer is current. Later ones follow the events, and the session never goes back in time.
+// Syncs so that the first report is current (T-11). Later reads need no sync, because events trigger them and a session
+// never sees older state.
 void ElectionObserver::start() {
-  Retrier(scope_).sync(
-      [this](const zk::Result<Synced>& synced) { synced ? look() : report(std::unexpected(synced.error())); });
+  Retrier(scope_).sync([this](const zk::Result<Synced>& synced) {
+    if (synced) {
+      look();
+    } else {
+      report(std::unexpected(synced.error()));
+    }
+  });
 }
 
 void ElectionObserver::look() {
@@ -30,7 +36,11 @@ void ElectionObserver::look() {
     }
     const std::vector<LineEntry> line = parse_line(std::move(listed->names));
     const auto first = std::ranges::find(line, false, &LineEntry::is_companion);
-    first == line.end() ? report(std::nullopt) : follow(child_path(path_, first->name));
+    if (first == line.end()) {
+      report(std::nullopt);
+    } else {
+      follow(child_path(path_, first->name));
+    }
   };
   Retrier(scope_).watch_children(path_, [this](const zk::Event&) { look(); }, std::move(on_list));
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Follows the leader of an election, whose candidates are Locks of the kind `mutex`. It watches the leader's znode, and
-// the list of candidates only while that is empty, so candidates that come and go behind the leader do not wake it.
+// Follows the leader of an election, whose candidates are Locks of the kind `mutex`. It normally watches only the
+// leader's znode, so other candidates do not wake it. While there is no leader, it watches the list of candidates.
 
 #include <functional>
 #include <optional>
@@ -15,7 +15,7 @@ namespace quorate::client::recipes {
 
 class ElectionObserver {
  public:
-  // As zk::ElectionObserver::Listener. It may destroy the observer.
+  // See zk::ElectionObserver::Listener. The listener may destroy the observer.
   using Listener = std::function<void(const zk::Result<std::optional<zk::Contender>>&)>;
 
   ElectionObserver(Session& session, std::string path, Listener listener);

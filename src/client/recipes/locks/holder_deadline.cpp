@@ -5,7 +5,7 @@
 namespace quorate::client::recipes {
 namespace {
 
-// Of the timeout that the server granted last (T-23).
+// Uses the timeout that the server last granted, not the requested one (T-23).
 std::int64_t sixth_of_timeout_us(const Session& session) {
   return std::max<std::int64_t>(1, session.timeout().count() * 1000 / 6);
 }
@@ -32,7 +32,8 @@ DeadlineTimes HolderDeadline::counted_from(MonoTime sent_at) const {
   return {.stop_at = after_us(sent_at, timeout_us / 2), .end_at = after_us(sent_at, 2 * timeout_us / 3)};
 }
 
-// Timers run before replies, so a reply that waited out a pause cannot take back a deadline that has passed (T-20).
+// Timers run before replies are handled, so a reply that was buffered during a process pause cannot extend a deadline
+// that has passed (T-20).
 void HolderDeadline::set(const DeadlineTimes& times) {
   times_ = times;
   scope_.cancel(stop_timer_);
@@ -65,7 +66,8 @@ void HolderDeadline::beat() {
   }
   const std::int64_t sixth_us = sixth_of_timeout_us(session);
   schedule_beat();
-  // A server that is cut off from the leader keeps its clients for T/2, which is too long to wait.
+  // Switch servers if a sync goes unanswered. A server that is cut off from the leader disconnects its clients only
+  // after half the session timeout, which is too late.
   if (unanswered_since_ && elapsed_us(*unanswered_since_, session.now()) >= sixth_us &&
       session.statistics().hosts.size() > 1) {
     session.reconnect("a sync was not answered within a sixth of the session timeout");
@@ -81,7 +83,7 @@ void HolderDeadline::beat() {
 
 void HolderDeadline::send_sync() {
   if (!scope_.session().is_connected()) {
-    return;  // reconnected() sends one.
+    return;  // reconnected() will send the sync.
   }
   unanswered_since_ = unanswered_since_.value_or(scope_.session().now());
   auto on_reply = [this](const zk::Result<Synced>& synced) {
@@ -94,7 +96,8 @@ void HolderDeadline::send_sync() {
   scope_.sync("/", std::move(on_reply), {.timeout = scope_.session().timeout(), .session_id = session_id_});
 }
 
-// A shorter timeout counts at once. A longer one counts only from a sync that is answered under it.
+// The new server may have granted a different timeout. A shorter one applies immediately, and a longer one only after
+// the next answered sync.
 void HolderDeadline::reconnected() {
   schedule_beat();
   send_sync();

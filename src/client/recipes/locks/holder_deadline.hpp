@@ -1,11 +1,12 @@
 #pragma once
 
-// The time until which a holder can be sure that its session lives (G-2, T-04).
+// The time until which a lock holder can be sure that its session is alive (G-2, T-04).
 //
-// A session expires no earlier than its timeout T after the leader last heard of it. An answered ping does not show
-// that the leader heard anything (T-22), but an answered sync does. So this sends a sync every T/6, and counts from
-// the sending of the last one that was answered: the holder stops at T/2 and has ended at 2T/3. The remaining third is
-// for clocks that drift, and for the delay with which a follower reports its sessions to the leader.
+// A session with timeout T expires no earlier than T after the leader last heard from it. An answered ping does not
+// prove that the leader heard anything (T-22), but an answered sync does. This class therefore sends a sync every T/6,
+// and counts from the moment when the last answered one was sent. The holder must begin to stop at T/2 and must have
+// finished by 2T/3. The remaining third allows for clock drift, and for the delay with which a follower reports its
+// sessions to the leader.
 
 #include <cstdint>
 #include <functional>
@@ -25,16 +26,16 @@ struct DeadlineTimes {
 
 class HolderDeadline {
  public:
-  // Each may be empty, and may stop this object but not destroy it, except `on_passed`, which may do both.
+  // Each callback may be empty, and may call stop(). Only `on_passed` may destroy this object.
   struct Events {
     std::function<void(const DeadlineTimes&)> on_moved{};
     std::function<void(const std::string&)> on_warning{};
-    std::function<void()> on_passed{};  // Final: nothing follows until the next start().
+    std::function<void()> on_passed{};  // The deadline has passed. No further callback runs until the next start().
   };
 
   HolderDeadline(Session& session, Events events) : events_(std::move(events)), scope_(session) {}
 
-  // `sent_at`: of a sync that was answered in this session.
+  // `sent_at` is the send time of a sync that was answered in this session.
   void start(std::int64_t session_id, MonoTime sent_at);
   void stop() { scope_.reset(); }
   // The last deadline, also after stop().

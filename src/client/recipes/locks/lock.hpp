@@ -1,7 +1,7 @@
 #pragma once
 
-// The mutex, both sides of the read-write lock, and a candidate of an election: a Ticket, and then a Tenure.
-// Recipes are destroyed before their session.
+// The lock behind the mutex, both sides of the read-write lock, and an election's candidates. It uses a Ticket while it
+// waits and a Tenure while it holds. Like all recipes, it must be destroyed before its session.
 
 #include <cstdint>
 #include <optional>
@@ -18,18 +18,19 @@ struct LockSettings {
   SequenceLimits limits{};
 };
 
-// What zk::Lock needs of a lock or a semaphore. The errors are those of zk::Lock.
+// The base class of locks and semaphores, which zk::Lock wraps. See zk::Lock for the errors.
 class Lockable {
  public:
   Lockable(const Lockable&) = delete;
   Lockable& operator=(const Lockable&) = delete;
-  virtual ~Lockable() = default;  // Releases, and drops the callback of acquire().
+  virtual ~Lockable() = default;  // Releases the lock, and drops the callback of a pending acquire().
 
-  // nullopt: with Blocking::no, others are in the way. invalid_state and bad_arguments are reported at once.
+  // With Blocking::no, `done` gets nullopt if it would have to wait. invalid_state and bad_arguments are reported
+  // synchronously.
   void acquire(Blocking blocking, zk::Callback<std::optional<Hold>> done);
   // Ends a pending acquire() with this error, at once. Does nothing if there is none.
   void give_up(const zk::Error& error);
-  // Ends a pending acquire() with `cancelled`, at once. `done` is as for remove_in_background().
+  // Releases the lock, or fails a pending acquire() with `cancelled` at once. See remove_in_background() for `done`.
   void release(zk::Callback<void> done = {});
   [[nodiscard]] std::optional<Hold> held() const { return tenure_.held(); }
 
@@ -38,14 +39,16 @@ class Lockable {
       : session_(session), path_(std::move(path)), tenure_(session, std::move(events)) {}
 
   [[nodiscard]] virtual zk::Result<void> check_arguments() const { return check_recipe_path(path_); }
-  // Starts from the beginning, giving up what an earlier call has made. It ends with take() or refuse().
+  // Starts a new attempt, and deletes the znodes of any earlier one. The attempt ends with a call of take() or
+  // refuse().
   virtual void contend() = 0;
   // Stops contending and deletes the znodes.
   virtual void withdraw(zk::Callback<void> done) = 0;
 
-  // It is this contender's turn. If one of these znodes proves to be gone, contend() is called again.
+  // Takes the lock once this contender's turn has come. If one of `paths` turns out to be deleted, calls contend()
+  // again.
   void take(const std::vector<std::string>& paths, std::int64_t session_id);
-  // With nullopt or an error.
+  // Completes acquire() without the lock. `result` is nullopt or an error.
   void refuse(zk::Result<std::optional<Hold>> result);
 
   [[nodiscard]] Session& session() const { return session_; }
@@ -56,8 +59,8 @@ class Lockable {
   Session& session_;
   std::string path_;
   Blocking blocking_ = Blocking::yes;
-  zk::Callback<std::optional<Hold>> done_;  // While contending.
-  bool is_granted_ = false;                 // Until release(), even after a loss.
+  zk::Callback<std::optional<Hold>> done_;  // The callback of a pending acquire().
+  bool is_granted_ = false;                 // Stays true until release(), even if the lock is lost.
   Tenure tenure_;
 };
 

@@ -204,7 +204,8 @@ TEST_F(LockTest, APauseThatComesNearTheDeadlineGivesAWarning) {
   EXPECT_TRUE(a.holds());
 }
 
-// G-2: the follower that answers may be cut off before it tells the leader, who then counts from before the pause.
+// The follower that answers the sync may be cut off before it reports the session. The leader then counts the timeout
+// from before the pause (G-2).
 TEST_F(LockTest, ASyncJustAfterAPauseExtendsTheDeadlineOnlyToWhatTheLeaderKnows) {
   line_up(bed, a);
   const MonoTime last_sent = bed.now();
@@ -218,7 +219,8 @@ TEST_F(LockTest, ASyncJustAfterAPauseExtendsTheDeadlineOnlyToWhatTheLeaderKnows)
   EXPECT_GT(a.deadlines.back().end_at, after_ms(last_sent, 12'000));
 }
 
-// T-20: the leader may be about to expire the session, and a sync would be answered all the same.
+// After the pause a sync is not enough, because it is answered even if the leader is about to expire the session
+// (T-20).
 TEST_F(LockTest, AWaiterThatWasPausedForMostOfItsTimeoutResumesItsSessionBeforeItHolds) {
   line_up(bed, a, b);
   b.client.pause();
@@ -460,7 +462,7 @@ TEST_F(LockTest, ReadersShareAndNobodyOvertakes) {
   Contender next_writer(bed.connect(), "/l", LockKind::writer);
   Contender late(bed.connect(), "/l", LockKind::reader);
   bed.create("/l");
-  writer.client.drop_reply(Opcode::multi);  // T-02, for three znodes.
+  writer.client.drop_reply(Opcode::multi);  // Loses the reply to the multi that creates a writer's three znodes (T-02).
   writer.acquire();
   ASSERT_TRUE(gets(writer));
   EXPECT_TRUE(bed.children("/l").at(1).ends_with("__WRIT__0000000002"));

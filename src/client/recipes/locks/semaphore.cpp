@@ -28,9 +28,15 @@ void Semaphore::contend() {
   remove_lease({});
   tries_ = 0;
   if (blocking() == Blocking::no) {
-    // The mutex may be held only in passing, so it is waited for while there is a free slot.
-    Retrier(scope_).sync(
-        [this](const zk::Result<Synced>& synced) { synced ? refuse_when_full() : fail(synced.error()); });
+    // Another contender may hold the mutex only briefly, so even a non-blocking attempt waits for it while a slot is
+    // free.
+    Retrier(scope_).sync([this](const zk::Result<Synced>& synced) {
+      if (synced) {
+        refuse_when_full();
+      } else {
+        fail(synced.error());
+      }
+    });
   }
   mutex_.join(Blocking::yes, [this](const zk::Result<bool>& is_first) {
     if (!is_first) {
@@ -56,7 +62,7 @@ void Semaphore::refuse_when_full() {
       });
 }
 
-// `done` waits for the mutex while contending, and else for the lease.
+// `done` runs once the lease is deleted or, if there is no lease yet, once the mutex's znodes are deleted.
 void Semaphore::withdraw(zk::Callback<void> done) {
   if (prefix_.empty()) {
     scope_.reset();
@@ -78,13 +84,24 @@ void Semaphore::created(const zk::Result<std::vector<zk::OpResult>>& result) {
   if (result) {
     lease_ = result->front().path;
     look();
-  } else if (is_in_doubt(result.error())) {  // T-02.
+  } else if (is_in_doubt(result.error())) {  // The lease may have been created, so look for it (T-02).
     scope_.retry(tries_++, [this] {
-      calls().sync([this](const zk::Result<Synced>& synced) { synced ? look() : fail(synced.error()); });
+      calls().sync([this](const zk::Result<Synced>& synced) {
+        if (synced) {
+          look();
+        } else {
+          fail(synced.error());
+        }
+      });
     });
   } else if (result.error().code == zk::Code::no_node) {
-    calls().ensure_path(leases_, zk::CreateMode::container,
-                        [this](const zk::Result<void>& made) { made ? create_lease() : fail(made.error()); });
+    calls().ensure_path(leases_, zk::CreateMode::container, [this](const zk::Result<void>& made) {
+      if (made) {
+        create_lease();
+      } else {
+        fail(made.error());
+      }
+    });
   } else {
     fail(result.error());
   }
@@ -94,7 +111,13 @@ void Semaphore::look() {
   scope_.reset();
   calls().watch_children(
       leases_, [this](const zk::Event&) { look(); },
-      [this](const zk::Result<zk::Children>& listed) { listed ? examine(listed->names) : fail(listed.error()); });
+      [this](const zk::Result<zk::Children>& listed) {
+        if (listed) {
+          examine(listed->names);
+        } else {
+          fail(listed.error());
+        }
+      });
 }
 
 void Semaphore::examine(const std::vector<std::string>& names) {

@@ -1,8 +1,8 @@
 #pragma once
 
-// Curator's semaphore: take the mutex at P/locks, create a lease below P/leases, wait until fewer leases than slots are
-// before it, and release the mutex. Only the holder of the mutex watches the leases (T-01). The limit holds even if
-// the mutex is lost, since the newest holder has seen the leases of all others.
+// Curator's semaphore at path P. A contender takes the mutex at P/locks, creates a lease below P/leases, waits until
+// fewer than `slots` leases precede its own, and releases the mutex. Only the holder of the mutex watches the leases
+// (T-01). The limit holds even if the mutex is lost, because the newest holder has seen the leases of all others.
 
 #include <cstdint>
 #include <string>
@@ -36,9 +36,9 @@ class Semaphore final : public Lockable {
   SequenceLimits limits_;
 
   std::int64_t session_id_ = 0;
-  std::string prefix_;       // "_c_UUID-lease-". Empty if no lease of this object can exist.
-  std::string lease_;        // Its path, once that is known.
-  std::uint32_t tries_ = 0;  // Creates without a reply.
+  std::string prefix_;       // The lease's name prefix, "_c_UUID-lease-". Empty if this object cannot have a lease.
+  std::string lease_;        // The lease's path, once it is known.
+  std::uint32_t tries_ = 0;  // The number of creates whose reply was lost, for the backoff.
   Ticket mutex_;
   Scope scope_;
 };

@@ -67,7 +67,7 @@ void Tenure::grant_if_ready() {
   if (!synced_ || hold_.fence == 0) {
     return;
   }
-  // A grant that would be lost before its next sync could be answered is of no use.
+  // If the sync is too old, repeat it. Otherwise the deadline could pass before the next sync is answered.
   if (scope_.session().now() >= after(*synced_, scope_.session().timeout() / 3)) {
     sync();
     return;

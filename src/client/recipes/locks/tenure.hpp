@@ -1,7 +1,7 @@
 #pragma once
 
-// The time from a grant to its release or loss, the same for locks, semaphores, elections and queue claims. The right
-// lasts while the holder owns its znodes (Ownership) and its deadline has not passed (HolderDeadline).
+// A Tenure tracks a grant until it is released or lost. Locks, semaphores, elections and queue claims all use it. The
+// grant is valid while the holder owns its znodes (Ownership) and its deadline has not passed (HolderDeadline).
 
 #include <cstdint>
 #include <functional>
@@ -15,7 +15,8 @@
 
 namespace quorate::client::recipes {
 
-// zk::Grant, zk::Loss and zk::HolderCallbacks in the session's time.
+// Hold, HoldLoss and HoldEvents are the internal forms of zk::Grant, zk::Loss and zk::HolderCallbacks. They use the
+// session's clock.
 struct Hold {
   std::int64_t fence = 0;
   std::string path{};
@@ -29,7 +30,7 @@ struct HoldLoss {
   DeadlineTimes deadline{};
 };
 
-// Each may be empty and may release. Only `on_lost` may destroy the recipe.
+// Each callback may be empty, and may release the hold. Only `on_lost` may destroy the recipe.
 struct HoldEvents {
   std::function<void(const DeadlineTimes&)> on_deadline{};
   std::function<void(const HoldLoss&)> on_lost{};
@@ -40,10 +41,11 @@ class Tenure {
  public:
   Tenure(Session& session, HoldEvents events);
 
-  // Watches the znodes, of which the first becomes Hold::path, and gets the first deadline. Its sync also makes the
-  // last holder's writes visible (T-11). Errors: no_node (one of them is gone), and those that end a session.
+  // Watches the znodes, the first of which becomes Hold::path, and syncs to get the first deadline. The sync also makes
+  // the previous holder's writes visible (T-11). Fails with no_node if a znode is gone, or with the error that ended
+  // the session.
   void begin(const std::vector<std::string>& paths, std::int64_t session_id, zk::Callback<Hold> done);
-  // No callback runs afterwards. The znodes are the caller's to delete.
+  // Ends the tenure, after which no callback runs. The caller must delete the znodes.
   void end();
   // nullopt before the grant, and after its end or loss.
   [[nodiscard]] std::optional<Hold> held() const;
@@ -55,7 +57,7 @@ class Tenure {
   void lose(zk::Loss::Reason reason, const std::string& message);
 
   std::function<void(const HoldLoss&)> on_lost_;
-  zk::Callback<Hold> done_;  // Until the grant.
+  zk::Callback<Hold> done_;  // The callback of begin(), until the grant.
   Hold hold_;
   std::optional<MonoTime> synced_;
   bool is_held_ = false;

@@ -13,7 +13,7 @@
 namespace quorate::client::recipes {
 namespace {
 
-// The counter's value in one of our names. Past its end it is negative.
+// Returns the sequence number at the end of one of our znode names. It is negative if the counter has overflowed.
 std::int32_t counter_in(std::string_view name) {
   const std::string_view digits = name.substr(name.rfind('_') + 1);
   std::int32_t counter = -1;
@@ -21,7 +21,7 @@ std::int32_t counter_in(std::string_view name) {
   return counter;
 }
 
-// What the server appends `steps` creates after `counter`.
+// Returns the suffix that the server appends for the sequence number `counter + steps`.
 std::string suffix_after(std::int32_t counter, std::int32_t steps) {
   std::array<char, 16> text{};
   const auto value = static_cast<std::int32_t>(std::int64_t{counter} + steps);
@@ -29,8 +29,9 @@ std::string suffix_after(std::int32_t counter, std::int32_t steps) {
   return {text.data(), static_cast<std::size_t>(length)};
 }
 
-// A bare name says nothing about its owner, and a parent that was made anew gives it out again. So it is ours only
-// beside one of our named znodes, or if it is left over and our session owns it.
+// Finds the znodes of one ticket. A bare name, which is only a sequence number, does not identify its owner, and is
+// reused if the parent is re-created. So a bare znode is ours only if it was created along with a znode that has our
+// prefix, or if it has no such partner and our session owns it.
 void find_ticket_znodes(const Retrier& calls, const std::string& parent, const std::string& prefix,
                         const std::string& known_bare, std::int64_t session_id, zk::Callback<Removal::Paths> done) {
   calls.children(parent, [=, done = std::move(done)](const zk::Result<zk::Children>& listed) mutable {
@@ -128,24 +129,39 @@ void Ticket::created(const zk::Result<std::vector<zk::OpResult>>& result) {
   }
   prefix_.clear();
   if (result.error().code == zk::Code::no_node) {
-    calls().ensure_path(path_, zk::CreateMode::container,
-                        [this](const zk::Result<void>& made) { made ? create() : fail(made.error()); });
+    calls().ensure_path(path_, zk::CreateMode::container, [this](const zk::Result<void>& made) {
+      if (made) {
+        create();
+      } else {
+        fail(made.error());
+      }
+    });
   } else if (result.error().code == zk::Code::node_exists) {
-    fail(sequence_used_up(path_));  // ZooKeeper repeats the last number.
+    fail(sequence_used_up(path_));  // Once the counter is exhausted, ZooKeeper repeats the last number.
   } else {
     fail(result.error());
   }
 }
 
-// T-02: the znodes may exist. After a sync the listing shows them if they do.
+// The reply to the create was lost, so the znodes may exist. A listing after a sync shows whether they do (T-02).
 void Ticket::recover() {
-  calls().sync([this](const zk::Result<Synced>& synced) { synced ? look() : fail(synced.error()); });
+  calls().sync([this](const zk::Result<Synced>& synced) {
+    if (synced) {
+      look();
+    } else {
+      fail(synced.error());
+    }
+  });
 }
 
 void Ticket::look() {
   scope_.reset();
   calls().children(path_, [this](zk::Result<zk::Children> listed) {
-    listed ? examine(std::move(listed->names)) : fail(listed.error());
+    if (listed) {
+      examine(std::move(listed->names));
+    } else {
+      fail(listed.error());
+    }
   });
 }
 
@@ -153,7 +169,11 @@ void Ticket::examine(std::vector<std::string> names) {
   const std::string stem = prefix_ + std::string(mark());
   const auto named = std::ranges::find_if(names, [&stem](const std::string& name) { return name.starts_with(stem); });
   if (named == names.end()) {
-    paths_.empty() ? create() : start();  // The create was not executed, or somebody deleted the znode (T-24).
+    if (paths_.empty()) {
+      create();  // The create was not executed.
+    } else {
+      start();  // Another client deleted the znode (T-24).
+    }
     return;
   }
   const std::int32_t number = counter_in(*named);
@@ -180,8 +200,8 @@ void Ticket::examine(std::vector<std::string> names) {
   }
 }
 
-// The event is no grant, because the contender before this one may only have been waiting (T-21). If it went before
-// the watch was set, no event comes (T-10).
+// Waits for the predecessor's deletion and then lists again, because the predecessor may have been a waiter and not the
+// holder (T-21). If it is already gone, no event will come, so lists again immediately (T-10).
 void Ticket::wait_for(const std::string& name) {
   calls().watch_exists(
       child_path(path_, name), [this](const zk::Event&) { look(); },

@@ -1,8 +1,8 @@
 #pragma once
 
-// One contender's place in the line below a lock's path (docs/internals/spec/recipes.md, 2.1): it creates the znodes,
-// waits until none before them conflicts, and deletes them. It watches only the nearest conflicting znode, so a
-// release wakes only those who may now run (T-01).
+// One contender's place in the queue below a lock's path (docs/internals/spec/recipes.md, 2.1). A Ticket creates the
+// contender's znodes, waits until no earlier znode conflicts, and deletes them at the end. It watches only the nearest
+// conflicting znode, so a release wakes only the contenders that can proceed (T-01).
 
 #include <cstdint>
 #include <string>
@@ -23,14 +23,14 @@ class Ticket {
   Ticket(Session& session, std::string path, LockKind kind, std::string identifier, SequenceLimits limits);
   ~Ticket() { withdraw({}); }
 
-  // Takes a new place, giving up any earlier one. `done` gets true when it is this contender's turn, and false if it
-  // would have to wait and may not. If its znodes or its session go meanwhile, it joins again at the end of the line.
-  // Unless the result is true, the place has been given up.
+  // Joins the queue, giving up any earlier place. `done` gets true when it is this contender's turn, or false if it
+  // would have to wait and `blocking` is no. If the znodes or the session are lost meanwhile, it rejoins at the back.
+  // On any result but true, the place has been given up.
   void join(Blocking blocking, zk::Callback<bool> done);
   // Drops the callback of join() and deletes the znodes as remove_in_background() does.
   void withdraw(zk::Callback<void> done);
 
-  // Once it is this contender's turn. The named znode comes first.
+  // The contender's znodes, starting with the one that has its unique prefix. Valid once join() has reported true.
   [[nodiscard]] const std::vector<std::string>& paths() const { return paths_; }
   [[nodiscard]] std::int64_t session_id() const { return session_id_; }
 
@@ -56,9 +56,11 @@ class Ticket {
   zk::Callback<bool> done_;
 
   std::int64_t session_id_ = 0;
-  std::string prefix_;              // "q_SESSION_HEX". Empty if no znode of this object can exist.
-  std::vector<std::string> paths_;  // Named, bare and, for a writer, third. Empty until they are known.
-  std::uint32_t tries_ = 0;         // Creates without a reply.
+  std::string prefix_;  // The unique name prefix, "q_SESSION_HEX". Empty if this object cannot have any znode.
+  // The znode with the prefix, the "bare" znode whose name is only a number, and for a writer the znode with Curator's
+  // writer mark. Empty until they are known.
+  std::vector<std::string> paths_;
+  std::uint32_t tries_ = 0;  // The number of creates whose reply was lost, for the backoff.
   Scope scope_;
 };
 

@@ -10,8 +10,9 @@
 namespace quorate::client::recipes {
 namespace {
 
-// Listing a long queue for every item would take quadratic time. So one listing of more than `queue_backlog` free items
-// serves for a tenth of them, and newer items of a better priority wait that long.
+// Listing a long queue for every item would take quadratic time. So if a listing has more than this many free items,
+// the first tenth of them is consumed before the next listing. Newer items with a better priority have to wait until
+// then.
 constexpr std::size_t queue_backlog = 1000;
 
 // Whether the claim at `path` is the one that was made with this session and token.
@@ -64,12 +65,18 @@ void QueueConsumer::start() {
     if (blocking_ == Blocking::yes) {
       try_next();
     } else {  // T-11: a lagging server must not make the queue look empty.
-      calls().sync([this](const zk::Result<Synced>& synced) { synced ? try_next() : fail_take(synced.error()); });
+      calls().sync([this](const zk::Result<Synced>& synced) {
+        if (synced) {
+          try_next();
+        } else {
+          fail_take(synced.error());
+        }
+      });
     }
   });
 }
 
-// A busy consumer sets no watches. Before it waits, it lists again with them (T-09).
+// Lists the items and claims. Watches are set only by a second listing, after the first has found no free item (T-09).
 void QueueConsumer::look(bool watches) {
   scope_.reset();
   const auto list = [this, watches](const std::string& path, zk::Callback<zk::Children> done) {
@@ -85,7 +92,11 @@ void QueueConsumer::look(bool watches) {
       return;
     }
     list(taken_, [this, watches, items = std::move(items->names)](zk::Result<zk::Children> claims) mutable {
-      claims ? choose(std::move(items), std::move(claims->names), watches) : fail_take(claims.error());
+      if (claims) {
+        choose(std::move(items), std::move(claims->names), watches);
+      } else {
+        fail_take(claims.error());
+      }
     });
   });
 }
@@ -116,13 +127,21 @@ void QueueConsumer::try_next() {
   }
   item_ = ClaimedItem{.name = std::move(candidates_.front())};
   candidates_.pop_front();
-  max_attempts_ == 0 ? claim(zk::Op::check(item_path())) : try_counted();
+  if (max_attempts_ == 0) {
+    claim(zk::Op::check(item_path()));
+  } else {
+    try_counted();
+  }
 }
 
 void QueueConsumer::try_counted() {
   calls().get(item_path(), [this](zk::Result<zk::Data> item) {
     if (!item) {
-      item.error().code == zk::Code::no_node ? try_next() : fail_take(item.error());
+      if (item.error().code == zk::Code::no_node) {
+        try_next();
+      } else {
+        fail_take(item.error());
+      }
     } else if (std::cmp_greater_equal(item->stat.version, max_attempts_)) {
       set_aside(*item);
     } else {
@@ -132,7 +151,7 @@ void QueueConsumer::try_counted() {
   });
 }
 
-// `guard` fails if the item is gone.
+// Claims the current item. `guard` is an operation that makes the multi fail if the item is gone.
 void QueueConsumer::claim(zk::Op guard) {
   token_ = draw_hex(scope_.session().prng());
   const auto recovered = [this](const zk::Result<bool>& is_own) {
@@ -152,19 +171,22 @@ void QueueConsumer::claim(zk::Op guard) {
                   } else if (!is_in_doubt(claimed.error())) {
                     token_.clear();
                     refused(claimed.error(), claimed.error().failed_operation == 1U);
-                  } else {  // T-02.
+                  } else {  // The claim may have been created, so check (T-02).
                     scope_.retry(tries_++, [this, recovered] {
                       calls().sync([this, recovered](const zk::Result<Synced>& synced) {
-                        synced ? is_own_claim(calls(), claim_path(), session_id_, token_, recovered)
-                               : fail_take(synced.error());
+                        if (synced) {
+                          is_own_claim(calls(), claim_path(), session_id_, token_, recovered);
+                        } else {
+                          fail_take(synced.error());
+                        }
                       });
                     });
                   }
                 });
 }
 
-// The claim that comes and goes within the multi shows that nobody is working on the item. Since the item is deleted in
-// the same multi, a repetition cannot add it twice (T-12).
+// Moves an item that has used up its attempts to the failed queue. The multi creates and deletes the claim, so it fails
+// if another consumer is working on the item. It also deletes the item, so a retry cannot add it twice (T-12).
 void QueueConsumer::set_aside(const zk::Data& item) {
   const bool is_numbered = sequence_number(item_.name).has_value();
   const std::string prefix = is_numbered ? item_.name.substr(0, item_.name.size() - sequence_digits) : "entry-100-";
@@ -178,20 +200,31 @@ void QueueConsumer::set_aside(const zk::Data& item) {
     } else if (is_in_doubt(moved.error())) {
       scope_.retry(tries_++, [this] { look(false); });
     } else if (moved.error().code == zk::Code::no_node && moved.error().failed_operation == 3U) {
-      calls().ensure_path(failed_, zk::CreateMode::persistent,
-                          [this](const zk::Result<void>& made) { made ? try_counted() : fail_take(made.error()); });
+      calls().ensure_path(failed_, zk::CreateMode::persistent, [this](const zk::Result<void>& made) {
+        if (made) {
+          try_counted();
+        } else {
+          fail_take(made.error());
+        }
+      });
     } else {
       refused(moved.error(), moved.error().failed_operation == 1U);
     }
   });
 }
 
-// `lacks_parent`: what no_node means. Otherwise it means, like the other conflicts, that somebody else was faster.
+// Handles a failed claim. If `lacks_parent`, no_node means that the claims' parent is missing. Any other conflict means
+// that another consumer was faster.
 void QueueConsumer::refused(const zk::Error& error, bool lacks_parent) {
   if (error.code == zk::Code::no_node && lacks_parent) {
     candidates_.push_front(item_.name);
-    calls().ensure_path(taken_, zk::CreateMode::persistent,
-                        [this](const zk::Result<void>& made) { made ? try_next() : fail_take(made.error()); });
+    calls().ensure_path(taken_, zk::CreateMode::persistent, [this](const zk::Result<void>& made) {
+      if (made) {
+        try_next();
+      } else {
+        fail_take(made.error());
+      }
+    });
   } else if (error.code == zk::Code::no_node || error.code == zk::Code::node_exists ||
              error.code == zk::Code::bad_version) {
     try_next();
@@ -203,13 +236,21 @@ void QueueConsumer::refused(const zk::Error& error, bool lacks_parent) {
 void QueueConsumer::read_claimed() {
   calls().get(item_path(), [this](zk::Result<zk::Data> item) {
     if (!item) {
-      item.error().code == zk::Code::no_node ? start() : fail_take(item.error());
+      if (item.error().code == zk::Code::no_node) {
+        start();
+      } else {
+        fail_take(item.error());
+      }
       return;
     }
     item_.data = std::move(item->bytes);
     tenure_.begin({claim_path()}, session_id_, [this](zk::Result<Hold> hold) {
       if (!hold) {
-        hold.error().code == zk::Code::no_node ? start() : fail_take(hold.error());
+        if (hold.error().code == zk::Code::no_node) {
+          start();
+        } else {
+          fail_take(hold.error());
+        }
         return;
       }
       is_granted_ = true;
@@ -222,7 +263,11 @@ void QueueConsumer::read_claimed() {
 }
 
 void QueueConsumer::fail_take(const zk::Error& error) {
-  can_start_again(scope_.session(), error) ? start() : end_take(std::unexpected(error));
+  if (can_start_again(scope_.session(), error)) {
+    start();
+  } else {
+    end_take(std::unexpected(error));
+  }
 }
 
 void QueueConsumer::end_take(zk::Result<std::optional<ClaimedItem>> result) {
@@ -241,7 +286,11 @@ void QueueConsumer::complete(std::vector<zk::Op> also, zk::Callback<void> done) 
   tries_ = 0;
   const bool is_held = tenure_.held().has_value();
   tenure_.end();
-  is_held ? delete_both() : check_then_delete();
+  if (is_held) {
+    delete_both();
+  } else {
+    check_then_delete();
+  }
 }
 
 void QueueConsumer::delete_both() {
@@ -261,8 +310,9 @@ void QueueConsumer::delete_both() {
   });
 }
 
-// T-12: while the session lives, only our own multi deletes both claim and item. The item is read first: if it is gone
-// and the session is still alive afterwards, then nobody else can have completed it.
+// Checks that the claim is still ours before deleting it, and detects whether an earlier multi with a lost reply
+// succeeded (T-12). While our session is alive, only our multi deletes both claim and item. So the item is read first:
+// if it is gone and the session is still alive afterwards, no other consumer can have completed it.
 void QueueConsumer::check_then_delete() {
   const auto decide = [this](bool has_item, const zk::Result<bool>& is_own) {
     if (!is_own) {
@@ -321,7 +371,7 @@ void QueueConsumer::release(zk::Callback<void> done) {
 }
 
 void QueueConsumer::end_calls(zk::Error error, zk::Callback<void> removed) {
-  candidates_.clear();  // An item that is given back keeps its place.
+  candidates_.clear();  // Force a new listing, so that a released item keeps its place in the order.
   remove_claim(std::move(removed));
   if (on_taken_) {
     std::exchange(on_taken_, {})(std::unexpected(std::move(error)));

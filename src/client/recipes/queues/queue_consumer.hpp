@@ -1,11 +1,11 @@
 #pragma once
 
-// The consuming side of kazoo's LockingQueue. A claim is an ephemeral znode of the item's name below P/taken, and one
-// multi deletes both (T-16). All claims of an item have the same path, so a claim is ours only if our session owns it
-// and it holds this attempt's token (T-05).
+// The consumer of kazoo's LockingQueue at path P. It claims an item by creating an ephemeral znode with the item's name
+// below P/taken, and completes it by deleting the claim and the item in one multi (T-16). All claims of an item have
+// the same path, so a claim is ours only if our session owns it and it holds this attempt's token (T-05).
 //
-// With `max_attempts`, the multi that claims an item also sets its data again. The item's version thus counts the
-// claims, including those of consumers that died.
+// With `max_attempts`, the multi that claims an item also rewrites its data. The item's version thus counts the claims,
+// including those of consumers that died.
 
 #include <cstdint>
 #include <deque>
@@ -19,7 +19,7 @@
 
 namespace quorate::client::recipes {
 
-// zk::QueueItem in the session's time.
+// The internal form of zk::QueueItem, which uses the session's clock.
 struct ClaimedItem {
   std::string name{};
   std::string data{};
@@ -27,18 +27,19 @@ struct ClaimedItem {
   Hold claim{};
 };
 
-// It behaves as zk::Queue. invalid_state and bad_arguments are reported at once.
+// Implements the consuming methods of zk::Queue. invalid_state and bad_arguments are reported synchronously.
 class QueueConsumer {
  public:
   QueueConsumer(Session& session, std::string path, std::uint32_t max_attempts = 0, HoldEvents events = {});
   ~QueueConsumer() { remove_claim({}); }
 
-  // nullopt: with Blocking::no, no item is free.
+  // With Blocking::no, `done` gets nullopt if no item is free.
   void take(Blocking blocking, zk::Callback<std::optional<ClaimedItem>> done);
   void complete(std::vector<zk::Op> also, zk::Callback<void> done);
   // Ends a pending take() or complete() with this error, at once. Does nothing if there is none.
   void give_up(const zk::Error& error);
-  // Ends them with `cancelled`, at once. `done` is as for remove_in_background().
+  // Gives up the claim, and fails a pending take() or complete() with `cancelled` at once. See remove_in_background()
+  // for `done`.
   void release(zk::Callback<void> done = {});
   [[nodiscard]] std::optional<Hold> held() const { return tenure_.held(); }
 
@@ -74,15 +75,15 @@ class QueueConsumer {
   Blocking blocking_ = Blocking::yes;
   zk::Callback<std::optional<ClaimedItem>> on_taken_;
   zk::Callback<void> on_completed_;
-  std::deque<std::string> candidates_;  // Free at the last listing, in order.
-  bool has_backlog_ = false;            // That listing was long, so the candidates are kept for the next take().
+  std::deque<std::string> candidates_;  // The items that were unclaimed at the last listing, in queue order.
+  bool has_backlog_ = false;            // The last listing was long, so the candidates are kept for the next take().
   std::int64_t session_id_ = 0;
   ClaimedItem item_;
   std::string token_;  // The claim's data. Empty if no claim of this object can exist.
   bool is_granted_ = false;
   std::vector<zk::Op> also_;
   bool may_be_completed_ = false;  // A multi of complete() got no reply.
-  std::uint32_t tries_ = 0;        // Writes without a reply.
+  std::uint32_t tries_ = 0;        // The number of writes whose reply was lost, for the backoff.
   Tenure tenure_;
   Scope scope_;
 };

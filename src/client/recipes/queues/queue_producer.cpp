@@ -9,7 +9,7 @@
 namespace quorate::client::recipes {
 namespace {
 
-// Stat::cversion counts creates and deletes, and wraps at 32 bits.
+// Returns how many children were ever created. Stat::cversion counts both creates and deletes, and wraps at 32 bits.
 std::int64_t creates_below(const zk::Stat& parent) {
   return (std::int64_t{static_cast<std::uint32_t>(parent.cversion)} + parent.num_children) / 2;
 }
@@ -17,7 +17,8 @@ std::int64_t creates_below(const zk::Stat& parent) {
 }  // namespace
 
 zk::Result<zk::Op> QueueProducer::create_of(Scope& scope, std::string data, std::uint32_t priority) const {
-  // A consumer that counts attempts or sets the item aside sends its data again, beside up to four paths.
+  // Leave room for a consumer that counts attempts or moves a failed item. Its request holds the data and up to four
+  // paths.
   const std::size_t overhead = 1024 + 4 * (path_.size() + scope.session().options().servers.size());
   const std::size_t request_max = scope.session().options().max_request_bytes;
   if (const zk::Result<void> checked = check_recipe_path(path_); !checked) {
@@ -43,13 +44,17 @@ void QueueProducer::put(Scope& scope, std::string data, std::uint32_t priority, 
   } else {
     check_counter(scope, [this, &scope, create = std::move(*create),
                           done = std::move(done)](const zk::Result<bool>& checked) mutable {
-      checked ? add(scope, std::move(create), std::move(done)) : done(std::unexpected(checked.error()));
+      if (checked) {
+        add(scope, std::move(create), std::move(done));
+      } else {
+        done(std::unexpected(checked.error()));
+      }
     });
   }
 }
 
-// The caller's multi cannot create the parent when it fails, and does not report the item's number. So both are seen to
-// here, for each item.
+// The caller runs the multi, so this class sees neither a no_node error nor the item's sequence number. It therefore
+// checks the parent and its counter in advance, for every item.
 void QueueProducer::prepare_put(Scope& scope, std::string data, std::uint32_t priority,
                                 zk::Callback<zk::Op> done) const {
   zk::Result<zk::Op> create = create_of(scope, std::move(data), priority);
@@ -58,7 +63,11 @@ void QueueProducer::prepare_put(Scope& scope, std::string data, std::uint32_t pr
     return;
   }
   auto hand_over = [create = std::move(create), done = std::move(done)](const zk::Result<void>& parent) mutable {
-    parent ? done(std::move(create)) : done(std::unexpected(parent.error()));
+    if (parent) {
+      done(std::move(create));
+    } else {
+      done(std::unexpected(parent.error()));
+    }
   };
   check_counter(scope, [this, &scope, hand_over = std::move(hand_over)](const zk::Result<bool>& exists) mutable {
     if (!exists) {
@@ -71,7 +80,7 @@ void QueueProducer::prepare_put(Scope& scope, std::string data, std::uint32_t pr
   });
 }
 
-// An item cannot be taken back, so the counter is checked before it is added (T-08).
+// The sequence counter is checked before an item is added, because an added item cannot be taken back (T-08).
 void QueueProducer::check_counter(Scope& scope, zk::Callback<bool> done) const {
   Retrier(scope).exists(
       entries_, [this, &scope, done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
@@ -100,7 +109,8 @@ void QueueProducer::renew(Scope& scope, zk::Callback<bool> done) const {
                        });
 }
 
-// T-12: a create without a reply is reported as such, since nothing tells this item from an equal one.
+// If the reply is lost, the outcome is reported as unknown, because this item cannot be told from another with the same
+// data (T-12).
 void QueueProducer::add(Scope& scope, zk::Op create, zk::Callback<std::string> done) {
   std::vector<zk::Op> operations{create};
   auto on_result = [this, &scope, create = std::move(create),
@@ -117,7 +127,11 @@ void QueueProducer::add(Scope& scope, zk::Op create, zk::Callback<std::string> d
       Retrier(scope).ensure_path(
           entries_, zk::CreateMode::persistent,
           [this, &scope, create = std::move(create), done = std::move(done)](const zk::Result<void>& parent) mutable {
-            parent ? add(scope, std::move(create), std::move(done)) : done(std::unexpected(parent.error()));
+            if (parent) {
+              add(scope, std::move(create), std::move(done));
+            } else {
+              done(std::unexpected(parent.error()));
+            }
           });
     }
   };

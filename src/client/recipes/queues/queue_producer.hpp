@@ -1,7 +1,7 @@
 #pragma once
 
-// The producing side of kazoo's LockingQueue: items are sequential znodes P/entries/entry-PPP-N, in the order of their
-// names. Each call runs on a scope of the caller's, which must be reset before this object is destroyed.
+// The producer of kazoo's LockingQueue at path P. Items are sequential znodes P/entries/entry-PRIORITY-N, ordered by
+// name. Each call runs on a scope that the caller supplies and must reset before this object is destroyed.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace quorate::client::recipes {
 
-// They behave as the methods of zk::Queue. bad_arguments is reported at once.
+// Implements the producing methods of zk::Queue. bad_arguments is reported synchronously.
 class QueueProducer {
  public:
   explicit QueueProducer(std::string path, SequenceLimits limits = {})
@@ -34,7 +34,7 @@ class QueueProducer {
   std::string path_;
   std::string entries_;
   SequenceLimits limits_;
-  bool is_prepared_ = false;  // The parent existed at the last put, and its counter was far from its end.
+  bool is_prepared_ = false;  // At the last put, the parent existed and its sequence counter was far from its limit.
 };
 
 }  // namespace quorate::client::recipes

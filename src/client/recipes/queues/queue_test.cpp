@@ -115,7 +115,8 @@ TEST_F(QueueTest, AnItemThatAlwaysFailsIsSetAside) {
   ASSERT_EQ(take(counting), "poison");
   EXPECT_EQ(counting.item().attempt, 2U);
   EXPECT_TRUE(bed.await<void>([&](auto done) { counting.queue.release(std::move(done)); }));
-  counting.client.drop_reply(wire::Opcode::multi, 1);  // T-12: the first lacks the parent, the second moves the item.
+  // The first multi fails because the parent is missing. Lose the reply to the second, which moves the item (T-12).
+  counting.client.drop_reply(wire::Opcode::multi, 1);
   EXPECT_EQ(take(counting), "good");
   EXPECT_EQ(bed.children("/q/failed/entries"), std::vector<std::string>{"entry-005-0000000000"});
   QueueWorker failed(b.client, 0, "/q/failed");
