@@ -54,7 +54,8 @@ zk::Result<void> AclChange::take_acl(std::size_t position, const zk::Result<zk::
   return {};
 }
 
-// A server compares the version only after it has checked the permission and the new ACL.
+// Tests the permission with a setACL whose version cannot match. A server checks the version last, so bad_version means
+// that the permission and the new ACL are fine.
 void AclChange::try_permissions() {
   context_.read_each<zk::Stat>(
       tried_.size(),
@@ -70,7 +71,11 @@ void AclChange::try_permissions() {
         if (options_.aversion != zk::any_version && root_stat_.aversion != options_.aversion) {
           finish(zk::error(zk::Code::bad_version, options_.root + ": the ACL has another version"));
         } else {
-          options_.is_dry_run ? finish(root_stat_) : write();
+          if (options_.is_dry_run) {
+            finish(root_stat_);
+          } else {
+            write();
+          }
         }
       }));
 }

@@ -15,8 +15,8 @@ namespace quorate::subtree {
 struct AclChangeOptions {
   std::string root{};
   zk::Acl acl{};
-  std::int32_t aversion = zk::any_version;  // Of the root.
-  std::int64_t czxid = -1;                  // Of the root as the user saw it; -1: any.
+  std::int32_t aversion = zk::any_version;  // The expected ACL version of the root.
+  std::int64_t czxid = -1;                  // The expected czxid of the root, or -1 for any.
   bool is_recursive = true;
   bool is_dry_run = false;
   std::string skip{};  // A subtree to leave out.
@@ -46,9 +46,9 @@ class AclChange : Machine<zk::Stat> {
   const AclChangeOptions options_;
   std::optional<Walk> walk_;
   std::vector<std::string> paths_;  // Parents come first.
-  std::set<std::size_t> unlisted_;  // The positions of those whose children may not be listed.
+  std::set<std::size_t> unlisted_;  // The indexes in paths_ of the znodes whose children the session may not list.
   std::set<std::string> known_acls_;
-  std::vector<std::size_t> tried_;  // One position for each ACL.
+  std::vector<std::size_t> tried_;  // For each distinct ACL, the index of one znode on which the permission is tested.
   zk::Stat root_stat_;
   bool has_written_ = false;
 };

@@ -74,7 +74,7 @@ void AclTrials::run(zk::Callback<void> done) {
                                  excerpt(trial.path) + ": the server refuses its ACL, so nothing was written");
         }
         known_[key_of(*trial.acl)].denied |= code == zk::Code::no_auth ? trial.permission : 0;
-        return outcome_of(code);  // Whatever else is wrong, the writes will say it better.
+        return outcome_of(code);  // Ignore other codes. The real writes will report them with a better message.
       },
       then([this] {
         waiting_.clear();
@@ -99,7 +99,7 @@ void AclTrials::choose_grant(bool may_log_in, zk::Callback<zk::AclEntry> done) {
   });
 }
 
-// From the back.
+// Tries the candidates from last to first, and chooses the first that works.
 void AclTrials::try_grants(zk::Acl candidates, zk::Callback<zk::AclEntry> done) {
   const zk::CreateOptions how{.acl = {candidates.back()}};
   send(how, zk::permission::create,

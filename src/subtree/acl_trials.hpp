@@ -11,35 +11,37 @@
 
 namespace quorate::subtree {
 
-// Equal for equal ACLs only.
+// Returns a map key that identifies the ACL uniquely.
 [[nodiscard]] std::string key_of(const zk::Acl& acl);
 
-// Asks the server whether it accepts ACLs, and what they allow this session (U-304). A trial is a multi at a path
-// where no znode exists. Its last operation fails, so it has no effect, and its first failure tells what is denied.
+// Finds out whether the server accepts certain ACLs, and what they allow this session to do (U-304). A trial is a multi
+// that creates a znode with the ACL and then uses one permission. Its last operation always fails, so it changes
+// nothing. An earlier failure shows what is denied.
 class AclTrials : Machine<void> {
  public:
-  // The parent of `place` exists.
+  // `place` is the path that the trials create. It must not exist, and its parent must.
   AclTrials(Context& context, std::string place) : Machine(context), place_(std::move(place)) {}
 
-  // The code with which the creation of such a znode fails, or ok. Errors: those of the connection.
+  // Passes `done` the code that a create with these options would get. Only connection problems are reported as errors.
   void try_create(const zk::CreateOptions& how, zk::Callback<zk::Code> done);
 
-  // `permissions` are of write, create and admin; the last needs Context::has_counters(). `path` is for messages.
-  // The ACL must outlive this object.
+  // Queues trials of `acl`, which must outlive this object. `permissions` may include write, create and admin, and
+  // admin needs Context::has_counters(). `path` is used in messages.
   void ask(const zk::Acl& acl, std::int32_t permissions, std::string_view path);
-  // Tries what has been asked since the last run. Errors: invalid_acl, and those of the client.
+  // Runs the trials that ask() has queued. Fails with invalid_acl or an error of the client.
   void run(zk::Callback<void> done);
-  // Whether the ACL allows all that was tried.
+  // Returns all permissions except those that a trial of this ACL found denied.
   [[nodiscard]] std::int32_t granted_by(const zk::Acl& acl) const;
 
-  // Gets the additional entry for znodes whose ACL excludes this session: the first of the host's that works, or else
-  // one for the session's own logins. Errors: no_auth if it has none, and those of the client.
+  // Chooses the grant, which is the temporary ACL entry for znodes whose own ACL would lock this session out. It is the
+  // first of the host's candidates that works, or else an entry for the session's own logins. Fails with no_auth if the
+  // session has no login, or with an error of the client.
   void choose_grant(bool may_log_in, zk::Callback<zk::AclEntry> done);
 
  private:
   struct Trial {
     const zk::Acl* acl = nullptr;
-    std::int32_t permission = 0;  // 0: only whether the server accepts it.
+    std::int32_t permission = 0;  // The permission to test, or 0 to test only that the server accepts the ACL.
     std::string_view path{};
   };
   struct Known {

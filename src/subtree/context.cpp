@@ -12,7 +12,7 @@
 namespace quorate::subtree {
 namespace {
 
-// The calls of Context::each(). Those in flight keep it alive.
+// One run of Context::each(). The callbacks of the calls in flight keep it alive.
 class Pipeline : public std::enable_shared_from_this<Pipeline> {
  public:
   Pipeline(std::size_t count, std::size_t depth, Context::CallAt<void> call, zk::Callback<void> done)
@@ -132,15 +132,23 @@ bool Context::has_guards() const {
 }
 
 void Context::enable_counters(zk::Callback<void> done) {
-  has_counters() ? done({}) : raise_level("keep the numbering of sequential znodes", std::move(done));
+  if (has_counters()) {
+    done({});
+  } else {
+    raise_level("keep the numbering of sequential znodes", std::move(done));
+  }
 }
 
-// Guards need only level 4, but level 6 is the lowest that a leader of 0.2.0 raises for a request.
+// Guards need only level 4, but this raises it to 6, because no request makes a 0.2.0 leader raise it to a lower level.
 void Context::enable_guards(std::string_view purpose, zk::Callback<void> done) {
-  has_guards() || !facts_.has_guards ? done({}) : raise_level(purpose, std::move(done));
+  if (has_guards() || !facts_.has_guards) {
+    done({});
+  } else {
+    raise_level(purpose, std::move(done));
+  }
 }
 
-// The first raiseCounter raises the level, whatever becomes of the request (H-506).
+// The first raiseCounter raises the feature level even if the request itself fails (H-506).
 void Context::raise_level(std::string_view purpose, zk::Callback<void> done) {
   if (!facts_.has_counters || !std::exchange(may_raise_level_, false)) {
     done({});

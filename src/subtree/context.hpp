@@ -18,17 +18,17 @@ inline constexpr std::size_t pipeline_depth = 128;
 // A version that no znode has. A write with it shows whether the write is allowed, and changes nothing.
 inline constexpr std::int32_t no_version = -2;
 
-// Why an operation was refused, where the error's code does not tell. Each host words its own advice.
+// The reason for a refusal, where the error code is not specific enough. Each Host turns it into advice for its users.
 enum class Cause : std::uint8_t {
   other,
   recreated,           // A znode was deleted and created again.
   ephemeral,           // An ephemeral znode cannot be copied or moved.
   too_large,           // A value does not fit into a request, or the subtree exceeds the host's limits.
-  has_children,        // A copy is not recursive.
+  has_children,        // The source of a non-recursive copy has children.
   hidden_acl,          // The password hashes of an ACL may not be read.
   refused_acl,         // The server does not accept an ACL.
   needs_login,         // An ACL shuts out an anonymous writer.
-  destination_exists,  // Of a copy or a move.
+  destination_exists,  // The destination of a copy or a move already exists.
   differs,             // A znode exists with other data or another ACL.
   conflict,            // An undo would overwrite a later change.
   missing_parent,
@@ -44,8 +44,8 @@ template <class T>
   return result ? zk::Code::ok : result.error().code;
 }
 
-// What the parts of one operation share: the session, the host, and what is known about the server. Once it is
-// destroyed, no callback of the operation runs any more.
+// The state that the parts of one operation share: the session, the host, and what is known about the server.
+// Destroying it cancels all callbacks of the operation.
 class Context {
  public:
   template <class T>
@@ -55,14 +55,14 @@ class Context {
   template <class T>
   using TakeAt = std::function<zk::Result<void>(std::size_t, zk::Result<T>)>;
 
-  // Without `may_raise_level`, the operation does without what the cluster's feature level does not allow yet.
+  // If `may_raise_level` is false, the operation uses only features that the cluster's current feature level allows.
   Context(client::Session& session, Host& host, bool may_raise_level = true);
 
   [[nodiscard]] client::Scope& scope() { return scope_; }
   [[nodiscard]] Host& host() { return host_; }
   [[nodiscard]] std::size_t chroot_bytes() const { return chroot_bytes_; }
 
-  // Makes a call that is harmless to repeat, and repeats it a few times after an error that will pass.
+  // Makes an idempotent call, and retries it a few times after transient errors.
   template <class T>
   void read(Call<T> call, zk::Callback<T> done, std::uint32_t attempt = 0) {
     const Call<T> first = call;
@@ -90,7 +90,7 @@ class Context {
         },
         std::move(done));
   }
-  // The same for calls that are harmless to repeat.
+  // Like each(), for idempotent calls, which are retried as in read().
   template <class T>
   void read_each(std::size_t count, CallAt<T> call, TakeAt<T> take, zk::Callback<void> done) {
     each<T>(
@@ -101,25 +101,28 @@ class Context {
         std::move(take), std::move(done));
   }
 
-  // One attempt to read a znode's data, ACL and kind. A server without getZnode shows every znode that is not
-  // ephemeral as persistent, and then knows_kinds() turns false. The stat is never newer than the rest.
+  // Reads a znode's data, ACL and kind, without retries. If the server lacks getZnode, containers and TTL znodes appear
+  // as persistent, and knows_kinds() becomes false. The stat is never newer than the data or the ACL.
   void read_znode(const std::string& path, bool with_acl, zk::Callback<client::WholeZnode> done);
   [[nodiscard]] bool knows_kinds() const { return knows_kinds_; }
 
-  // Waits until the server has all that was acknowledged before, and asks for its facts().
+  // Syncs, so that the server has all writes acknowledged so far, and fetches its facts().
   void prepare(zk::Callback<void> done);
   [[nodiscard]] const client::ServerFacts& facts() const { return facts_; }
-  // What the server and the session allow. If the server does not say, it is assumed to have the default.
+  // The lower of the server's and the session's request size limits. If the server reports none, the default is
+  // assumed.
   [[nodiscard]] std::size_t request_bytes_max() const;
-  // The largest request that a server which does not name its limit is known to take.
+  // The size of the largest test request that the server has accepted. It is used if the server does not report its
+  // limit.
   [[nodiscard]] std::size_t proven_request_bytes() const { return proven_request_bytes_; }
   void set_proven_request_bytes(std::size_t bytes) { proven_request_bytes_ = bytes; }
 
-  // These two raise the feature level if that is needed and possible, and tell the host so (U-204). `purpose`
-  // completes "in order to".
+  // These two raise the cluster's feature level if that is needed and possible, and warn the host about it (U-204). In
+  // the warning, `purpose` follows the words "in order to".
   void enable_counters(zk::Callback<void> done);
   void enable_guards(std::string_view purpose, zk::Callback<void> done);
-  // The same for importZnode, whose level includes theirs. It fails with unimplemented if the level cannot rise.
+  // Raises the feature level for importZnode, which also enables counters and guards. Fails with unimplemented if the
+  // level cannot be raised.
   void require_imports(zk::Callback<void> done);
   [[nodiscard]] bool has_counters() const;
   [[nodiscard]] bool has_guards() const;
@@ -146,7 +149,8 @@ class Context {
   Cause cause_ = Cause::other;
 };
 
-// The base of an operation or a part of one, which ends once with a T or an error. The callback may destroy it.
+// The base class of an operation or a part of one. It finishes once, with a T or an error, and its callback may destroy
+// it.
 template <class T>
 class Machine {
  public:
@@ -159,7 +163,8 @@ class Machine {
 
   void finish(zk::Result<T> result) { std::exchange(done_, {})(std::move(result)); }
 
-  // A callback that ends the machine after an error, and otherwise runs `next` with the value, if there is one.
+  // Returns a callback that finishes the machine on an error. On success it calls `next`, with the value if `next`
+  // takes one.
   template <class Next>
   auto then(Next next) {
     return [this, next = std::move(next)]<class Value>(zk::Result<Value> result) mutable {

@@ -15,7 +15,11 @@ void Copy::start(zk::Callback<void> done) {
     import_.emplace(context_, source_.take_copies(), options_.import);
     import_->prepare(then([this] {
       warn_of_unknown_kinds(context_);
-      options_.import.is_dry_run ? finish({}) : import_->write(then([this] { finish({}); }));
+      if (options_.import.is_dry_run) {
+        finish({});
+      } else {
+        import_->write(then([this] { finish({}); }));
+      }
     }));
   }));
 }

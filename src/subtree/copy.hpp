@@ -28,7 +28,7 @@ class Copy : Machine<void> {
   std::optional<Import> import_;
 };
 
-// For a copy or a move that has read its source.
+// Warns if the server cannot identify containers and TTL znodes. Call it after a copy or a move has read its source.
 void warn_of_unknown_kinds(Context& context);
 
 }  // namespace quorate::subtree

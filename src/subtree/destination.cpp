@@ -15,7 +15,7 @@ void Destination::compare(zk::Callback<void> done) {
   find_parent(root_);
 }
 
-// Goes up from the root until a znode exists.
+// Walks up from the subtree's root to the nearest existing znode, and records the missing parents.
 void Destination::find_parent(std::string path) {
   using Found = std::optional<zk::Stat>;
   context_.read<Found>([this, path](auto attempt) { context_.scope().exists(path, std::move(attempt)); },
@@ -58,7 +58,8 @@ void Destination::read_existing() {
       [this](std::size_t at, auto done) {
         const PlannedZnode& znode = plan_.writes[at];
         if (znode.path.size() >= context_.request_bytes_max()) {
-          done(zk::error(zk::Code::no_node, ""));  // Asking would cost the connection.
+          // The path is too long for a request, and the server would close the connection.
+          done(zk::error(zk::Code::no_node, ""));
           return;
         }
         context_.read_znode(std::string(znode.path), !znode.target->acl.empty(), std::move(done));
@@ -91,7 +92,8 @@ zk::Result<void> Destination::take_existing(std::size_t position, zk::Result<cli
                                                 "versions and times, so delete the earlier copy first");
   }
   zk::ZnodeImage& present = present_.emplace_back(history::image_of(found->data.stat, {}, {}));
-  // What its ACL allows is not known. The new one is set first, unless that would show the old data to everybody.
+  // The permissions under the existing ACL are unknown. With granted = 0, the new ACL is set before the data. A
+  // world-readable ACL is set last instead, so that it does not expose the old data.
   present.granted = is_readable_by_all(target.acl) ? zk::permission::all : 0;
   znode.present = &present;
   return {};

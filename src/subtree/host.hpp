@@ -9,40 +9,42 @@
 
 namespace quorate::subtree {
 
-// What a move leaves behind if it ends now.
+// The progress of a move, which tells the user what is left behind if it stops now.
 struct MoveState {
   enum class Stage : std::uint8_t {
     untouched,
-    unconfirmed,  // The move is one transaction, which has been sent.
+    unconfirmed,  // The move was sent as a single transaction, and no reply has arrived.
     copying,      // The copy may be incomplete. Nothing was deleted.
     copied,       // The copy is complete. Nothing was deleted.
     deleting,     // The copy is complete, and a part of the source may be gone.
-    moved,        // Only its quotas are left to move.
+    moved,        // The znodes have moved, and only the quotas are left to move.
   };
 
   Stage stage = Stage::untouched;
   std::size_t znodes = 0;
-  std::size_t deleted = 0;        // Those whose delete was confirmed.
+  std::size_t deleted = 0;        // The number of confirmed deletes.
   bool may_have_deleted = false;  // A further delete was sent and not answered.
-  std::string first_parent{};     // The topmost ancestor that the move creates; empty: none.
+  std::string first_parent{};     // The topmost missing ancestor that the move creates, or empty if there is none.
 };
 
-// Whoever runs an operation: a command, the console or the simulator. It is called on the session's thread.
+// The interface to the program that runs an operation: a command, the console or the simulator. Its methods are called
+// on the session's thread.
 class Host {
  public:
   virtual ~Host() = default;
 
-  // The operation goes on, but its result is not all that the user may expect. `message` may hold any bytes of a path.
+  // Reports that the result will fall short of what the user may expect. The operation continues. `message` may contain
+  // unescaped paths.
   virtual void warn(const std::string& message) = 0;
   // Begins a step such as "deleting", of `total` znodes or requests. A total of 0 is unknown.
   virtual void begin_step(std::string_view /*step*/, std::string_view /*unit*/, std::size_t /*total*/) {}
   virtual void advance() {}
-  // It is called before the first request that makes the earlier state untrue.
+  // Reports a move's new state, before the first request that invalidates the previous state is sent.
   virtual void on_move(const MoveState& /*state*/) {}
 
-  // Some znodes will have an additional ACL entry until the operation ends (U-304). If `may_log_in`, the host may add
-  // a login to the session, and pass `done` the entries that might name it. Otherwise the entry names the session's
-  // own logins.
+  // Called before some znodes get a temporary ACL entry, which lets this session finish writing them (U-304). If
+  // `may_log_in`, the host may add a login to the session and pass `done` candidate entries for that login. Without
+  // candidates, the entry refers to the session's existing logins.
   virtual void before_grants(bool /*may_log_in*/, zk::Callback<zk::Acl> done) { done(zk::Acl()); }
   // Once it is true, no further multi is sent, and the operation cleans up and fails with `cancelled`.
   [[nodiscard]] virtual bool is_interrupted() const { return false; }

@@ -20,7 +20,7 @@ Import::Import(Context& context, history::Subtree znodes, ImportOptions options)
       keeps_stats_(options.keeps_stats),
       destination_(context, std::move(znodes), std::move(options.destination)) {}
 
-// A value that does not fit is refused first, before any trial.
+// Packs the writes before the ACL trials, so that an oversized value is refused first.
 void Import::prepare(zk::Callback<void> done) {
   done_ = std::move(done);
   destination_.compare(then([this] {
@@ -43,7 +43,7 @@ void Import::adjust_stats() {
       image.ctime = image.mtime = now;
     }
     if (image.kind == zk::ZnodeKind::ttl) {
-      image.mtime = now;  // Otherwise it could expire before its children are there.
+      image.mtime = now;  // With its old mtime, the znode could expire before its children are created.
     }
     if (position++ > 0) {  // An edited dump may make a child older than its parent.
       image.czxid = std::max(image.czxid, znodes.find(tree::parent_of(path))->second.czxid);
@@ -59,7 +59,7 @@ void Import::pack(PackOptions options, client::Task next) {
   writer_->pack(then(std::move(next)));
 }
 
-// The first znode that will be created, if there is one.
+// Returns an unused path for the ACL trials: the first znode to be created, or else a random child of the root.
 std::string Import::trial_place() {
   const std::vector<PlannedZnode>& writes = destination_.plan().writes;
   const auto missing = std::ranges::find(writes, nullptr, &PlannedZnode::present);
@@ -135,7 +135,8 @@ void Import::ask_for_counters() {
   context_.enable_counters(then([this] { try_counters(); }));
 }
 
-// Raising a counter needs the admin permission. Only a znode that gets an ACL of its own can be given that.
+// Tests for the admin permission, which raising a counter needs. It can be granted temporarily only on a znode whose
+// ACL the import supplies.
 void Import::try_counters() {
   for (PlannedZnode& znode : destination_.plan().writes) {
     if (!znode.raises_counter()) {
@@ -172,7 +173,8 @@ void Import::drop_counter(PlannedZnode& znode) {
 }
 
 void Import::choose_grant() {
-  bool uses_own_logins = false;  // Then a further login would become part of those ACLs.
+  // Whether an ACL uses the "auth" scheme. If so, a login added to the session would become part of that ACL.
+  bool uses_own_logins = false;
   std::size_t at = 0;
   for (zk::ZnodeImage& image : std::views::values(destination_.znodes())) {
     PlannedZnode& znode = destination_.plan().writes[at];
@@ -228,8 +230,8 @@ void Import::warn_of_losses() {
   }
 }
 
-// If all multis have succeeded, only the grants are left to do. A znode that somebody else has changed or given a
-// child stays.
+// After a failure, deletes the znodes that were created with a temporary ACL entry, and their descendants. A znode
+// stays if another client has changed it or added a child. If all multis have succeeded, nothing is deleted.
 void Import::delete_granted_subtrees(zk::Error failure) {
   const auto rest = std::span(writer_->steps()).subspan(writer_->begun().size());
   const bool is_complete = failure.outcome != zk::Outcome::unknown && std::ranges::all_of(rest, &Step::acl_of);
@@ -276,14 +278,14 @@ void Import::take_back_grants(zk::Error failure) {
   context_.read_each<zk::Stat>(
       cleaned_.size(),
       [this](std::size_t at, auto done) {
-        // An ACL that somebody else has set since then stays.
+        // For a new znode, expect ACL version 0, so that an ACL that another client has set since is kept.
         const PlannedZnode& znode = *cleaned_[at];
         context_.scope().set_acl(znode.path, znode.target->acl, znode.present == nullptr ? 0 : zk::any_version,
                                  std::move(done));
       },
       [this](std::size_t, const zk::Result<zk::Stat>& result) {
         context_.host().advance();
-        // The grant includes the permission to set the ACL, so no_auth means that it is gone.
+        // The temporary entry allows setACL, so no_auth means that the entry is already gone.
         const zk::Code code = code_of(result);
         const bool is_gone = code == zk::Code::no_node || code == zk::Code::no_auth || code == zk::Code::bad_version;
         return is_gone ? zk::Result<void>() : outcome_of(result);

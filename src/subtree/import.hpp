@@ -13,32 +13,34 @@ namespace quorate::subtree {
 struct ImportOptions {
   DestinationOptions destination{};
   bool with_counters = true;
-  bool is_dry_run = false;  // It does not raise the feature level, and assumes that it could.
-  // Versions, times, the order of czxids and all counters are kept, or nothing is written (U-306). It needs
-  // Existing::only_root and with_counters, and is no dry run.
+  bool is_dry_run = false;  // A dry run does not raise the feature level, but plans as if it had.
+  // Preserve versions, times, the order of czxids and all counters, or else write nothing (U-306). This requires
+  // Existing::only_root and with_counters, and cannot be combined with is_dry_run.
   bool keeps_stats = false;
 };
 
-// Writes znodes into the tree, for a load, a copy or a move (U-301). It checks all that it can before its first write.
-// Wherever it stops, their data is only in znodes that have their ACL, or that ACL and the grant.
+// Writes znodes into the tree for a load, a copy or a move (U-301). It checks as much as possible before the first
+// write. Even if it stops halfway, the written data is protected by its intended ACL. That ACL may have one temporary
+// entry for this session, called the grant.
 class Import : Machine<void> {
  public:
-  // `znodes` is as for Destination, and has no ephemeral znode.
+  // `znodes` must meet the requirements of Destination, and must not contain ephemeral znodes.
   Import(Context& context, history::Subtree znodes, ImportOptions options);
 
-  // It follows Context::prepare(), and changes no znode. Errors: those of Destination, AclTrials and
-  // StepWriter::pack().
+  // Plans and checks the writes without changing any znode. Call Context::prepare() first. Fails with the errors of
+  // Destination, AclTrials and StepWriter::pack().
   void prepare(zk::Callback<void> done);
-  // After a failure it takes back the grants. It also deletes the znodes that it created with one, and those below
-  // them, because the same user could not complete them in a second attempt. Errors: those of StepWriter::write().
+  // Sends the writes, and fails with the errors of StepWriter::write(). After a failure it removes the temporary ACL
+  // entries. It also deletes the znodes that it created with such an entry, and their descendants, because their ACLs
+  // would lock the same user out of a second attempt.
   void write(zk::Callback<void> done);
-  // Tells the host what the written znodes lack. write() calls it.
+  // Warns the host about counters and TTLs that could not be preserved. write() calls this itself.
   void warn_of_losses();
 
   // These are valid after prepare().
 
   struct Counts {
-    std::size_t created = 0;  // Without missing parents.
+    std::size_t created = 0;  // Does not count missing parents.
     std::size_t updated = 0;
     std::size_t unchanged = 0;
   };
@@ -69,12 +71,13 @@ class Import : Machine<void> {
   const bool keeps_stats_;
   Destination destination_;
   std::optional<AclTrials> trials_;
-  bool can_try_ = true;  // False: the session may create nothing, and need not.
+  // Whether ACL trials are possible. False if the session may not create znodes and the import needs no create.
+  bool can_try_ = true;
   std::optional<StepWriter> writer_;
   std::vector<PlannedZnode*> raised_;         // Existing znodes that keep their ACL, and whose counter is too low.
-  std::vector<const PlannedZnode*> cleaned_;  // Of the clean-up that is under way.
+  std::vector<const PlannedZnode*> cleaned_;  // The znodes that the current clean-up step works on.
   std::size_t low_counters_ = 0;
-  std::string first_low_counter_;  // A sentence about it.
+  std::string first_low_counter_;  // A message about the first counter that cannot be restored.
   std::size_t lost_ttls_ = 0;
 };
 

@@ -13,7 +13,7 @@ void Move::start(zk::Callback<void> done) {
   read_source();
 }
 
-// The feature level rises only once nothing is left that could refuse the move.
+// The feature level is raised only after all checks that could refuse the move have passed.
 void Move::read_source() {
   source_.emplace(context_, options_, /*is_move=*/true);
   source_->read(then([this] {
@@ -21,10 +21,12 @@ void Move::read_source() {
     check_may_delete(context_, source_->znodes(), then([this] {
                        import_.emplace(context_, source_->take_copies(), options_.import);
                        import_->prepare(then([this] {
-                         options_.import.is_dry_run
-                             ? choose_way()
-                             : context_.enable_guards("check that the move loses no concurrent write",
-                                                      then([this] { choose_way(); }));
+                         if (options_.import.is_dry_run) {
+                           choose_way();
+                         } else {
+                           context_.enable_guards("check that the move loses no concurrent write",
+                                                  then([this] { choose_way(); }));
+                         }
                        }));
                      }));
   }));
@@ -55,13 +57,22 @@ void Move::choose_way() {
       if (!copied && !import_->has_written()) {
         enter(MoveState::Stage::untouched);
       }
-      copied ? delete_after_copy() : finish(std::move(copied));
+      if (copied) {
+        delete_after_copy();
+      } else {
+        finish(std::move(copied));
+      }
     });
   } else if (context_.has_guards()) {
     move_atomically();
   } else {
-    remover_->check_unchanged(
-        [this](zk::Result<void> same) { same ? move_atomically() : on_moved_atomically(std::move(same)); });
+    remover_->check_unchanged([this](zk::Result<void> same) {
+      if (same) {
+        move_atomically();
+      } else {
+        on_moved_atomically(std::move(same));
+      }
+    });
   }
 }
 
@@ -71,7 +82,7 @@ bool Move::fits_into_one_request() const {
     return false;
   }
   const bool is_guarded = options_.import.is_dry_run ? context_.facts().has_guards : context_.has_guards();
-  // A create that is sent by itself needs the headers of a multi too.
+  // The step may have been sized as a standalone create, so add the overhead of a multi.
   std::size_t bytes = request_bytes_of(writer.steps().front(), writer.options()) + empty_multi_bytes + 1;
   for (const Source::Znode& znode : source_->znodes()) {
     const std::size_t path_bytes = context_.chroot_bytes() + znode.path.size();
@@ -117,10 +128,14 @@ void Move::on_moved_atomically(zk::Result<void> moved) {
   const zk::Code code = moved.error().code;
   const bool has_changed = code == zk::Code::bad_version || code == zk::Code::no_node || code == zk::Code::not_empty;
   const bool may_repeat = attempts_ < attempts_max && context_.cause() == Cause::other;
-  has_changed&& may_repeat ? read_source() : finish(std::move(moved));
+  if (has_changed && may_repeat) {
+    read_source();
+  } else {
+    finish(std::move(moved));
+  }
 }
 
-// A change during the copy is found before the first delete, which leaves the source whole.
+// Checks the whole source before the first delete, so that a change during the copy leaves the source intact.
 void Move::delete_after_copy() {
   enter(MoveState::Stage::copied);
   remover_->check_unchanged(then([this] {
@@ -134,7 +149,11 @@ void Move::delete_after_copy() {
       if (!removed && state_.deleted == 0 && !state_.may_have_deleted) {
         enter(MoveState::Stage::copied);
       }
-      removed ? move_quotas() : finish(std::move(removed));
+      if (removed) {
+        move_quotas();
+      } else {
+        finish(std::move(removed));
+      }
     });
   }));
 }

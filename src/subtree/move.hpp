@@ -11,11 +11,12 @@
 
 namespace quorate::subtree {
 
-// Moves a subtree and its quotas (U-402 to U-404). It is one transaction if that fits. Otherwise it copies first, and
-// then deletes in batches. It never deletes a znode that differs from its copy.
+// Moves a subtree and its quotas (U-402 to U-404). It uses a single transaction if that fits into one request.
+// Otherwise it copies first, and then deletes in batches. It never deletes a znode that differs from its copy.
 class Move : Machine<void> {
  public:
-  static constexpr std::size_t atomic_znodes_max = 2500;  // A multi is applied in one piece, and others wait meanwhile.
+  // Other clients wait while a multi is applied, so its size is limited.
+  static constexpr std::size_t atomic_znodes_max = 2500;
 
   Move(Context& context, CopyOptions options) : Machine(context), options_(std::move(options)) {}
 
@@ -23,7 +24,7 @@ class Move : Machine<void> {
   void start(zk::Callback<void> done);
 
   [[nodiscard]] const MoveState& state() const { return state_; }
-  // These are valid after it has succeeded.
+  // These are valid after the move has succeeded.
   [[nodiscard]] bool is_atomic() const { return is_atomic_; }
   [[nodiscard]] std::size_t requests() const;
   [[nodiscard]] std::size_t deleted_by_others() const { return remover_->deleted_by_others().size(); }

@@ -1,4 +1,4 @@
-// The operations against the server's core, in virtual time.
+// Tests the subtree operations against the real server core, in virtual time.
 
 #include <functional>
 #include <gmock/gmock.h>
@@ -32,7 +32,8 @@ class Subtrees : public ::testing::Test, public Host {
 
   void warn(const std::string& message) override { warnings += message + "\n"; }
 
-  // A root with so many children of 200 bytes. Three fit into one request with their deletes, and twenty do not.
+  // Creates `root` with children of 200 bytes each. A move of three children fits into one request, and one of twenty
+  // does not.
   void fill(const std::string& root, int children) {
     for (int child = 0; child < children; ++child) {
       bed.create(root + "/n" + std::to_string(child), std::string(200, 'x'));
@@ -153,7 +154,9 @@ TEST_F(Subtrees, a_move_keeps_a_znode_whose_copy_is_gone) {  // U-403
     bool had_both = false;
     if (!run_with(move, requests, [&] {
           had_both = bed.exists(from + "/n0") && bed.exists(to + "/n0");
-          had_both ? bed.remove(to + "/n0") : void();
+          if (had_both) {
+            bed.remove(to + "/n0");
+          }
         })) {
       break;
     }
@@ -176,7 +179,9 @@ TEST_F(Subtrees, an_undo_keeps_a_znode_that_is_created_again_whenever_that_comes
     Context own(ann.session(), *this);
     Undo undo(own, plan, /*is_forced=*/false);
     if (!run_with(undo, requests, [&] {
-          bed.exists(path) ? bed.remove(path) : void();
+          if (bed.exists(path)) {
+            bed.remove(path);
+          }
           bed.create(path, "newer");
         })) {
       EXPECT_FALSE(bed.exists(path));
@@ -256,7 +261,9 @@ TEST_F(Subtrees, a_failed_import_leaves_no_grant) {  // U-304
     Import import(context, znodes, {});
     ASSERT_TRUE(bed.await<void>([&](auto done) { context.prepare(std::move(done)); }));
     ASSERT_TRUE(bed.await<void>([&](auto done) { import.prepare(std::move(done)); }));
-    fails ? ann.drop_reply(wire::Opcode::multi, 1) : void();
+    if (fails) {
+      ann.drop_reply(wire::Opcode::multi, 1);
+    }
     EXPECT_EQ(bed.await<void>([&](auto done) { import.write(std::move(done)); }).has_value(), !fails);
     EXPECT_EQ(bed.exists("/a"), !fails);
   }

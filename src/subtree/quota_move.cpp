@@ -31,7 +31,11 @@ void QuotaMove::start(zk::Callback<void> done) {
                      if (code_of(walked) == zk::Code::no_node || (walked && !has_quota_)) {
                        finish({});
                      } else {
-                       walked ? check_not_nested() : finish(walked);
+                       if (walked) {
+                         check_not_nested();
+                       } else {
+                         finish(walked);
+                       }
                      }
                    });
 }

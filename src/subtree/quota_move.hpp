@@ -10,8 +10,9 @@
 
 namespace quorate::subtree {
 
-// Moves the quotas of a subtree that has been moved (U-404). They are znodes below /zookeeper/quota, which a session
-// with a chroot cannot reach; then it does nothing. The server counts the new subtree when its quota is created.
+// Moves the quotas of a subtree that has been moved (U-404). Quotas are znodes below /zookeeper/quota. A session with a
+// chroot cannot reach them, so in that case nothing is done. The server computes the new subtree's usage when its quota
+// is created.
 class QuotaMove : Machine<void> {
  public:
   QuotaMove(Context& context, const std::string& from, std::string to);
@@ -26,7 +27,7 @@ class QuotaMove : Machine<void> {
 
   const std::string old_books_;
   const std::string to_;
-  history::Subtree books_;  // With their new paths.
+  history::Subtree books_;  // The quota znodes, keyed by their new paths.
   bool has_quota_ = false;
   std::vector<std::string> above_;
   std::optional<Walk> walk_;

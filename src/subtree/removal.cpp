@@ -5,7 +5,7 @@
 namespace quorate::subtree {
 namespace {
 
-// Other clients may keep adding children, so the whole subtree is tried only this often.
+// Limits the passes over the subtree, because other clients may keep adding children.
 constexpr int futile_passes_max = 5;
 constexpr std::size_t partial_pass_znodes = 2000;
 
@@ -22,7 +22,8 @@ void Removal::start(zk::Callback<void> done) {
   }
 }
 
-// A znode that may be deleted need not be readable. Then its czxid cannot be compared here.
+// Checks the root's czxid and then tries to delete it. The check is skipped if the session may not read the root, since
+// it may still be allowed to delete it.
 void Removal::check_root() {
   if (options_.czxid < 0) {
     remove_root({});
@@ -71,7 +72,11 @@ void Removal::on_root(zk::Result<void> removed) {
         [this](auto attempt) { context_.scope().count_descendants(options_.root, std::move(attempt)); },
         [this](const zk::Result<std::int32_t>& count) {
           const zk::Result<void> allowed = count ? check_count(static_cast<std::size_t>(*count)) : outcome_of(count);
-          allowed || code_of(count) == zk::Code::no_node ? list() : finish(allowed);
+          if (allowed || code_of(count) == zk::Code::no_node) {
+            list();
+          } else {
+            finish(allowed);
+          }
         });
   } else {
     list();
@@ -101,7 +106,7 @@ void Removal::list() {
         if (znode.depth > 0) {
           paths_.push_back(std::move(znode.path));
         }
-        // It stops at a leaf, so that there is something to delete.
+        // End a partial pass only at a leaf, so that at least one listed znode can be deleted.
         is_partial_pass_ = options_.pause_at && paths_.size() >= partial_pass_znodes && znode.stat.num_children == 0;
         return !is_partial_pass_;
       },
@@ -109,11 +114,16 @@ void Removal::list() {
         is_partial_pass_ = is_partial_pass_ || walk_->has_sampled();
         const zk::Result<void> allowed =
             walked || walked.error().code == zk::Code::no_node ? check_count(paths_.size()) : walked;
-        allowed ? check_unreadable() : finish(allowed);
+        if (allowed) {
+          check_unreadable();
+        } else {
+          finish(allowed);
+        }
       });
 }
 
-// An unreadable znode hides no paths if it has no children. A delete in a multi that fails tells whether it has some.
+// An unreadable znode is an obstacle only if it has children. To find out, this deletes it in a multi that always
+// fails, and looks for not_empty.
 void Removal::check_unreadable() {
   using Results = std::vector<zk::OpResult>;
   context_.read_each<Results>(

@@ -16,15 +16,15 @@ namespace quorate::subtree {
 struct CopyOptions {
   std::string from{};
   std::string to{};          // The new path of `from`, and not its new parent.
-  std::int64_t czxid = -1;   // Of `from` as the user saw it; -1: any.
-  bool is_recursive = true;  // Otherwise a znode with children is refused.
+  std::int64_t czxid = -1;   // The expected czxid of `from`, or -1 for any.
+  bool is_recursive = true;  // If false, a source with children is refused.
   bool with_acls = true;
   std::size_t znodes_max = SIZE_MAX;
-  std::size_t bytes_max = 1U << 30;  // Of paths, values and ACLs.
+  std::size_t bytes_max = 1U << 30;  // The limit on the total size of paths, values and ACLs.
   ImportOptions import{.destination = {.existing = Existing::refused}};
 };
 
-// Reads the subtree that a copy or a move takes, and gives its znodes their new paths.
+// Reads the source subtree of a copy or a move, and gives its znodes their new paths.
 class Source : Machine<void> {
  public:
   struct Znode {
@@ -33,16 +33,17 @@ class Source : Machine<void> {
     bool is_open = false;  // Its ACL allows everything to everybody.
   };
 
-  // `options` must outlive it. A move refuses an ephemeral znode, and a copy leaves it out.
+  // `options` must outlive this object. A move refuses an ephemeral znode, and a copy skips it.
   Source(Context& context, const CopyOptions& options, bool is_move)
       : Machine(context), options_(options), is_move_(is_move) {}
 
-  // It begins with Context::prepare(). Errors: bad_arguments for paths that cannot work; no_node; no_auth; not_empty;
-  // invalid_state for an ephemeral znode; bad_version for another czxid; limit_reached; those of the client.
+  // Calls Context::prepare() and reads the subtree. Fails with bad_arguments for unusable paths, invalid_state for an
+  // ephemeral znode, and bad_version for an unexpected czxid. Other errors are no_node, no_auth, not_empty,
+  // limit_reached and those of the client.
   void read(zk::Callback<void> done);
 
   [[nodiscard]] history::Subtree take_copies() { return std::move(copies_); }
-  // Of a move: one for each copy, in the same order.
+  // The source znodes, in the same order as their copies. Filled only for a move.
   [[nodiscard]] const std::vector<Znode>& znodes() const { return znodes_; }
   [[nodiscard]] std::size_t skipped_ephemerals() const { return skipped_ephemerals_; }
 

@@ -33,7 +33,8 @@ client::Guard guard_of(std::string_view path, const zk::Stat& stat) {
           .cversion = stat.cversion};
 }
 
-// The parent's ACL decides, so one child of each parent is tried, in a multi whose last operation fails.
+// The permission to delete depends on the parent's ACL, so this tests one child of each parent. The test is a multi
+// whose last operation always fails.
 void check_may_delete(Context& context, std::span<const Source::Znode> znodes, zk::Callback<void> done) {
   std::set<std::string_view> settled;
   const auto tried = std::make_shared<std::vector<const Source::Znode*>>();
@@ -128,7 +129,11 @@ void SourceRemover::next_batch() {
     batch_.push_back({.position = --remaining_});
     context_.host().advance();
   }
-  batch_.empty() ? finish({}) : read_batch();
+  if (batch_.empty()) {
+    finish({});
+  } else {
+    read_batch();
+  }
 }
 
 void SourceRemover::read_batch() {
@@ -143,7 +148,7 @@ void SourceRemover::read_batch() {
                        [this, sent = *transaction](zk::Result<void> removed) { on_removed(sent, std::move(removed)); });
     }
   };
-  // Without guards, what this server has not applied yet would go unnoticed.
+  // Without guards the comparison relies on these reads alone, so sync in case the server lags.
   if (!context_.has_guards()) {
     context_.scope().sync("/", {});
   }
@@ -152,7 +157,7 @@ void SourceRemover::read_batch() {
       [](std::size_t, const zk::Result<void>& read) { return read; }, then(send));
 }
 
-// The copies come first, so that the time between reading the source and deleting it is short.
+// All copies are read before the sources, to shorten the time between reading a source and deleting it.
 void SourceRemover::read_pair(std::size_t index, zk::Callback<void> done) {
   Pair& pair = batch_[index % batch_.size()];
   if (index >= batch_.size()) {
@@ -165,7 +170,7 @@ void SourceRemover::read_pair(std::size_t index, zk::Callback<void> done) {
   const PlannedZnode& copy = copies_[pair.position];
   context_.read_znode(std::string(copy.path), /*with_acl=*/true,
                       [this, &pair, &copy, done = std::move(done)](const auto& found) mutable {
-                        // If an inherited ACL hides a copy, its confirmed create has to do.
+                        // If an inherited ACL makes the copy unreadable, rely on its confirmed create.
                         const bool is_hidden = code_of(found) == zk::Code::no_auth;
                         pair.copy = found ? std::optional(found->data.stat) : std::nullopt;
                         pair.has_equal_copy = found ? is_equal_copy(*found, *copy.target, context_.knows_kinds())
@@ -176,7 +181,7 @@ void SourceRemover::read_pair(std::size_t index, zk::Callback<void> done) {
 
 zk::Result<Transaction> SourceRemover::transaction_of_batch() {
   for (const Pair& pair : batch_) {
-    // The servers delete a container that has lost its children, and a znode whose TTL is over.
+    // Report only persistent znodes, because the servers themselves delete empty containers and expired TTL znodes.
     if (!pair.source && copies_[pair.position].target->kind == zk::ZnodeKind::persistent) {
       deleted_by_others_.push_back(znodes_[pair.position].path);
     }
@@ -211,7 +216,7 @@ zk::Result<Transaction> SourceRemover::transaction_of_batch() {
   return transaction;
 }
 
-// If a znode has changed since the comparison, the next one finds out how.
+// If the multi failed because a znode has changed, the batch is read and compared again to find out what changed.
 void SourceRemover::on_removed(const Transaction& sent, zk::Result<void> removed) {
   constexpr int attempts_max = 5;
   if (removed) {

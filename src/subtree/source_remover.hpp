@@ -11,37 +11,39 @@
 
 namespace quorate::subtree {
 
-// The half of a move that deletes its source (U-403). Each delete is in one multi with guards on the znode and on its
-// copy, both as they were when they were found equal. Without guards, only their versions are checked. Znodes that
-// others have deleted are passed over.
+// Deletes the source of a move (U-403). It compares each znode with its copy, and deletes it in a multi whose guards
+// check that neither has changed since. If the server lacks guards, only their versions are checked. Znodes that other
+// clients have deleted are skipped.
 class SourceRemover : Machine<void> {
  public:
-  // `copies` has one write for each of `znodes`, in the same order. It updates `state`. All three must outlive it.
-  // `hides_copies`: the copies have not their sources' ACLs, so the session may be unable to read them.
+  // `copies` has one write for each of `znodes`, in the same order. Progress is recorded in `state`. All three must
+  // outlive this object. `hides_copies` means that the copies do not have their sources' ACLs, so the session may be
+  // unable to read them.
   SourceRemover(Context& context, std::span<const Source::Znode> znodes, std::span<const PlannedZnode> copies,
                 bool hides_copies, MoveState& state)
       : Machine(context), znodes_(znodes), copies_(copies), hides_copies_(hides_copies), state_(state) {}
 
-  // Errors of these two: bad_version and not_empty for a change, and those of the client.
-  // It changes nothing.
+  // The next two methods fail with bad_version or not_empty if a znode has changed, or with an error of the client.
+  // Checks that the source has not changed since it was read. Writes nothing.
   void check_unchanged(zk::Callback<void> done);
-  // Stops at the first failure. `with_counters`: a counter that has risen meanwhile is carried over.
+  // Deletes the source, and stops at the first failure. With `with_counters`, a sequence counter that has risen
+  // meanwhile is raised on the copy too.
   void remove(std::size_t request_bytes_max, bool with_counters, zk::Callback<void> done);
 
   // The number of multis that remove() takes.
   [[nodiscard]] std::size_t requests(std::size_t request_bytes_max) const;
-  // Their copies stay.
+  // The source znodes that other clients deleted during the move. Their copies are kept.
   [[nodiscard]] const std::vector<std::string>& deleted_by_others() const { return deleted_by_others_; }
 
  private:
   struct Pair {
     std::size_t position = 0;
-    std::optional<zk::Stat> source{};  // Empty: it is gone.
-    std::optional<zk::Stat> copy{};    // Empty: it may not be read.
+    std::optional<zk::Stat> source{};  // Empty if the source znode is gone.
+    std::optional<zk::Stat> copy{};    // Empty if the copy is missing or unreadable.
     bool has_equal_copy = false;
   };
 
-  // The position at which the batch that ends before `end` begins.
+  // Batches are taken from the back of znodes_. Returns the start of the batch that ends at `end`, exclusive.
   [[nodiscard]] std::size_t batch_before(std::size_t end, std::size_t request_bytes_max) const;
   [[nodiscard]] zk::Result<void> compare(const Source::Znode& read, const zk::Stat& now);
   void next_batch();
@@ -56,16 +58,16 @@ class SourceRemover : Machine<void> {
   MoveState& state_;
   std::size_t request_bytes_max_ = 0;
   bool with_counters_ = false;
-  std::size_t remaining_ = 0;  // The znodes before the batch.
+  std::size_t remaining_ = 0;  // The number of znodes left for later batches.
   std::vector<Pair> batch_;    // Children come first.
-  int attempts_ = 0;           // For this batch, since it last shrank.
+  int attempts_ = 0;           // The failed attempts to delete this batch since it last shrank.
   std::vector<std::string> deleted_by_others_;
 };
 
 // Fails with no_auth unless the session may delete all of `znodes`, which must outlive the call. It changes nothing.
 void check_may_delete(Context& context, std::span<const Source::Znode> znodes, zk::Callback<void> done);
 
-// The guard that holds as long as the znode has the data, the ACL and the children that it had at `stat`.
+// Returns a guard that fails if the znode's data, ACL or children have changed since `stat` was read.
 [[nodiscard]] client::Guard guard_of(std::string_view path, const zk::Stat& stat);
 
 }  // namespace quorate::subtree

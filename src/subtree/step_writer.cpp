@@ -9,7 +9,7 @@
 namespace quorate::subtree {
 namespace {
 
-constexpr std::size_t assumed_request_bytes = 4096;  // Every server takes that much.
+constexpr std::size_t assumed_request_bytes = 4096;  // Every server is assumed to accept requests of this size.
 
 }  // namespace
 
@@ -24,8 +24,8 @@ void StepWriter::pack(zk::Callback<void> done) {
   fit_into_requests();
 }
 
-// A server that does not name its limit closes the connection on a larger request. So a write that cannot succeed goes
-// first, with the size of the largest step.
+// If the server does not report its size limit, this probes it with a write that is as large as the largest step and
+// cannot succeed. The server closes the connection if the request is too large.
 void StepWriter::fit_into_requests() {
   steps_ = pack_steps(plan_, options_);
   const auto bytes_of = [this](const Step& step) { return request_bytes_of(step, options_); };
@@ -47,7 +47,7 @@ void StepWriter::fit_into_requests() {
     refuse();
     return;
   }
-  constexpr std::size_t set_bytes = 21;  // Of a setData of "/", without its value.
+  constexpr std::size_t set_bytes = 21;  // The size of a setData request for "/", without its value.
   context_.scope().set(
       "/", std::string(bytes - set_bytes - options_.chroot_bytes, '\0'), no_version,
       [this, refuse, bytes, is_divisible = largest->writes.size() > 1](const zk::Result<zk::Stat>& trial) {
@@ -72,8 +72,9 @@ void StepWriter::write(zk::Callback<void> done) {
   write_next();
 }
 
-// A multi waits for the one before it, on which it may depend. The setACL requests in a row do not. Nor do the many
-// small multis that keep stats, once the first has succeeded: they only add znodes below the root.
+// Returns how many steps can be sent together. A multi normally waits for the previous one, on which it may depend.
+// Consecutive setACL requests are independent. With keeps_stats, the many small multis after the first are pipelined
+// too, because they only add znodes below the root.
 std::size_t StepWriter::next_batch_size() const {
   constexpr std::size_t multis_max = 512;
   const auto rest = std::span(steps_).subspan(begun_);
@@ -103,8 +104,8 @@ void StepWriter::write_next() {
   }
 }
 
-// A version does not tell a znode from one that was created again. This check is all that a setACL has, and all that
-// a multi has without guards. With them, it still gives the better message.
+// Compares czxids, because a version check does not detect that a znode was deleted and created again. This is the only
+// such protection for a setACL, and for a multi without guards. With guards, it merely gives a better error message.
 void StepWriter::check_identities(std::size_t count) {
   checked_.clear();
   for (const Step& step : std::span(steps_).subspan(begun_, options_.is_forced ? 0 : count)) {
@@ -125,7 +126,7 @@ void StepWriter::check_identities(std::size_t count) {
         if (stat && *stat && (*stat)->czxid != checked_[at]->present->czxid) {
           return context_.refuse_recreated(checked_[at]->path);
         }
-        // An earlier step may have taken the permission to read it.
+        // An earlier step may have removed our permission to read the znode.
         return code_of(stat) == zk::Code::no_auth ? zk::Result<void>() : outcome_of(stat);
       },
       then([this, count] {

@@ -13,20 +13,21 @@ namespace quorate::subtree {
 // The options for this server's limit and this session's chroot.
 [[nodiscard]] PackOptions pack_options_for(const Context& context);
 
-// Packs a plan into requests that the server takes, and sends them. The plan must outlive it.
+// Packs a plan into requests within the server's size limit, and sends them. The plan must outlive this object.
 class StepWriter : Machine<void> {
  public:
   StepWriter(Context& context, const Plan& plan, PackOptions options)
       : Machine(context), plan_(plan), options_(std::move(options)) {}
 
-  // It changes no znode. Errors: bad_arguments if a value does not fit into a request (U-303), and those of the client.
+  // Computes steps() without changing any znode. Fails with bad_arguments if a value does not fit into a request
+  // (U-303), or with an error of the client.
   void pack(zk::Callback<void> done);
   // Stops at the first failure. Errors: bad_version if a znode was created again, cancelled, and those of the writes.
   void write(zk::Callback<void> done);
 
   [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
   [[nodiscard]] const PackOptions& options() const { return options_; }
-  // The first steps, which have succeeded or may have.
+  // The prefix of steps() that has taken effect, or may have.
   [[nodiscard]] std::span<const Step> begun() const { return std::span(steps_).first(begun_); }
 
  private:

@@ -44,7 +44,7 @@ std::size_t acl_bytes_of(const PlannedZnode& znode, bool has_grant, const PackOp
   return bytes;
 }
 
-// Each has a path and an int. Most have more.
+// The encoded size of a write. Every kind has at least a length-prefixed path and a 4-byte integer.
 std::size_t body_bytes_of(const Write& write, const PackOptions& options) {
   const PlannedZnode& znode = *write.znode;
   std::size_t bytes = 8 + options.chroot_bytes + znode.path.size();
@@ -103,7 +103,8 @@ class StepPacker {
  public:
   StepPacker(const Plan& plan, const PackOptions& options) : plan_(plan), options_(options) {}
 
-  // With `deletes_last`, only what is in the way of a create is deleted before the writes.
+  // With `deletes_last`, deletes come after the writes, except those that must precede a create of the same znode or an
+  // ancestor.
   std::vector<Step> pack(bool deletes_last) {
     for (const PlannedZnode& znode : plan_.removals) {
       loses_children_.insert(tree::parent_of(znode.path));
@@ -161,7 +162,7 @@ class StepPacker {
            request_header_bytes + body_bytes_of(create, options_) > options_.request_bytes_max;
   }
 
-  // Whether the plan creates this znode again, or one above it.
+  // Whether the plan re-creates this znode or one of its ancestors.
   [[nodiscard]] bool is_in_the_way(std::string_view path) const {
     for (; path != "/"; path = tree::parent_of(path)) {
       const auto found = std::ranges::lower_bound(plan_.writes, path, history::PathOrder(), &PlannedZnode::path);
@@ -213,7 +214,8 @@ class StepPacker {
     }
   }
 
-  // To keep stats, each transaction of the source gets a multi of its own, and so a czxid of its own.
+  // With keeps_stats, znodes with different original czxids go into different multis, so that their new czxids keep the
+  // order.
   void add_writes() {
     std::vector<std::pair<std::int64_t, std::size_t>> order;
     order.reserve(plan_.writes.size());
@@ -255,8 +257,8 @@ class StepPacker {
     }
   }
 
-  // Queues the setACL requests of a znode, and returns whether it has the grant while the multis run. Written data is
-  // never open to more readers than its ACL allows.
+  // Queues a znode's setACL requests, and returns whether it has the temporary ACL entry while the multis run. The
+  // order ensures that new data is never readable by more clients than its own ACL allows.
   bool arrange_acl(const PlannedZnode& znode) {
     const zk::ZnodeImage& target = *znode.target;
     if (znode.present != nullptr && !znode.sets_acl) {
@@ -283,9 +285,9 @@ class StepPacker {
     return has_grant;
   }
 
-  // Each restored child adds one to its parent's counter, so starting that much lower ends at the old value. If other
-  // clients could create sequential znodes in between, they would take the numbers of children that are still to come.
-  // Then the counter starts at the old value, and ends higher.
+  // Each restored child increments its parent's sequence counter, so the raise is reduced by the number of children to
+  // end at the original value. This is skipped if sequential children follow in a later request, because other clients
+  // could take their numbers in between. The counter then ends above the original value.
   void lower_counters() {
     for (const auto& [path, raise] : raises_) {
       Write& write = multis_[raise.multi].writes[raise.write];
@@ -301,19 +303,19 @@ class StepPacker {
 
   const Plan& plan_;
   const PackOptions& options_;
-  std::vector<Size> sums_;  // Of the writes before each position.
+  std::vector<Size> sums_;  // Prefix sums of the sizes of plan_.writes.
   std::set<std::string_view> loses_children_;
   std::map<std::string_view, Raise> raises_;
   std::vector<Step> first_acls_;
   std::vector<Step> multis_;
   std::vector<Step> last_acls_;
-  Size used_;  // Of the last multi.
+  Size used_;  // The size of the last multi so far.
 };
 
 }  // namespace
 
-// Deleting first makes room under a quota. But if the plan takes several requests, it may stop in between, and then a
-// subtree that it moves back would be in neither place (U-305).
+// Deletes normally come first, which frees quota. They come last if the plan needs several multis, because a failure in
+// between could otherwise leave a moved subtree in neither place (U-305).
 std::vector<Step> pack_steps(const Plan& plan, const PackOptions& options) {
   std::vector<Step> steps = StepPacker(plan, options).pack(/*deletes_last=*/false);
   const bool may_stop_halfway = std::ranges::count(steps, nullptr, &Step::acl_of) > 1;

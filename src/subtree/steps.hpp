@@ -1,6 +1,6 @@
 #pragma once
 
-// The requests that carry out a plan, whether that of an undo or of an import (U-301 to U-305).
+// Turns the plan of an undo or an import into requests (U-301 to U-305).
 
 #include <cstddef>
 #include <cstdint>
@@ -19,11 +19,11 @@ namespace quorate::subtree {
 using Plan = history::UndoPlan;
 using PlannedZnode = history::UndoAction;
 
-// One operation of a multi. It views the plan, so that no value is copied before it is sent.
+// One operation of a multi. It points into the plan, so that no value is copied before it is sent.
 struct Write {
   enum class Kind : std::uint8_t {
     create,
-    create_empty,  // Its value fits only into a setData, which follows.
+    create_empty,  // A create without data. The value is too large for a create, and follows in a setData.
     set,
     remove,
     raise_counter,
@@ -31,11 +31,11 @@ struct Write {
 
   Kind kind = Kind::create;
   const PlannedZnode* znode = nullptr;
-  bool has_grant = false;  // Of a create: its ACL has the additional entry.
+  bool has_grant = false;  // The create adds PackOptions::grant to the znode's ACL.
   std::int32_t counter = 0;
 };
 
-// One request: a multi, or a setACL if it has no writes, because a multi cannot hold one.
+// One request. It is a multi if it has writes, and otherwise a setACL, which cannot be part of a multi.
 struct Step {
   std::vector<Write> writes{};
   const PlannedZnode* acl_of = nullptr;
@@ -44,17 +44,18 @@ struct Step {
 };
 
 struct PackOptions {
-  std::size_t request_bytes_max = limits::frame_bytes_default;  // Only a single write may be larger.
+  std::size_t request_bytes_max = limits::frame_bytes_default;  // Only a request with a single write may exceed this.
   std::size_t chroot_bytes = 0;
-  bool with_counters = true;  // False if the cluster cannot raise one.
+  bool with_counters = true;  // False if the cluster cannot raise sequence counters.
   bool is_forced = false;     // No version is checked.
-  bool is_guarded = false;    // A multi checks the identity of each znode that it sets or deletes.
+  bool is_guarded = false;    // Each multi checks the czxid of every znode that it sets or deletes.
   // Clients may create sequential znodes below the plan's znodes while it runs, so counters are raised first.
   bool is_in_use = true;
-  // New znodes get the versions and times of their images, in the order of their czxids (U-306). Not if is_in_use.
+  // New znodes get the versions and times of their images, and are created in czxid order (U-306). Requires is_in_use
+  // to be false.
   bool keeps_stats = false;
-  // The additional ACL entry of a znode whose own ACL would keep the caller from completing it. The server refuses the
-  // scheme auth to a caller without a login.
+  // The entry that is temporarily added to a znode's ACL if that ACL would forbid the caller's remaining writes. The
+  // server refuses the scheme "auth" if the caller has no login.
   zk::AclEntry grant{.permissions = zk::permission::all, .scheme = "auth", .id = ""};
 };
 
@@ -63,18 +64,18 @@ struct PackOptions {
 
 [[nodiscard]] bool has_write(std::span<const Step> steps, Write::Kind kind);
 [[nodiscard]] bool has_grants(std::span<const Step> steps);
-// Whether a step changes or deletes a znode that the plan has seen.
+// Whether any step sets or deletes a znode that existed when the plan was made.
 [[nodiscard]] bool changes_existing(std::span<const Step> steps);
 
-// What a step with writes sends.
+// Returns the transaction to send for a step that has writes.
 [[nodiscard]] Transaction transaction_of(const Step& step, const PackOptions& options);
-// What a step without writes sends.
+// Returns the ACL to send for a setACL step.
 [[nodiscard]] zk::Acl acl_of(const Step& step, const PackOptions& options);
 
-// The length of the step's request, and the path that it begins with.
+// The size of the step's request, and the path of its first operation.
 [[nodiscard]] std::size_t request_bytes_of(const Step& step, const PackOptions& options);
 [[nodiscard]] std::string_view path_of(const Step& step);
-// What a guard, and a delete or a check, add to a multi besides their path.
+// The bytes that a guard, or a small operation (delete or check), adds to a multi, not counting its path.
 inline constexpr std::size_t guard_bytes = 85;
 inline constexpr std::size_t small_operation_bytes = 17;
 // The length of a multi without operations.

@@ -13,10 +13,10 @@ namespace quorate::subtree {
 struct Transaction {
   std::vector<client::Guard> guards{};
   std::vector<zk::Op> operations{};
-  std::vector<zk::Stat> stats{};  // As for Scope::import_multi(). If there are any, there is no guard.
+  std::vector<zk::Stat> stats{};  // The stats for Scope::import_multi(). They cannot be combined with guards.
 };
 
-// A failed guard is reported as a change of its znode.
+// Sends the transaction. If a guard fails, the error says that its znode was changed.
 void send_transaction(Context& context, const Transaction& transaction, zk::Callback<void> done);
 
 }  // namespace quorate::subtree

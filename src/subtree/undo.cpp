@@ -10,7 +10,7 @@
 namespace quorate::subtree {
 namespace {
 
-// As if the cluster were at the feature level that an undo may raise it to.
+// Returns the options that apply if the undo succeeds in raising the cluster's feature level.
 PackOptions hoped_for(const client::ServerFacts& facts, std::size_t chroot_bytes, bool is_forced) {
   return {.request_bytes_max = facts.request_bytes_max.value_or(limits::frame_bytes_default),
           .chroot_bytes = chroot_bytes,
@@ -77,7 +77,8 @@ void Undo::write() {
   writer_->pack(then([this] { writer_->write([this](zk::Result<void> written) { on_written(std::move(written)); }); }));
 }
 
-// Raising a counter needs the admin permission, or a login to grant it to. The znodes can come back without either.
+// Raising a counter needs the admin permission, or a login to which it can be granted. If the caller has neither, this
+// retries without those counters, so that the znodes are still restored.
 void Undo::on_written(zk::Result<void> written) {
   const auto is_denied = [](const PlannedZnode& each) {
     return each.counter > each.present_counter() && (each.target->granted & zk::permission::admin) == 0;

@@ -7,10 +7,11 @@
 
 namespace quorate::subtree {
 
-// Carries out the plan of an undo (H-504), which must outlive it. After a failure, a new plan takes up what is left.
+// Carries out an undo plan (H-504), which must outlive this object. After a failure, a new plan can do the remaining
+// work.
 class Undo : Machine<void> {
  public:
-  // What applying a plan would take on a server with these facts.
+  // The predicted cost of applying a plan on a given server.
   struct Forecast {
     std::size_t requests = 0;
     bool raises_level = false;  // The cluster's feature level would rise.
@@ -42,7 +43,7 @@ class Undo : Machine<void> {
   bool wants_counters_ = false;
   bool wants_guards_ = false;
   std::optional<StepWriter> writer_;
-  Plan without_counters_;  // For a second attempt: without those that the caller may not raise.
+  Plan without_counters_;  // The plan for a second attempt, without the counters that the caller may not raise.
   std::optional<StepWriter> second_writer_;
 };
 

@@ -99,7 +99,11 @@ void Walk::read_entry(Position position, zk::Callback<void> done) {
           znode.is_container = found->is_container;
           znode.ttl_ms = found->ttl_ms;
         }
-        found&& wants_names&& znode.stat.num_children > 0 ? list_children(listing) : listing->done(outcome_of(found));
+        if (found && wants_names && znode.stat.num_children > 0) {
+          list_children(listing);
+        } else {
+          listing->done(outcome_of(found));
+        }
       });
 }
 
@@ -162,7 +166,11 @@ void Walk::hand_over() {
     --held_znodes_;
     held_bytes_ -= znode.data.bytes.size();
   }
-  znodes.empty() && !queue_.empty() ? read_round() : finish(std::move(znodes));
+  if (znodes.empty() && !queue_.empty()) {
+    read_round();
+  } else {
+    finish(std::move(znodes));
+  }
 }
 
 }  // namespace quorate::subtree

@@ -17,39 +17,41 @@ namespace quorate::subtree {
 
 struct WalkOptions {
   bool with_data = false;
-  bool with_acl = false;                                            // Only together with the data.
+  bool with_acl = false;                                            // Requires with_data.
   std::size_t max_depth = std::numeric_limits<std::size_t>::max();  // The root has depth 0.
   std::string skip{};                                               // A subtree to leave out.
-  bool is_sample = false;  // Of a large directory, only some hundred children are visited.
+  bool is_sample = false;  // Visit only the first few hundred children of each znode.
 };
 
 struct Visited {
   std::string path{};
   std::size_t depth = 0;
-  bool is_last = true;  // Of its siblings.
+  bool is_last = true;  // Whether it is the last of its siblings.
   zk::Stat stat{};
   zk::Data data{};
   zk::Acl acl{};
-  std::optional<zk::Error> denied{};  // It may not be read. Only its place in the tree is known.
-  bool is_container = false;          // These two come with the data, if Context::knows_kinds().
+  // Set if the session may not read the znode. Only its place in the tree is then known.
+  std::optional<zk::Error> denied{};
+  bool is_container = false;  // This and ttl_ms are set only with with_data, and if Context::knows_kinds().
   std::int64_t ttl_ms = 0;
 };
 
-// It takes the data and the ACL out of `znode`.
+// Builds an image, moving the data and the ACL out of `znode`.
 [[nodiscard]] zk::ZnodeImage take_image(Visited& znode);
 
 // Reads a subtree with pipelined requests: parents before their children, and siblings in bytewise order. A walk is
 // not a snapshot. Each znode is read at its own moment, and those that are deleted meanwhile are left out.
 class Walk : Machine<std::vector<Visited>> {
  public:
-  // It returns false to end the walk early.
+  // A visitor returns false to end the walk early.
   using Visitor = std::function<zk::Result<bool>(Visited&)>;
 
   Walk(Context& context, const std::string& root, WalkOptions options);
 
-  // The next znodes, or none at the end. Errors: no_node (the root), and those of the client.
+  // Passes `done` the next znodes, or an empty vector at the end. Fails with no_node if the root is missing, or with an
+  // error of the client.
   void next(zk::Callback<std::vector<Visited>> done);
-  // Passes all remaining znodes to `visit`. Errors: the same, and those of `visit`.
+  // Passes all remaining znodes to `visit`. Fails with an error of next() or of `visit`.
   void visit_all(Visitor visit, zk::Callback<void> done);
   // Whether a sample has left out some children.
   [[nodiscard]] bool has_sampled() const { return has_sampled_; }
@@ -59,7 +61,7 @@ class Walk : Machine<std::vector<Visited>> {
     std::string path{};
     std::size_t depth = 0;
     bool is_last = true;
-    std::unique_ptr<Visited> read{};  // Null until its round.
+    std::unique_ptr<Visited> read{};  // Null until a round reads this znode.
   };
   using Position = std::list<Entry>::iterator;
   struct Listing;
@@ -75,7 +77,7 @@ class Walk : Machine<std::vector<Visited>> {
   // ones together and inserts their children behind them.
   std::list<Entry> queue_;
   std::vector<Position> round_;
-  std::size_t held_znodes_ = 0;  // Read and not yet handed over.
+  std::size_t held_znodes_ = 0;  // The number of znodes that were read but not yet passed to the caller.
   std::size_t held_bytes_ = 0;
   bool has_sampled_ = false;
 };
