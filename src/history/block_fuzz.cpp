@@ -1,4 +1,4 @@
-// A journal block: no header or body, whatever its checksum, makes a search or the index of ACLs fail.
+// Fuzzes journal blocks. No header or body may crash a search or the index of ACLs, even if its checksum is valid.
 
 #include <cstddef>
 #include <cstdint>
@@ -36,7 +36,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Result<std::string> unpacked = wire::unpack_journal_body(stored);
   const ByteView body = unpacked ? *unpacked : stored;
   if (const std::optional<std::string> packed = wire::pack_journal_body(body)) {
-    ensure(wire::unpack_journal_body(*packed).value_or("") == body, "packing loses nothing");
+    ensure(wire::unpack_journal_body(*packed).value_or("") == body, "unpacking a packed body returns the original");
   }
   history::FinalAcls().add_block(body);
   OneBlock block(body);
@@ -45,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         .recursive = true, .backwards = backwards, .with_data = true, .time_ms = backwards ? zk::end_of_history : 0};
     zk::ChangePage page = history::search(block, {.path = "/", .query = query}, {.applied = 1000, .resumes = 1001});
     page.cluster_id = std::string(32, '0');
-    ensure(!wire::encode_change_page(page).empty(), "a page can be sent");
+    ensure(!wire::encode_change_page(page).empty(), "every page can be encoded");
   }
   return 0;
 }

@@ -12,7 +12,8 @@ namespace {
 constexpr std::size_t difference_context_bytes = 20;
 constexpr std::size_t difference_search_bytes = 256;
 
-// The start of the character that holds the byte at `at`. Binary data moves it by three bytes at most.
+// Returns the start of the UTF-8 character that contains byte `at`. It goes back at most three bytes, even in binary
+// data.
 std::size_t character_start(std::string_view value, std::size_t at) {
   const std::size_t lowest = at - std::min<std::size_t>(at, 3);
   while (at > lowest && at < value.size() && (static_cast<std::uint8_t>(value[at]) & 0xC0U) == 0x80U) {
@@ -21,10 +22,11 @@ std::size_t character_start(std::string_view value, std::size_t at) {
   return at;
 }
 
-// The lengths of the differing beginnings of two texts. They end where the texts agree again for a while. If that is
-// not near, they reach to the common end.
+// Returns the lengths of the differing prefixes of two texts. They end at the nearest anchor, which is a run of bytes
+// that both texts share. If no anchor is near, they extend to the texts' common suffix.
 std::pair<std::size_t, std::size_t> differing_lengths(std::string_view one, std::string_view other) {
-  constexpr std::size_t anchor_bytes = difference_context_bytes - 4;  // So that the pieces show all of an anchor.
+  // Short enough that the context shows the whole anchor.
+  constexpr std::size_t anchor_bytes = difference_context_bytes - 4;
   const auto common_end = static_cast<std::size_t>(
       std::mismatch(one.rbegin(), one.rend(), other.rbegin(), other.rend()).first - one.rbegin());
   std::pair best{one.size() - common_end, other.size() - common_end};

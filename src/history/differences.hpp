@@ -1,6 +1,6 @@
 #pragma once
 
-// Where two values or two ACLs differ, for output that has no room for all of both (H-520).
+// Finds where two values or two ACLs differ, for output that is too small to show both in full (H-520).
 
 #include <cstddef>
 #include <quorate/types.hpp>
@@ -9,7 +9,7 @@
 
 namespace quorate::history {
 
-// A part of a value. It cuts no UTF-8 character in two.
+// A slice of a value that does not split a UTF-8 character.
 struct ValuePiece {
   std::size_t offset = 0;
   std::string_view bytes{};
@@ -17,18 +17,18 @@ struct ValuePiece {
 
 // A place where two values differ, with some of what surrounds it. The two pieces are never equal.
 struct ValueDifference {
-  std::size_t offset = 0;  // Of the first byte that differs, in the old value.
+  std::size_t offset = 0;  // The offset in the old value of the first differing byte.
   ValuePiece before{};
   ValuePiece after{};
 };
 
 struct ValueDifferences {
   std::vector<ValueDifference> places{};  // Empty only if the values are equal.
-  bool has_more = false;                  // They also differ beyond these pieces.
+  bool has_more = false;                  // The values also differ outside these places.
 };
 
-// The first `places_max` places. A piece has at most `bytes_max` of the bytes that differ. The time is linear in the
-// size of the values.
+// Returns the first `places_max` differences. Each piece has at most `bytes_max` differing bytes, plus context. Runs in
+// time linear in the size of the values.
 [[nodiscard]] ValueDifferences find_differences(std::string_view before, std::string_view after, std::size_t places_max,
                                                 std::size_t bytes_max);
 

@@ -14,7 +14,7 @@ namespace {
 
 namespace may = tree::permission;
 
-// The permissions of one caller, with a memory of the answers that many changes share.
+// Evaluates one caller's permissions, and caches the results that many changes share.
 class Viewer {
  public:
   Viewer(const wire::ChangesRequest& request, tree::CredentialsView credentials, const tree::Tree& tree,
@@ -39,7 +39,8 @@ class Viewer {
     return granted & may::all;
   }
 
-  // H-411. The caller has named the request's path, so the znodes above that hide nothing from it.
+  // Whether the caller may list all existing ancestors of `path` (H-411). Ancestors above the request's path are not
+  // checked, because the caller already knows that path.
   [[nodiscard]] bool may_know_of(std::string_view path) {
     if (is_within_any(path, recorder_.excluded())) {
       return false;
@@ -56,7 +57,8 @@ class Viewer {
     return known->second;
   }
 
-  // H-411 for the znodes above the change that have been deleted since. nullopt: the last ACL of one is unknown.
+  // Whether the caller could list those ancestors of the change that have since been deleted (H-411). Returns nullopt
+  // if the last ACL of one of them is unknown.
   [[nodiscard]] std::optional<bool> might_list(const zk::Change& change) {
     const std::int64_t zxid = change.position.zxid;
     const FinalAcls& acls = recorder_.final_acls();
@@ -64,7 +66,7 @@ class Viewer {
       above = tree::parent_of(above);
       if (const std::optional<tree::ZnodeView> present = tree_.find(above);
           present && raw(present->stat.czxid) <= zxid) {
-        break;  // It has existed ever since, and so have the znodes above it.
+        break;  // This ancestor has existed since the change, and so have all above it.
       }
       const zk::Acl* last = acls.find_at(above, zxid);
       if (last == nullptr && zxid <= acls.unknown_through()) {
@@ -77,7 +79,8 @@ class Viewer {
     return true;
   }
 
-  // H-412: what the ACLs that came after the change allow. nullopt: one of them is unknown.
+  // Returns the permissions that the znode's last ACL and the path's current ACL both grant (H-412). Returns nullopt if
+  // the last ACL is unknown.
   [[nodiscard]] std::optional<std::int32_t> granted_later(const zk::Change& change) {
     if (sees_all_) {
       return may::all;
@@ -118,7 +121,8 @@ class Viewer {
   std::map<const zk::Acl*, std::int32_t> by_final_acl_;
 };
 
-// Returns whether the caller may read the data of all images.
+// Removes the parts of a change that the caller may not see. Returns whether the caller may read the data of all its
+// images.
 bool withhold_from(zk::Change& change, std::int32_t granted_later) {
   std::int32_t by_all = may::all;
   for (std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
@@ -134,7 +138,7 @@ bool withhold_from(zk::Change& change, std::int32_t granted_later) {
       image.data_length = 0;
     }
     if ((granted & (may::read | may::admin)) == 0) {
-      image.acl.clear();  // As getACL would refuse it.
+      image.acl.clear();  // getACL would also refuse this caller.
     }
     for (zk::AclEntry& entry : image.acl) {
       if ((granted & may::admin) == 0 && entry.scheme == "digest") {

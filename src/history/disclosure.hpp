@@ -1,6 +1,6 @@
 #pragma once
 
-// What of the history a caller may see (H-411 to H-414).
+// Filters the history down to what a caller may see (H-411 to H-414).
 
 #include <quorate/changes.hpp>
 
@@ -9,8 +9,8 @@
 
 namespace quorate::history {
 
-// Makes the erased changes of a page of search() look like a gap. Deleting them from the files takes time, and may fail
-// (H-312).
+// Makes the erased changes in a page from search() look like a gap. This is needed because deleting them from the files
+// takes time and may fail (H-312).
 void hide_erased(zk::ChangePage& page, bool is_backwards, const wire::Erasure& erasure);
 
 // Removes from a page of search() the changes, data, ACLs, authors and password hashes that the credentials do not

@@ -11,7 +11,7 @@ namespace quorate::history {
 namespace {
 
 constexpr std::size_t final_acl_row_max = 128;
-constexpr std::size_t final_acl_entry_bytes = 48;  // With its share of a row's spare room.
+constexpr std::size_t final_acl_entry_bytes = 48;  // Includes the entry's share of its row's spare capacity.
 
 std::size_t final_acl_bytes(const zk::Acl& acl) {
   constexpr std::size_t node_bytes = 96;
@@ -67,7 +67,7 @@ void FinalAcls::insert(const Key& key, std::int64_t deleted, const zk::Acl& acl)
   if (bytes_ <= config_.bytes_max) {
     return;
   }
-  // A sweep visits every entry, so it has to make room for many.
+  // A sweep visits every entry, so free a quarter of the limit at once to keep sweeps rare.
   while (bytes_ > config_.bytes_max / 4 * 3) {
     oldest_ += (newest_ - oldest_) / 4 + 1;
     sweep(oldest_, rows_.size());
@@ -96,7 +96,7 @@ void FinalAcls::sweep(std::int64_t zxid, std::size_t rows) {
     if (entry.deleted >= zxid) {
       return false;
     }
-    note_gap(entry.deleted);  // Its changes may still be in memory, although the files have lost them.
+    note_gap(entry.deleted);  // The znode's changes may still be in memory even though they are gone from the files.
     bytes_ -= final_acl_entry_bytes;
     if (--entry.acl->second == 0) {
       bytes_ -= final_acl_bytes(entry.acl->first);

@@ -36,7 +36,8 @@ std::shared_ptr<const zk::ZnodeImage> take_image(std::optional<zk::ZnodeImage>& 
   return image ? std::make_shared<const zk::ZnodeImage>(std::move(*image)) : nullptr;
 }
 
-// Others have made the znode `found` since the last change that counts. An undo must not take that back.
+// Merges into `net.before` what unselected changes have written since the last selected one, so that an undo keeps it.
+// `found` is the znode after those changes.
 void keep_others_writes(NetChange& net, const std::optional<zk::ZnodeImage>& found) {
   const zk::ZnodeImage* left = net.left();
   if (!differs(left, address_of(found))) {
@@ -107,7 +108,8 @@ void NetChanges::add(zk::Change change, Selected selected) {
   forget_if_idle(found);
 }
 
-// Locks and queues create and delete znodes all the time. Such a path matters only as the parent of one that is kept.
+// Forgets a path whose znode was created and deleted within the range, as locks and queues do constantly. It is kept if
+// a path below it is kept, or if it may be the copy of a moved znode.
 void NetChanges::forget_if_idle(Paths::iterator path) {
   const NetChange& net = path->second;
   const auto next = std::next(path);

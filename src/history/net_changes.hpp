@@ -17,52 +17,58 @@ namespace quorate::history {
 // The znodes of a subtree at one zxid, by their full paths.
 using Subtree = std::map<std::string, zk::ZnodeImage, PathOrder>;
 
-// What a row of changes comes to for one path. An empty image means that there was no znode.
+// The net effect of a sequence of changes on one path. An empty image means that no znode existed.
 struct NetChange {
-  std::optional<zk::ZnodeImage> before{};  // Of the first change that counts.
-  std::optional<zk::ZnodeImage> after{};   // Of the last change.
-  std::int32_t highest_counter = 0;        // Of all znodes that have had the path.
+  std::optional<zk::ZnodeImage> before{};  // The znode before the first selected change.
+  std::optional<zk::ZnodeImage> after{};   // The znode after the last change.
+  std::int32_t highest_counter = 0;        // The highest sequence counter of any znode at this path.
 
-  // The rest matters if only some changes count (H-509). What others write between two of those goes into `before`.
-  bool is_selected = false;     // A change of this path counts.
-  bool is_uncertain = false;    // One of them may be another session's.
-  bool is_contested = false;    // The last change does not count, and an earlier one does.
+  // The remaining fields matter if an undo selects only some of the changes (H-509). Unselected writes between two
+  // selected changes are merged into `before`, so that the undo keeps them.
+  bool is_selected = false;     // At least one change of this path is selected.
+  bool is_uncertain = false;    // A selected change may have been made by another session.
+  bool is_contested = false;    // An unselected change came after the last selected one.
   bool is_reaped = false;       // The last change was the servers' delete of a container or a TTL znode.
-  std::int64_t first_zxid = 0;  // Of the changes that count.
+  std::int64_t first_zxid = 0;  // The zxids of the first and the last selected change.
   std::int64_t last_zxid = 0;
-  std::int64_t restored_zxid = 0;         // When a later change last left it with the data of `before`.
-  std::optional<std::uint64_t> origin{};  // The digest at the start of the range. Empty: it is that of `before`.
-  std::shared_ptr<const zk::ZnodeImage> overwritten{};  // If contested: left().
-  std::shared_ptr<const zk::ZnodeImage> deleted{};  // What the last change has deleted, unless `before` replaces it.
+  // The zxid of the last later change that left the znode with the data of `before`, or 0.
+  std::int64_t restored_zxid = 0;
+  // The content_digest() at the start of the range. If empty, it equals that of `before`.
+  std::optional<std::uint64_t> origin{};
+  std::shared_ptr<const zk::ZnodeImage> overwritten{};  // The result of left() if is_contested.
+  // The znode that the last change deleted. Null if that change was selected and `before` is set.
+  std::shared_ptr<const zk::ZnodeImage> deleted{};
 
-  // The znode as the last change that counts has left it, or null.
+  // Returns the znode as the last selected change left it, or null if that change deleted it.
   [[nodiscard]] const zk::ZnodeImage* left() const {
     return is_contested ? overwritten.get() : after ? &*after : nullptr;
   }
 };
 
-// Whether a change counts. One that is uncertain does.
+// Whether a change belongs to the scope of an undo. An uncertain change is treated as selected.
 enum class Selected : std::uint8_t { no, uncertain, yes };
 
-// Reduces the changes of a range of zxids to their net effect (H-502, H-503), in memory that grows only with the paths
-// that have a znode at its start or its end.
+// Reduces the changes in a range of zxids to their net effect (H-502, H-503). Its memory grows only with the number of
+// paths that exist at the start or the end of the range.
 class NetChanges {
  public:
   using Paths = std::map<std::string, NetChange, PathOrder>;
 
-  // The changes of each path come oldest first, and without any left out.
+  // All changes of a path must be added, oldest first.
   void add(zk::Change change, Selected selected = Selected::yes);
 
   [[nodiscard]] const Paths& paths() const { return paths_; }
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // Its memory, roughly.
-  // The first and the last counter of each znode that has got children. The first is unknown once it is in paths().
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // The approximate memory use.
+  // The sequence counter, at the start and the end of the range, of a znode that gained children. `before` is empty if
+  // the znode was already in paths() when it gained the first.
   struct Counters {
     std::optional<std::int32_t> before{};
     std::int32_t after = 0;
   };
   [[nodiscard]] const std::map<std::string, Counters, PathOrder>& counters() const { return counters_; }
 
-  // Takes a subtree back to the start of the range. Each of its znodes may have been read at any zxid of the range.
+  // Restores a subtree to its state at the start of the range. Each of its znodes may have been read at any zxid within
+  // the range.
   void rewind(Subtree& subtree) const;
 
  private:
@@ -96,7 +102,7 @@ void copy_acl(const zk::ZnodeImage& from, zk::ZnodeImage& to);
 // The number that the znode's next sequential child gets. ZooKeeper and Quorate count each create and each delete of a
 // child in cversion. ClickHouse Keeper may not (KE-801).
 [[nodiscard]] std::int32_t counter_of(const zk::Stat& stat);
-// What a read of the live tree shows. It cannot tell a container or a TTL znode from a persistent one.
+// Builds an image from a read of the live tree. Containers and TTL znodes appear as persistent.
 [[nodiscard]] zk::ZnodeImage image_of(const zk::Stat& stat, zk::Data data, zk::Acl acl);
 
 }  // namespace quorate::history

@@ -17,12 +17,12 @@ namespace quorate::history {
 using PageSource = std::function<zk::Result<zk::ChangePage>(const std::string& path, const zk::ChangeQuery& query)>;
 
 struct Range {
-  std::int64_t after = 0;  // Zxids.
+  std::int64_t after = 0;  // The range has the zxids in (after, through].
   std::int64_t through = 0;
 };
 
-// Adds the changes of the range. Of `how`, it uses `recursive` and `with_data`. Errors: history_gap; no_auth if some
-// are withheld; limit_reached once `into` takes more than `memory_bytes_max`; those of `pages`.
+// Adds the changes in `range` to `into`. `how` supplies `recursive` and `with_data`. Fails with no_auth if changes are
+// withheld, with limit_reached once `into` exceeds `memory_bytes_max`, with history_gap, or with an error of `pages`.
 [[nodiscard]] zk::Result<void> read_changes(const PageSource& pages, const std::string& path, zk::ChangeQuery how,
                                             Range range, std::size_t memory_bytes_max, NetChanges& into);
 

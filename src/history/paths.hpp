@@ -24,13 +24,13 @@ namespace quorate::history {
   return is_within(path, top) || (is_recursive && is_within(top, path));
 }
 
-// The path that has the same place below `to` as `path` has below `from`.
+// Replaces the prefix `from` of `path` by `to`.
 [[nodiscard]] inline std::string rebased(std::string_view path, std::string_view from, std::string_view to) {
   const std::string_view rest = path == from ? "" : path.substr(from == "/" ? 0 : from.size());
   return to == "/" && !rest.empty() ? std::string(rest) : std::string(to).append(rest);
 }
 
-// The lowest path that both are within. It views `one`.
+// Returns the root of the smallest subtree that contains both paths, as a view into `one`.
 [[nodiscard]] inline std::string_view common_top(std::string_view one, std::string_view other) {
   while (!is_within(other, one)) {
     one = one.substr(0, std::max<std::size_t>(one.rfind('/'), 1));
@@ -38,7 +38,8 @@ namespace quorate::history {
   return one;
 }
 
-// Whether the name ends as that of a sequential znode does. Ten digits that do not begin with 0 are more likely a time.
+// Whether the name ends in a sequence number. Ten digits that do not begin with 0 are more likely a timestamp, and do
+// not count.
 [[nodiscard]] inline bool looks_sequential(std::string_view path) {
   constexpr std::size_t digits = 10;
   return path.size() > digits && path[path.size() - digits] == '0' &&

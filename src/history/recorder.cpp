@@ -47,7 +47,7 @@ void Recorder::open_block_after(std::int64_t zxid, std::int64_t time) {
   wire::encode_journal_exclusions(open_.body, left_out_);
 }
 
-// A block names the exclusions under which it was written, so other ones begin another block.
+// Each block records the exclusions under which it was written, so changing them starts a new block.
 void Recorder::follow(const ReplayRules& rules) {
   floor_ = rules.is_off ? INT64_MAX : rules.floor;
   std::vector<std::string> left_out = config_.excluded;
@@ -61,7 +61,7 @@ void Recorder::follow(const ReplayRules& rules) {
 }
 
 void Recorder::begin_entry(Zxid zxid, WallTime time) {
-  ensure(raw(zxid) == applied_ + 1, "the recorder hears of every entry");
+  ensure(raw(zxid) == applied_ + 1, "the recorder is told of every entry, in order");
   applied_ = raw(zxid);
   entry_ = {.zxid = applied_,
             .time_before = open_.span.last_time,
@@ -72,7 +72,8 @@ void Recorder::begin_entry(Zxid zxid, WallTime time) {
   backlog_before_entry_ = backlog_;
 }
 
-// A new cluster's first entries change only its members. Recording those lets its history reach back to its beginning.
+// Membership changes are recorded even below the floor. A new cluster's first entries are all of that kind, so its
+// history reaches back to its beginning.
 void Recorder::add(const tree::ZnodeChange& change) {
   if (applied_ <= floor_ && author_.cause != tree::ChangeCause::membership) [[unlikely]] {
     entry_.is_forbidden = true;
@@ -128,7 +129,7 @@ void Recorder::cut_part(std::string& body, Entry& entry, Parts& parts, std::int3
   std::vector<std::string_view> names;
   ensure(wire::take_journal_exclusions(exclusions, names), "a body begins with its exclusions");
   block->body.assign(body, 0, body.size() - exclusions.size());
-  if (body.size() > entry.changes_start) {  // Otherwise all of its changes are excluded.
+  if (body.size() > entry.changes_start) {  // The entry has no bytes here if all of its changes are excluded.
     wire::end_journal_entry(body, entry.start);
     block->body.append(body, entry.start);
     body.resize(entry.changes_start);
@@ -152,7 +153,7 @@ bool Recorder::finish_parts(std::string& body, Entry& entry, Parts& parts) {
   return true;
 }
 
-// The entry gets blocks of its own. Its header is written now, while the author's views are valid.
+// A deferred entry gets blocks of its own. Its header is written now, while the views in author_ are still valid.
 void Recorder::defer_changes() {
   ensure(entry_.changes == 0, "an entry defers all of its changes or none");
   if (std::exchange(entry_.is_stored, true)) {
@@ -252,11 +253,11 @@ void Recorder::end_entry() {
   }
 }
 
-// The entry is stored in parts, or not at all.
+// Ends an entry that is split into parts or cannot be recorded.
 void Recorder::end_unusual_entry() {
   if (!entry_.is_forbidden && finish_parts(open_.body, entry_, parts_)) {
     open_.body.resize(entry_.start);
-    seal_block(true);  // The entries before it must not be dropped because it has filled the backlog.
+    seal_block(true);  // Keep the preceding entries even if this large entry has just filled the backlog.
     for (std::shared_ptr<Block>& block : std::exchange(parts_, {}).blocks) {
       queue(std::move(block));
     }
@@ -267,7 +268,8 @@ void Recorder::end_unusual_entry() {
   if (!entry_.is_forbidden) {
     note_overflow(applied_);
   } else if (!std::exchange(is_skipping_, true) && open_.span.first == 1) {
-    open_block_after(applied_, entry_.time);  // A new member's journal begins later. That is no gap within it.
+    // Discard the first block, so that a new member's journal simply begins later instead of containing a gap.
+    open_block_after(applied_, entry_.time);
     final_acls_.note_gap(applied_);
   }
   skip_to(Zxid{applied_}, WallTime{entry_.time});
@@ -292,8 +294,8 @@ void Recorder::seal_block(bool has_room) {
     return;
   }
   if (has_room) {
-    // A quiet server seals a few bytes every second, which must not each keep a whole buffer. Nor must a block keep the
-    // room that a large entry has needed for a while.
+    // Copy the body if it uses little of its buffer, so that the block does not keep the spare capacity. This happens
+    // every second on a quiet server, and after a large entry has grown the buffer.
     const bool is_small = open_.body.size() < std::max(config_.block_bytes, open_.body.capacity() / 2) / 2;
     auto block = is_small ? std::make_shared<Block>(open_) : std::make_shared<Block>(std::exchange(open_, {}));
     backlog_.add(memory_of(*block));
@@ -351,11 +353,12 @@ bool Recorder::holds(const zk::ChangeQuery& query) const {
 }
 
 zk::ChangePage Recorder::find(const wire::ChangesRequest& request) {
-  ensure(!is_behind(), "a search would take deferred changes for a gap");
+  ensure(!is_behind(), "no search runs while changes are deferred");
   const SearchBounds bounds{
       .applied = applied_, .resumes = open_.span.last + 1, .read_bytes_max = 2 * config_.block_bytes};
   zk::ChangePage page = search(*this, request, bounds);
-  // A time has led to the first block in memory, and the files have what precedes it.
+  // A backward search from a time has reached the start of the blocks in memory. That is not a gap, because the files
+  // have the earlier changes.
   if (request.query.backwards && page.state == zk::ChangePage::State::not_kept && page.next.zxid == 0) {
     page.state = zk::ChangePage::State::more;
     page.next = page.start;

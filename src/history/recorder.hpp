@@ -21,34 +21,37 @@ struct Block {
   wire::JournalSpan span{};
   std::string body{};
   bool has_final_acls = false;
-  std::size_t later_parts_bytes = 0;  // Of the first part of an entry: the size of all its other parts.
+  std::size_t later_parts_bytes = 0;  // In the first part of a split entry, the total size of the remaining parts.
 };
 
 struct RecorderConfig {
-  std::vector<std::string> excluded{};  // Subtrees whose changes only use up ordinals (H-306).
+  // Subtrees whose changes are not stored, although they still consume ordinals (H-306).
+  std::vector<std::string> excluded{};
   std::size_t block_bytes = 256U << 10;
-  std::size_t memory_bytes = 4U << 20;  // Of the newest blocks, which stay in memory after they are written.
+  std::size_t memory_bytes = 4U << 20;  // How many bytes of the newest blocks stay in memory after they are written.
   std::size_t part_bytes = 4U << 20;    // An entry that reaches this size continues in another block.
-  // Blocks are dropped while this much is unwritten, apart from what the tree has given up. See Backlog.
+  // New blocks are dropped while this many bytes are unwritten. Backlog raises the limit when the tree shrinks.
   std::size_t unwritten_bytes_max = 32U << 20;
-  std::size_t journal_bytes = 1U << 30;  // It holds no more of that, and drops an entry that is larger.
+  // The journal's size limit. It caps Backlog's credit, and a larger entry is dropped.
+  std::size_t journal_bytes = 1U << 30;
   FinalAclsConfig final_acls{};
 };
 
-// Turns what the state machine does into journal blocks, and keeps the newest ones in memory (H-301 to H-304).
+// Encodes the state machine's changes into journal blocks, and keeps the newest blocks in memory (H-301 to H-304).
 //
-// It never makes applying wait or fail. What it cannot keep is left out of every block's span, so it shows as a gap.
-// A block holds whole entries, or a part of one. The parts of an entry are kept or dropped together.
+// It never delays or fails the application of an entry. If it has to drop an entry, no block's span covers that zxid,
+// so readers see a gap. A block holds either whole entries or one part of a large entry. The parts of an entry are kept
+// or dropped together.
 class Recorder final : public tree::ChangeSink, private BlockSource {
  public:
-  // The state is that of `applied`, whose time is `time`. `stored` is the span of the last block on disk: the entries
-  // up to its end are not recorded again when the log is replayed.
+  // `applied` and `time` belong to the last applied entry. `stored` is the span of the last block on disk. Entries up
+  // to its end are not recorded again when the log is replayed.
   Recorder(RecorderConfig config, Zxid applied, WallTime time, const std::optional<wire::JournalSpan>& stored);
 
-  // Between two entries. Until the next call, it also leaves out what these rules forbid (H-313).
+  // Sets the replay rules, which further restrict what is recorded (H-313). Call it only between two entries.
   void follow(const ReplayRules& rules);
-  // The tree keeps what a multi deletes until its end, so that is in memory twice. A multi with more changes is
-  // dropped.
+  // A multi whose changes exceed `bytes_max` is not recorded. The tree keeps deleted data until the multi ends, so
+  // recording it doubles the memory.
   void limit_multis(std::size_t bytes_max) { multi_bytes_max_ = bytes_max; }
 
   void begin_entry(Zxid zxid, WallTime time) override;
@@ -62,22 +65,23 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   void add_deferred(const tree::ZnodeChange& change) override;
   void end_deferred() override;
 
-  // Whether an applied entry's changes are still to come (H-309). Until then, no query may be searched or disclosed.
+  // Whether an applied entry still has deferred changes to report (H-309). While it does, find() and disclose() must
+  // not be called.
   [[nodiscard]] bool is_behind() const { return !held_.empty(); }
   // Ends the open block, if it covers an entry.
   void seal();
   [[nodiscard]] bool has_blocks() const { return taken_ < sealed_; }
-  // The sealed blocks that have not been taken yet, for the shell to write in this order.
+  // Returns the sealed blocks that have not been taken yet. The caller must write them in this order.
   [[nodiscard]] std::vector<std::shared_ptr<const Block>> take_blocks();
-  // So many of all blocks that were taken have been written, or have failed to be. The shell reads them no more.
+  // Reports the total number of taken blocks whose write has finished or failed. The caller must not read those blocks
+  // again.
   void set_written(std::uint64_t blocks);
   // Forgets the written blocks that may hold a change before this time.
   void forget_before(std::int64_t time_ms);
-  // The same for a change that the erasure covers.
+  // Forgets the written blocks that may hold a change that the erasure covers.
   void forget(const wire::Erasure& erasure);
 
-  // Whether find() can answer the query. Otherwise it starts before the blocks in memory, and the files are searched
-  // within file_bounds().
+  // Whether find() can answer the query from memory. If not, the caller must search the files within file_bounds().
   [[nodiscard]] bool holds(const zk::ChangeQuery& query) const;
   [[nodiscard]] zk::ChangePage find(const wire::ChangesRequest& request);
   [[nodiscard]] SearchBounds file_bounds() const { return {.applied = applied_, .resumes = oldest().first_whole()}; }
@@ -88,9 +92,9 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   [[nodiscard]] const std::vector<std::string>& excluded() const { return config_.excluded; }
   [[nodiscard]] FinalAcls& final_acls() { return final_acls_; }
   [[nodiscard]] const FinalAcls& final_acls() const { return final_acls_; }
-  // How often it has had to drop a block or an entry.
+  // The number of times that a block or an entry had to be dropped.
   [[nodiscard]] std::uint64_t overflows() const { return overflows_; }
-  // The newest zxid that it has dropped.
+  // The highest zxid that was dropped.
   [[nodiscard]] std::int64_t dropped_through() const { return dropped_through_; }
 
  private:
@@ -101,17 +105,17 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
     std::int64_t zxid = 0;
     std::int64_t time_before = 0;
     std::int64_t time = 0;
-    std::size_t start = 0;          // In the body.
-    std::size_t changes_start = 0;  // Likewise. 0: its header has not been written.
+    std::size_t start = 0;          // The entry's offset in the body.
+    std::size_t changes_start = 0;  // The offset of its first change, or 0 if its header has not been written yet.
     std::int32_t changes = 0;
-    bool is_stored = false;  // The disk has it already.
+    bool is_stored = false;  // The entry is already on disk.
     bool is_too_large = false;
-    bool is_forbidden = false;  // By the replay rules.
+    bool is_forbidden = false;  // The replay rules forbid recording the entry.
     bool has_final_acls = false;
     bool has_removals = false;
     bool ends_block = false;
   };
-  // The finished parts of such an entry.
+  // The finished parts of an entry that is split over several blocks.
   struct Parts {
     Blocks blocks{};
     std::size_t bytes = 0;
@@ -121,12 +125,12 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
     wire::JournalSpan span{};
     Parts parts{};
     std::optional<Entry> deferred{};
-    std::string body{};  // Of a deferred entry.
+    std::string body{};  // The deferred entry's encoded changes.
   };
 
   void append(std::string& body, Entry& entry, Parts& parts, const tree::ZnodeChange& change);
   void cut_part(std::string& body, Entry& entry, Parts& parts, std::int32_t end_ordinal) const;
-  // Makes the last part, and counts all in the backlog. False: the entry has to be dropped.
+  // Cuts the entry's last part and adds all parts to the backlog. Returns false if the entry must be dropped.
   [[nodiscard]] bool finish_parts(std::string& body, Entry& entry, Parts& parts);
   void end_unusual_entry();
   void seal_block(bool has_room);
@@ -146,21 +150,23 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   Parts parts_;
   std::size_t multi_bytes_max_ = SIZE_MAX;
   Backlog backlog_;
-  Backlog backlog_before_entry_;       // A failed multi has given up nothing.
+  Backlog backlog_before_entry_;       // Restored if a multi fails, because its deletes then free no memory.
   std::vector<std::string> left_out_;  // The exclusions of the configuration and of the replay rules.
   std::int64_t floor_ = 0;
-  bool is_skipping_ = false;  // The replay rules have forbidden an entry, and the gap lasts up to the floor.
+  bool is_skipping_ = false;  // The replay rules have forbidden an entry, so all entries up to floor_ are skipped.
   tree::ChangeAuthor author_;
   Block open_;
   bool open_has_removals_ = false;
-  std::deque<std::shared_ptr<Block>> blocks_;  // The unwritten ones are at its end.
-  std::deque<Held> held_;                      // They follow `blocks_`, and the first one is a deferred entry's.
-  std::size_t stored_deferrals_ = 0;           // Deferred entries that the disk has already. They precede `held_`.
-  std::vector<std::string> spare_bodies_;  // Of forgotten blocks. New memory would cost a page fault for every 4 KiB.
-  std::uint64_t sealed_ = 0;               // These three count blocks since the start.
+  std::deque<std::shared_ptr<Block>> blocks_;  // The sealed blocks in memory, with the unwritten ones last.
+  std::deque<Held> held_;  // A deferred entry and everything recorded after it. These come after `blocks_`.
+  // The number of unfinished deferred entries that are already on disk. They precede `held_`.
+  std::size_t stored_deferrals_ = 0;
+  // Buffers of forgotten blocks, kept for reuse. New memory would cost a page fault for every 4 KiB.
+  std::vector<std::string> spare_bodies_;
+  std::uint64_t sealed_ = 0;  // The total numbers of blocks sealed, taken and written.
   std::uint64_t taken_ = 0;
   std::uint64_t written_ = 0;
-  std::size_t bytes_ = 0;  // Of `blocks_`.
+  std::size_t bytes_ = 0;  // The memory used by `blocks_`.
   std::uint64_t overflows_ = 0;
   std::int64_t dropped_through_ = 0;
   FinalAcls final_acls_;

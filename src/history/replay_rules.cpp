@@ -23,12 +23,13 @@ void tighten_replay_rules(ReplayRules& rules, const ReplayRules& other) {
 
 ReplayGuard::ReplayGuard(const Start& start)
     : present_(start.present.rules), stored_(start.present), log_end_(start.log_end) {
-  constexpr std::size_t excluded_bytes_max = 16U << 10;  // Starts that never catch up may add to the list without end.
+  // Bounds the list, which could grow with every restart that fails to catch up.
+  constexpr std::size_t excluded_bytes_max = 16U << 10;
   ReplayRules& rules = stored_.rules;
   const bool is_own = start.earlier && start.earlier->incarnation == stored_.incarnation;
   if (start.earlier) {
     tighten_replay_rules(rules, start.earlier->rules);
-    rules.floor = is_own ? rules.floor : 0;  // Another data directory may count other zxids.
+    rules.floor = is_own ? rules.floor : 0;  // A zxid from another data directory may mean a different entry.
   }
   if (!is_own || start.earlier->start + 1 != stored_.start) {
     tighten_replay_rules(rules, {.is_off = !start.last_exclusions,
@@ -43,8 +44,8 @@ ReplayGuard::ReplayGuard(const Start& start)
   }
 }
 
-// From here on the journal itself has what the stricter rules allowed, so one zxid can stand for them. The end of the
-// old log counts too, because its entries may be committed later.
+// The journal now has everything that the stricter rules allowed, so a floor can replace them. The floor also covers
+// the whole log that existed at startup, because its last entries may be committed later.
 void ReplayGuard::catch_up(std::int64_t applied) {
   ReplayRules& rules = stored_.rules;
   if (rules.is_off != present_.is_off || rules.excluded != present_.excluded) {

@@ -12,21 +12,22 @@
 namespace quorate::history {
 namespace {
 
-constexpr std::size_t run_backlog_bytes_max = 64U << 20;  // Of the lines that wait behind an open run.
-constexpr std::size_t open_runs_max = 64;                 // Of one session.
+constexpr std::size_t run_backlog_bytes_max = 64U << 20;  // Limits the memory of the runs that wait behind an open run.
+constexpr std::size_t open_runs_max = 64;                 // The limit for each session.
 
 bool is_of_ephemeral(const zk::Change& change) {
   return (change.after ? change.after : change.before)->kind == zk::ZnodeKind::ephemeral;
 }
 
-// Deleted siblings say nothing about the rest of their parent's subtree. A deleted top does, and so does a multi.
+// Whether the delete joins the run because it lies below the run's top. That requires a deleted top or a multi, since
+// deleted siblings alone do not show that their parent's whole subtree was being deleted.
 bool is_below_top(const Run& run, const zk::Change& change) {
   return (run.is_top_deleted || run.newest.position.ordinal > 0 || change.position.zxid == run.first.zxid) &&
          run.top != "/" && change.path != run.top && is_within(change.path, run.top);
 }
 
-// Beyond one transaction, only siblings that never had children are joined. Deletes under different parents may be a
-// recursive delete that was cut short, but just as well a mistake and finished work.
+// Whether the run's top may move up to include this delete. Across transactions, only siblings that never had children
+// are joined. Deletes under different parents could be an interrupted recursive delete, but could equally be unrelated.
 bool may_widen(const Run& run, const zk::Change& change) {
   if (change.position.zxid == run.newest.position.zxid) {
     return true;
@@ -39,8 +40,8 @@ bool may_widen(const Run& run, const zk::Change& change) {
          common_top(run.top, change.path).size() > run.fence;
 }
 
-// A command that deletes in batches does not begin with single deletes. If no author says otherwise, those are another
-// client's, such as a worker that has finished some jobs.
+// A command that deletes in batches does not begin with single deletes. If the author is hidden, such deletes are
+// assumed to come from another client, such as a worker that has finished some jobs.
 bool is_single_before_batch(const Run& run, const zk::Change& change) {
   return !change.author && change.position.ordinal == 0 && change.position.zxid != run.first.zxid &&
          run.newest.position.ordinal > 0;
@@ -53,7 +54,7 @@ RunGrouper::Key RunGrouper::key_of(const zk::Change& change) {
 }
 
 void RunGrouper::add(zk::Change change) {
-  // An open run holds back all lines behind it, so the first one is enough to look at.
+  // Only the first run needs this check, because no later run can be taken while it is open.
   if (!runs_.empty() &&
       (runs_.front().first_time_ms - change.time_ms > run_pause_ms_max || bytes_ > run_backlog_bytes_max)) {
     close(runs_.front());
@@ -63,7 +64,8 @@ void RunGrouper::add(zk::Change change) {
   const Run* owner = is_delete ? join(change) : nullptr;
   pass(key, change, owner);
   if (key.second && is_delete) {
-    pass({key.first, std::nullopt}, change, owner);  // No session would keep it out of the scope of such a run.
+    // A run with a hidden author is undone without a session filter, so it must not span this delete either.
+    pass({key.first, std::nullopt}, change, owner);
   }
   if (owner != nullptr) {
     return;

@@ -34,7 +34,7 @@ class BlockSearch {
 
  private:
   struct Match {
-    wire::JournalEntry entry;  // Its `changes` are those that follow this one.
+    wire::JournalEntry entry;  // `entry.changes` holds only the changes after `change`.
     wire::JournalChange change;
   };
 
@@ -49,7 +49,8 @@ class BlockSearch {
     return static_cast<std::size_t>(found - numbers.begin());
   }
 
-  // If the time may lie in a gap, the result makes the search run into that gap at once.
+  // Converts the query's time to a position. If the time may lie in a gap, returns a position from which the search
+  // reports that gap.
   zk::Position position_of_time() {
     const std::int64_t time = std::max<std::int64_t>(query_.time_ms, 0);
     const std::size_t block = first_block_without([time](const auto& span) { return span.last_time <= time; });
@@ -67,7 +68,7 @@ class BlockSearch {
     if (span.time_before > time) {
       return in_gap_before(span.first);
     }
-    // All parts of an entry have its time, also if the first one is damaged or has only excluded changes.
+    // All parts of an entry have the same time, so there is no need to read the body, which may be damaged or empty.
     if (span.is_part()) {
       return std::min(zk::Position{.zxid = span.first}, end());
     }
@@ -80,7 +81,7 @@ class BlockSearch {
     return is_read ? std::min(found, end()) : in_gap_before(span.last + 1);
   }
 
-  // These two read one block, and return whether to go on.
+  // step_forward() and step_back() each read one block, and return whether the search should continue.
 
   bool step_forward() {
     if (page_.next >= end()) {
@@ -145,8 +146,8 @@ class BlockSearch {
     return may_go_on();
   }
 
-  // The gap is reported to the request that starts in it (H-402). It includes the other parts of an entry that
-  // lacks one, so that nobody goes on within a transaction.
+  // Ends the page at a gap, which is reported only if the request started in it (H-402). If one part of an entry is
+  // missing, the gap covers the whole entry, so that no reader resumes in the middle of a transaction.
   bool stop_at_gap(std::int64_t other_end) {
     if (page_.next == page_.start) {
       page_.state = State::not_kept;
@@ -155,7 +156,7 @@ class BlockSearch {
     return false;
   }
 
-  // Lists the block's matching changes from `from` up to but not including `to`. False: the block is damaged.
+  // Fills matches_ with the block's matching changes in [from, to). Returns false if the block is damaged.
   bool collect(std::size_t block, zk::Position from, zk::Position to) {
     matches_.clear();
     const std::optional<ByteView> body = blocks_.body_for(block, path_, query_.recursive);

@@ -1,7 +1,7 @@
 #pragma once
 
-// Finds the changes that a getChanges asks for in a row of journal blocks (H-401 to H-406). The result still has to
-// pass disclose().
+// Finds the changes that a getChanges asks for in a sequence of journal blocks (H-401 to H-406). The result must still
+// be filtered by disclose().
 
 #include <cstddef>
 #include <cstdint>
@@ -24,9 +24,9 @@ class BlockSource {
 
   [[nodiscard]] virtual std::size_t block_count() const = 0;
   [[nodiscard]] virtual const wire::JournalSpan& span_of(std::size_t block) const = 0;
-  // nullopt if it is damaged. The view is valid until the next call.
+  // Returns nullopt if the block is damaged. The view is valid until the next call.
   [[nodiscard]] virtual std::optional<ByteView> body_of(std::size_t block) = 0;
-  // The same, but it may leave out the entries if none of them changes `path`, or its subtree if `is_recursive`.
+  // Like body_of(), but may omit the entries if none of them changes `path` or, if `is_recursive`, its subtree.
   [[nodiscard]] virtual std::optional<ByteView> body_for(std::size_t block, std::string_view /*path*/,
                                                          bool /*is_recursive*/) {
     return body_of(block);
@@ -34,10 +34,12 @@ class BlockSource {
 };
 
 struct SearchBounds {
-  std::int64_t applied = 0;  // Later entries are not shown, although a journal that is being replayed has them.
-  std::int64_t resumes = 0;  // The first zxid after these blocks that the server has elsewhere, or will record.
+  // The last zxid to show. While the log is replayed, the journal may already have later entries.
+  std::int64_t applied = 0;
+  // The zxid at which the history continues after these blocks, either in memory or once it is recorded.
+  std::int64_t resumes = 0;
   std::size_t read_bytes_max = 16U << 20;
-  std::function<bool()> is_late = {};  // If set, it is asked after each block whether to stop.
+  std::function<bool()> is_late = {};  // If set, it is called after each block, and stops the search by returning true.
 };
 
 inline constexpr std::size_t page_bytes_max = 1U << 20;
@@ -46,7 +48,8 @@ inline constexpr std::size_t page_bytes_max = 1U << 20;
 [[nodiscard]] zk::ChangePage search(BlockSource& blocks, const wire::ChangesRequest& request,
                                     const SearchBounds& bounds);
 
-// Calls `visit(entry, change)` for each change of a body until it returns false. False: the body does not decode.
+// Calls `visit(entry, change)` for each change in a body, until `visit` returns false. Returns false if the body does
+// not decode.
 template <class Visit>
 bool for_each_change(ByteView body, std::vector<std::string_view>& excluded, Visit visit) {
   if (!wire::take_journal_exclusions(body, excluded)) {

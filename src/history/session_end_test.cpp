@@ -1,4 +1,4 @@
-// A tree that ends sessions in slices, beside one that ends them at once (S-213, H-309).
+// Compares a tree that deletes a session's ephemerals in slices with one that deletes them at once (S-213, H-309).
 
 #include <algorithm>
 #include <gtest/gtest.h>
@@ -79,7 +79,7 @@ class RecordedTree {
   std::size_t slice_;
 };
 
-// The same seed gives the same entries. Returns the digest after each.
+// Applies random entries that depend only on the seed. Returns the tree's digest after each.
 std::vector<std::uint64_t> run_sessions(RecordedTree& side, std::uint64_t seed, int& while_behind) {
   using enum tree::CreateMode;
   const std::vector<std::string> parents{"", "/a", "/a/b", "/q", "/left-out", "/zookeeper/quota/a"};
@@ -128,7 +128,7 @@ TEST(SessionEnd, slices_change_neither_the_state_nor_the_history) {
     const RecorderConfig config{.excluded = {seed % 4 == 0 ? "/a" : "/left-out"},
                                 .block_bytes = 500,
                                 .part_bytes = seed % 2 == 0 ? 100U : 100000U};
-    const std::int64_t stored = seed % 3 == 0 ? 700 : 0;  // As when the log is replayed.
+    const std::int64_t stored = seed % 3 == 0 ? 700 : 0;  // Simulates a replay of entries that are already on disk.
     RecordedTree at_once(SIZE_MAX, config, wire::JournalSpan{.last = stored, .last_time = stored});
     RecordedTree sliced(1 + seed % 3, config, wire::JournalSpan{.last = stored, .last_time = stored});
     ASSERT_EQ(run_sessions(sliced, seed, while_behind), run_sessions(at_once, seed, while_behind));
@@ -165,7 +165,7 @@ TEST(SessionEnd, no_ephemeral_is_visible_while_the_slices_run) {
   EXPECT_FALSE(side.tree.find("/99"));
   EXPECT_EQ(side.create(other, "/99", tree::CreateMode::ephemeral), tree::Status::ok);
   side.recorder.seal();
-  EXPECT_EQ(side.recorder.take_blocks().back()->span.last, 102);  // The later ones wait for entry 103.
+  EXPECT_EQ(side.recorder.take_blocks().back()->span.last, 102);  // Later blocks wait for the deferred entry 103.
   side.reclaim_all();
   EXPECT_EQ(side.tree.find("/99").value().stat.ephemeral_owner, raw(other));
   EXPECT_EQ(side.changes_from(103).size(), 101U);

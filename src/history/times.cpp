@@ -9,7 +9,8 @@ namespace quorate::history {
 void to_cluster_time(zk::ChangePage& page, const tree::TimeCorrections& corrections) {
   page.oldest_time_ms = corrections.cluster_time_of(page.oldest_time_ms);
   for (zk::Change& change : page.changes) {
-    // The journal derives this one mtime from the entry's time. It stores all others as the znodes had them.
+    // Only this mtime is derived from the entry's log time and needs converting. All others are stored as the znodes
+    // had them.
     if (change.type == zk::ChangeType::data_changed && change.after) {
       change.after->mtime -= corrections.shift_ms_at(Zxid{change.position.zxid});
     }
@@ -40,7 +41,7 @@ std::vector<zk::ClusterTime::Jump> jumps_of(std::span<const TimeSkip> skips, con
 
 std::optional<std::int64_t> find_step(BlockSource& blocks, const TimeStep& step) {
   constexpr std::int64_t measuring_error_ms = 500;
-  constexpr std::size_t bodies_max = 256;  // Blocks that wait to be written are behind this search.
+  constexpr std::size_t bodies_max = 256;  // Bounds the search, because it delays the writing of new blocks.
   std::optional<std::int64_t> found;
   std::int64_t shortest_ms = INT64_MAX;
   const auto fits = [&step](std::int64_t from, std::int64_t to) {

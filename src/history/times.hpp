@@ -1,7 +1,7 @@
 #pragma once
 
-// The journal stores log times, which never go back, and clients ask and are answered in cluster time (H-408). These
-// functions translate at that border, and find the step that a correction takes back.
+// The journal stores log times, which never go back, while requests and replies use cluster time (H-408). These
+// functions convert between the two, and locate the clock jump that a time correction reverses.
 
 #include <cstdint>
 #include <optional>
@@ -17,19 +17,19 @@ namespace quorate::history {
 // Turns the times of a page that search() has made into cluster times.
 void to_cluster_time(zk::ChangePage& page, const tree::TimeCorrections& corrections);
 
-// The moves forwards, of at least a second, that the cluster times of the history still show.
+// Returns the forward jumps of a second or more that remain visible in cluster time after the corrections.
 [[nodiscard]] std::vector<zk::ClusterTime::Jump> jumps_of(std::span<const TimeSkip> skips,
                                                           const tree::TimeCorrections& corrections);
 
-// A step of the time that is sought. It left a pause of at least its length between two entries.
+// A forward clock step to search for. It shows as a pause of at least its length between two consecutive entries.
 struct TimeStep {
   std::int64_t length_ms = 0;
   std::int64_t earliest = 0;  // The entry before the pause has a log time in this range.
   std::int64_t latest = 0;
 };
 
-// The log time of the first entry after the step; empty if no pause fits. An idle cluster leaves pauses too, so this
-// picks the one whose length is nearest to the step's.
+// Returns the log time of the first entry after the step, or nullopt if no pause fits. An idle cluster also leaves
+// pauses, so this picks the one whose length is closest to the step's.
 [[nodiscard]] std::optional<std::int64_t> find_step(BlockSource& blocks, const TimeStep& step);
 
 }  // namespace quorate::history

@@ -82,7 +82,7 @@ Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction di
   };
   for (const auto& [path, net] : std::views::reverse(changes.paths())) {
     const bool exists = (direction == Direction::back ? net.after : net.before).has_value();
-    // The journal lacks the changes of a quota's statistics. Creating that znode again counts them afresh.
+    // The journal does not record updates of quota statistics, so that znode is re-created to recompute them.
     const bool must_go = target_of(net) == nullptr ||
                          (is_within(path, tree::quota_root_path) && tree::name_of(path) == tree::quota_stats_name);
     if (exists != tree.find(path).has_value() || (exists && must_go && tree.take_out(path) != tree::Status::ok)) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Between a whole tree, as a backup holds it, and the images of the history.
+// Converts between a whole tree, such as that of a backup, and the history's znode images.
 
 #include <string_view>
 
@@ -10,21 +10,21 @@
 
 namespace quorate::history {
 
-// With its data, and without `granted`.
+// Returns an image that includes the data. `granted` is left unset.
 [[nodiscard]] zk::ZnodeImage image_of_state(const tree::ZnodeState& state);
 
 // The znodes at and below `top`. Empty if there is no such znode.
 [[nodiscard]] Subtree subtree_of(const tree::Tree& tree, std::string_view top);
 
 enum class Direction : std::uint8_t {
-  back,     // The tree is at the end of the changes, and goes to their start.
-  forward,  // The other way round.
+  back,     // From the state after the changes to the state before them.
+  forward,  // From the state before the changes to the state after them.
 };
 
-// Moves a tree that serves nobody across the changes of the whole tree (H-507). Ephemeral znodes that have changed are
-// left out, because a restore ends all sessions, and so is the list of members. Counters only rise. The tree's zxid
-// must be at least that of the last change. Errors: corrupt, if the changes do not fit the tree, which is then of no
-// use.
+// Applies or reverts the changes on an offline tree (H-507). The changes must cover the whole tree, whose zxid must be
+// at least that of the last change. Changed ephemeral znodes are left out, because a restore ends all sessions. The
+// member list is not touched, and sequence counters are never lowered. Fails with `corrupt` if the changes do not match
+// the tree, which is then unusable.
 Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction direction);
 
 }  // namespace quorate::history

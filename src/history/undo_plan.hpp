@@ -1,6 +1,6 @@
 #pragma once
 
-// What an undo has to do to take a subtree back (H-504). An import is planned in the same terms.
+// The writes with which an undo restores a subtree (H-504). Imports use the same types for their plans.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,11 +17,11 @@ struct UndoAction {
   std::string_view path{};
   const zk::ZnodeImage* present = nullptr;
   const zk::ZnodeImage* target = nullptr;
-  bool sets_data = false;  // These two are false unless it is changed.
+  bool sets_data = false;  // These two can be true only if there is both a `present` and a `target`.
   bool sets_acl = false;
-  std::int32_t counter = 0;  // The counter must end up at least here.
+  std::int32_t counter = 0;  // The minimum value of the znode's sequence counter afterwards.
   std::int32_t children_created = 0;
-  bool has_sequential_child = false;  // Among those created.
+  bool has_sequential_child = false;  // One of the children to be created has a sequential name.
 
   // "create", "delete" or "change".
   [[nodiscard]] std::string_view verb() const {
@@ -41,18 +41,21 @@ struct UndoNote {
   std::string_view reason{};  // Such as "it is ephemeral".
 };
 
-// It views the NetChanges that it was made from.
+// A plan holds views into the NetChanges that it was made from.
 struct UndoPlan {
   std::vector<UndoAction> removals{};  // Children first.
   std::vector<UndoAction> writes{};    // Parents first, in PathOrder.
   std::vector<UndoNote> left_alone{};
-  std::vector<UndoNote> conflicts{};  // The plan leaves them out, unless it is forced.
-  UndoNote obstacle{};                // A conflict that is neither skipped nor forced. With one, nothing is written.
-  std::vector<std::string_view> ancestors{};  // Among the writes: reaped znodes that return for those below them.
-  std::vector<UndoNote> differences{};        // What will still differ from the point, in PathOrder.
+  std::vector<UndoNote> conflicts{};  // The plan skips these znodes unless it is forced.
+  UndoNote obstacle{};  // A conflict that is neither skipped nor forced. If it is set, nothing is written.
+  // Containers and TTL znodes that the servers deleted, and that `writes` re-creates as parents of restored znodes.
+  std::vector<std::string_view> ancestors{};
+  // The znodes that will still differ from their state at the undo's target zxid, in PathOrder.
+  std::vector<UndoNote> differences{};
   // A znode that is left alone because the caller may not see its data or a hash in its ACL. Empty if there is none.
   std::string_view withheld{};
-  // Some change of the scope is not taken back. Ephemeral and reaped znodes that are gone do not count.
+  // Some change in the scope is not undone. Deleted ephemerals, and containers or TTL znodes that the servers deleted,
+  // do not count.
   bool is_partial = false;
   std::vector<std::shared_ptr<const zk::ZnodeImage>> merged{};  // Targets that combine an old and a present znode.
 
@@ -64,7 +67,7 @@ struct UndoPlan {
     [[nodiscard]] std::size_t all() const { return creates + deletes + changes; }
   };
   [[nodiscard]] Counts counts() const;
-  // Two plans with the same fingerprint do the same to the same versions.
+  // A hash of the plan. Plans with equal fingerprints make the same changes to the same versions of the znodes.
   [[nodiscard]] std::uint64_t fingerprint() const;
 };
 

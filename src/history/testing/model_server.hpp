@@ -27,7 +27,8 @@ class ModelServer {
     std::string path{};
     State state{};
   };
-  static constexpr std::int64_t reaper = 0;  // As a session.
+  // The session id that stands for the server's deletion of empty containers.
+  static constexpr std::int64_t reaper = 0;
 
   [[nodiscard]] static bool below(const std::string& path, const std::string& top) {
     return top == "/" || (path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/'));
@@ -44,7 +45,7 @@ class ModelServer {
     const auto found = images_.find(path);
     return state_of(found == images_.end() ? nullptr : &found->second);
   }
-  // Parents first.
+  // Returns the paths at and below `top`, parents first.
   [[nodiscard]] std::vector<std::string> subtree(const std::string& top) const {
     std::vector<std::string> paths;
     for (auto at = images_.lower_bound(top); at != images_.end() && below(at->first, top); ++at) {
@@ -64,7 +65,7 @@ class ModelServer {
     return tree;
   }
 
-  // One transaction. It ends at a write that ZooKeeper would refuse, and then returns false.
+  // Applies the writes as one transaction. Stops and returns false at the first write that ZooKeeper would refuse.
   bool request(std::int64_t session, const std::vector<Write>& writes) {
     ++zxid;
     ++time_ms;
@@ -104,7 +105,7 @@ class ModelServer {
   std::vector<zk::Change> journal;
   std::int64_t zxid = 0;
   std::int64_t time_ms = 0;
-  bool is_admin = true;  // The reader of pages sees their authors.
+  bool is_admin = true;  // Whether pages show the authors of changes.
   std::size_t page_changes = 5;
 
  private:

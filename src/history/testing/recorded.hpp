@@ -8,7 +8,7 @@
 
 namespace quorate::history::testing {
 
-// Records an entry that sets `path` to `data`. The entry's time is a second for each zxid.
+// Records an entry that sets `path` to `data`. The entry's time is `zxid` seconds.
 inline void record_set(Recorder& recorder, std::int64_t zxid, std::string_view path, std::string_view data = "new") {
   recorder.begin_entry(Zxid{zxid}, WallTime{zxid * 1000});
   recorder.set_author({.session = SessionId{7}, .server = NodeId{1}});
@@ -16,7 +16,7 @@ inline void record_set(Recorder& recorder, std::int64_t zxid, std::string_view p
   recorder.end_entry();
 }
 
-// The same for a multi that deletes so many znodes below /d, each with this value.
+// Records a multi that deletes `count` znodes below /d, each with the value `data`.
 inline void record_deletes(Recorder& recorder, std::int64_t zxid, int count, std::string_view data) {
   recorder.begin_entry(Zxid{zxid}, WallTime{zxid * 1000});
   recorder.set_author({.session = SessionId{7}, .server = NodeId{1}});

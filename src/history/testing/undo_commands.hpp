@@ -1,7 +1,7 @@
 #pragma once
 
-// What `quorate history` and `quorate undo` do, on a ModelServer. The property test reaches the module only through
-// this.
+// Runs the logic of `quorate history` and `quorate undo` on a ModelServer. The property test uses the module only
+// through this header.
 
 #include <optional>
 #include <string>
@@ -16,7 +16,7 @@ namespace quorate::history::testing {
 using Command = UndoScope;
 
 struct Offer {
-  std::size_t changes = 0;  // Of its row, or 0 if the line describes a larger action.
+  std::size_t changes = 0;  // The number of changes in the history row, or 0 if the command undoes a larger action.
   Command command{};
 };
 
@@ -76,7 +76,7 @@ class UndoRun {
     differing = search_.remainder().total;
   }
 
-  // After the writes. It renews `differing`, and returns the commands that take the undo back.
+  // Call after applying `writes`. Updates `differing`, and returns the commands that reverse the undo.
   std::vector<Command> check(std::int64_t now) {
     const UndoOutcome outcome = search_.check(now).value();
     differing = outcome.remainder.total;

@@ -13,7 +13,7 @@
 namespace quorate::history {
 namespace {
 
-using Positions = std::vector<std::size_t>;  // In a burst, in ascending order.
+using Positions = std::vector<std::size_t>;  // Ascending indexes into a burst's transactions.
 
 constexpr std::int32_t large_value_bytes = 256 << 10;
 
@@ -21,7 +21,8 @@ bool includes_position(const Positions& positions, std::size_t position) {
   return std::ranges::binary_search(positions, position);
 }
 
-// Whether it has a change within `top`, of that type if one is given. No undo restores an ephemeral znode.
+// Whether the transaction has a change within `top`, of `type` if that is given. Ephemeral znodes are ignored, because
+// no undo restores them.
 bool touches(const Transaction& transaction, std::string_view top, std::optional<zk::ChangeType> type = {}) {
   return std::ranges::any_of(transaction.changes, [&](const Footprint& each) {
     return each.type == type.value_or(each.type) && !each.is_ephemeral && is_within(each.path, top);
@@ -66,11 +67,11 @@ class CommandMatcher {
 
  private:
   struct Copied {
-    std::size_t position = 0;  // Of its create.
+    std::size_t position = 0;  // The index of the transaction that created the znode.
     std::int32_t data_length = -1;
   };
   using Copies = std::map<std::string_view, Copied>;
-  using Gone = std::vector<const Footprint*>;  // Children first.
+  using Gone = std::vector<const Footprint*>;  // The deleted znodes, children first.
 
   [[nodiscard]] bool is_close(std::size_t one, std::size_t other) const {
     return all_[std::max(one, other)].time_ms - all_[std::min(one, other)].time_ms <= run_pause_ms_max;
@@ -88,7 +89,8 @@ class CommandMatcher {
       session = session ? session : all_[at].session;
       names_session = names_session && all_[at].shows_all_authors;
     }
-    // With a session, a change whose author is hidden is a conflict. So it is named only if it keeps something out.
+    // If the scope names a session, a change with a hidden author becomes a conflict. So when authors are hidden, name
+    // the session only if that is needed to exclude another transaction.
     for (std::size_t at = positions.front(); only && !names_session && at < positions.back(); ++at) {
       names_session = !includes_position(positions, at) && touches(all_[at], action.top, only);
     }
@@ -100,7 +102,8 @@ class CommandMatcher {
     return action;
   }
 
-  // A recursive delete or change of the ACL. Its top is the highest znode above the anchor that was treated alike.
+  // Returns the transactions of the recursive delete or ACL change that includes `anchor`. Its root is the highest
+  // ancestor that got the same kind of change.
   [[nodiscard]] Positions recursive(std::size_t anchor, zk::ChangeType type) const {
     constexpr std::size_t tops_max = 256;
     const std::string_view path = all_[anchor].top();
@@ -129,7 +132,8 @@ class CommandMatcher {
     return {anchor};
   }
 
-  // Appends the changes below the top, which `run` ends with, until the session does something else to that subtree.
+  // Appends to `run` the matching transactions below the root, which is the znode that `run.back()` changed last. Stops
+  // when the session does something else to that subtree.
   void extend(Positions& run, zk::ChangeType type, bool is_backwards, std::optional<std::int64_t>& session) const {
     const Footprint& top = all_[run.back()].changes.back();
     const auto step = [is_backwards](std::size_t from) { return is_backwards ? from - 1 : from + 1; };  // 0 wraps.
@@ -138,8 +142,8 @@ class CommandMatcher {
       if (!each.may_be_of(session)) {
         continue;
       }
-      // A command that deletes in batches does not begin with single small deletes. Unless the session says otherwise,
-      // those are another client's, such as a worker that has finished some jobs.
+      // A command that deletes in batches does not begin with single small deletes. If the session is unknown, assume
+      // that they come from another client, such as a worker that has finished some jobs.
       if (!session && type == zk::ChangeType::deleted && all_[run.back()].changes.size() > 1 && each.is_all(type) &&
           each.changes.size() == 1 && !each.is_full()) {
         continue;
@@ -154,7 +158,8 @@ class CommandMatcher {
     }
   }
 
-  // Names and sizes only find a candidate for the copy. The values decide.
+  // Returns the move that these deletes belong to, if any. A candidate copy is found by names and sizes, and then
+  // verified by its values.
   [[nodiscard]] std::optional<Action> move_of(const Positions& deletes) const {
     Gone gone;
     for (const std::size_t at : deletes) {
@@ -187,7 +192,7 @@ class CommandMatcher {
     if (!(is_atomic ? does_nothing_else(move) : is_one_command(move, copies, gone)) || !proves_(both_ends)) {
       return std::nullopt;
     }
-    // A transaction that has also created parents is taken back whole.
+    // If an atomic move also created parents, keep the scope of the whole transaction, so that they are undone too.
     if (!is_atomic || copies.size() == gone.size()) {
       move.scope = std::move(both_ends);
     }
@@ -202,16 +207,17 @@ class CommandMatcher {
     });
   }
 
-  // An equal subtree may also be a twin that was made along with the deleted one, or somebody else's backup.
+  // Whether the copy and the delete plausibly came from one command. An equal subtree could also have been created
+  // along with the deleted one, or be another user's backup.
   [[nodiscard]] static bool is_one_command(const Action& move, const Copies& copies, const Gone& gone) {
     const auto source = copies.find(move.moved_from);
     if (source != copies.end() && source->second.position >= copies.at(move.moved_to).position) {
       return false;
     }
-    constexpr std::size_t large_move_changes = 5000;  // `mv` takes several requests from here on.
+    constexpr std::size_t large_move_changes = 5000;  // From this size on, `mv` needs several requests.
     const bool is_large =
         move.changes >= large_move_changes || std::ranges::any_of(move.transactions, &Transaction::is_full);
-    // Empty skeletons are equal without being copies.
+    // Subtrees without any data can be equal without being copies.
     const bool has_value = std::ranges::any_of(gone, [](const Footprint* each) { return each->data_length > 0; });
     return is_large || (has_value && move.scope.session && source == copies.end());
   }
@@ -252,7 +258,7 @@ class CommandMatcher {
     return newest;
   }
 
-  // The move whose copy the anchor is a part of.
+  // Returns the move whose copy phase includes the transaction `anchor`, if there is one.
   [[nodiscard]] std::optional<Action> move_after(std::size_t anchor) const {
     constexpr int attempts_max = 16;
     std::vector<bool> is_seen(all_.size());
@@ -275,8 +281,8 @@ class CommandMatcher {
     return std::nullopt;
   }
 
-  // A copy or a load takes a further request only when one is full, and all of them fill the subtree that the first
-  // has created.
+  // Returns the transactions of the copy or load that includes `anchor`. Such a command starts a new request only when
+  // the previous one is full, and writes only within the subtree that its first request created.
   [[nodiscard]] Positions copy_around(std::size_t anchor) const {
     const std::string_view path = all_[anchor].top();
     for (std::size_t first = 0; first <= anchor; ++first) {
@@ -299,7 +305,7 @@ class CommandMatcher {
       if (!next.may_be_of(session_) || !touches(next, top)) {
         continue;
       }
-      // A small write of a hidden author may be any client's.
+      // A small write with a hidden author could come from any client.
       const bool is_own = next.session == session_ && (session_ || next.changes.size() > 1 || next.is_full());
       const bool follows = (is_own && (all_[positions.back()].is_full() || next.is_full())) ||
                            (next.is_all(zk::ChangeType::acl_changed) && all_[first].changes.size() > 1);
@@ -372,10 +378,11 @@ zk::Result<Action> ActionFinder::find_transaction(const std::string& path, std::
 
 zk::Result<Action> ActionFinder::find(const std::string& path, std::int64_t zxid) {
   const auto known = std::ranges::lower_bound(burst_.transactions, zxid, {}, &Transaction::zxid);
-  // Searching a burst again is much cheaper than reading it, but not free.
+  // Reuse the last burst if it has this transaction. That is much cheaper than reading it again, but still counts
+  // against the limit.
   if (known == burst_.transactions.end() || known->zxid != zxid || !known->session ||
       known->session != burst_.session || burst_.is_clipped || !reader_.spend(burst_.transactions.size() / 16)) {
-    burst_ = {};  // Two large ones need not be in memory together.
+    burst_ = {};  // Free the old burst before reading the new one.
     zk::Result<Burst> burst = reader_.read(path, zxid);
     if (!burst) {
       return std::unexpected(burst.error());

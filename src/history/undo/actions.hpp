@@ -1,6 +1,6 @@
 #pragma once
 
-// What a person did, as opposed to the single changes that the servers recorded (H-508).
+// Groups the recorded changes into the actions that a user performed, such as a recursive delete or a move (H-508).
 
 #include <cstddef>
 #include <cstdint>
@@ -20,20 +20,21 @@ struct Action {
   enum class Kind : std::uint8_t { transaction, removal, acl_change, copy, move };
 
   Kind kind = Kind::transaction;
-  std::vector<const Transaction*> transactions{};  // Oldest first. They belong to a Burst.
-  UndoScope scope{};                               // It has these changes and no others.
+  std::vector<const Transaction*> transactions{};  // Oldest first. The pointers refer to a Burst.
+  UndoScope scope{};                               // The scope that selects exactly this action's changes.
   std::string top{};                               // All its changes are at or below this path.
   std::size_t changes = 0;
   std::string moved_from{};
   std::string moved_to{};
-  bool may_be_partial = false;  // More of it may lie in a gap of the history.
+  bool may_be_partial = false;  // The action may continue in a gap of the history.
 
-  // Such as "a move of /a to /b". It may contain any bytes of a path.
+  // Returns a text such as "a move of /a to /b". Paths are not escaped.
   [[nodiscard]] std::string summary() const;
 };
 
-// Finds actions in the history, in order to suggest scopes. The history has no mark for a command, so one is recognized
-// by its pattern, and a move is then proven by its values. What does not clearly fit is an action by itself.
+// Finds actions in the history in order to suggest undo scopes. The history does not mark commands, so they are
+// recognized by their pattern of changes, and a move is also verified by comparing values. A transaction that fits no
+// pattern is an action by itself.
 class ActionFinder {
  public:
   ActionFinder(PageSource pages, UndoLimits limits)
@@ -41,7 +42,7 @@ class ActionFinder {
 
   // The result and burst() are valid until the next call. The arguments and errors are those of BurstReader::read().
   [[nodiscard]] zk::Result<Action> find(const std::string& path, std::int64_t zxid);
-  // The same, but it does not look beyond that transaction.
+  // Like find(), but reads only the transaction `zxid`.
   [[nodiscard]] zk::Result<Action> find_transaction(const std::string& path, std::int64_t zxid);
   [[nodiscard]] const Burst& burst() const { return burst_; }
 
@@ -53,7 +54,7 @@ class ActionFinder {
   const UndoLimits limits_;
   BurstReader reader_;
   Burst burst_;
-  std::map<std::string, bool> proofs_;  // By the text of the scope.
+  std::map<std::string, bool> proofs_;  // Cached results of proves(), keyed by UndoScope::text().
 };
 
 }  // namespace quorate::history

@@ -14,8 +14,8 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-// A tree and its history. A request is written as "+/created -/deleted =/set !/acl". All creates
-// write the same value, and each set another one.
+// A tree and its history. A request is written as "+/created -/deleted =/set !/acl". All creates write the same value,
+// and each set writes a new one.
 class Actions : public ::testing::Test {
  protected:
   static constexpr std::int64_t reaper = 0;

@@ -12,27 +12,27 @@
 
 namespace quorate::history {
 
-// Suggests the scope that undoes a row of a history (H-510). It has the row's changes and no others, or else those of
-// the whole action that the row is a part of, which the advice then describes.
+// Suggests the undo scope for a row of a history listing (H-510). The scope selects exactly the row's changes. If the
+// row is part of a larger action, it selects that whole action instead, and the advice describes it.
 class UndoAdvisor {
  public:
   struct Advice {
     UndoScope scope{};
-    std::string whole{};  // The summary of the action, if that is more than the row.
+    std::string whole{};  // The action's summary if the action is larger than the row, and otherwise empty.
     bool may_be_partial = false;
   };
 
   UndoAdvisor(PageSource pages, UndoLimits limits) : finder_(std::move(pages), limits) {}
 
-  // Rows come newest first. There is no advice for what cannot be undone, or has had its advice at an earlier row.
+  // Pass the rows newest first. Returns nullopt if the row cannot be undone, or if earlier advice already covers it.
   [[nodiscard]] std::optional<Advice> advise(const Run& run);
 
  private:
   ActionFinder finder_;
-  std::set<std::int64_t> advised_;  // The zxids of those actions, as far as rows may still come for them.
+  std::set<std::int64_t> advised_;  // The zxids that earlier advice covers and whose rows may still come.
   std::size_t searches_left_ = 500;
   std::size_t lone_searches_left_ = 20;
-  std::size_t transactions_left_ = 500;  // Without a search, only the row's own transaction is read.
+  std::size_t transactions_left_ = 500;  // The budget for the fallback, which reads only the row's own transaction.
 };
 
 }  // namespace quorate::history

@@ -27,7 +27,7 @@ Footprint footprint_of(zk::Change& change) {
                       .is_ephemeral = image.kind == zk::ZnodeKind::ephemeral,
                       .data_length = image.data_length};
   for (std::size_t at = 0; change.type == Type::acl_changed && at < image.acl.size(); ++at) {
-    // Whether a hash is shown differs from znode to znode.
+    // Ignore password hashes, because the reader may see them on some znodes and not on others.
     const zk::AclEntry& entry = image.acl[at];
     const std::string name = entry.scheme == "digest" ? entry.id.substr(0, entry.id.find(':')) : entry.id;
     footprint.acl_checksum = checksum(std::to_string(entry.permissions) + entry.scheme + name, footprint.acl_checksum);
@@ -52,7 +52,8 @@ Transaction transaction_of_changes(std::vector<zk::Change>& changes) {
   return transaction;
 }
 
-// No command on a subtree sets one small value by itself, and none creates an ephemeral znode.
+// Whether this looks like an application's write. Subtree commands never set a single small value or create an
+// ephemeral znode.
 bool is_of_an_application(const Transaction& transaction) {
   const auto creates_ephemeral = [](const Footprint& each) { return each.is_ephemeral && each.type == Type::created; };
   return (transaction.changes.size() == 1 && transaction.is_all(Type::data_changed) && !transaction.is_full()) ||
@@ -88,7 +89,7 @@ std::string_view Transaction::top() const {
   return top.empty() ? changes.front().path : top;
 }
 
-// Adds to one end of a burst, and decides where that end is.
+// Extends a burst in one direction, and decides where it ends.
 class BurstReader::Direction {
  public:
   Direction(Burst& burst, bool is_backwards) : burst_(burst), is_backwards_(is_backwards) {
@@ -99,7 +100,7 @@ class BurstReader::Direction {
     for (const Transaction& transaction : burst.transactions) {
       bulk_changes_ += transaction.changes.size() > 1 ? transaction.changes.size() : 0;
     }
-    // The id of a session that Quorate has made ends with the zxid that created it.
+    // The low 56 bits of a Quorate session id are the zxid that created the session.
     const std::int64_t created = burst.session.value_or(0) & ((std::int64_t{1} << 56) - 1);
     session_start_ = is_backwards && created < anchor.zxid ? created : 0;
   }
@@ -116,8 +117,9 @@ class BurstReader::Direction {
     }
   }
 
-  // A move checks its source between the copy and the first delete, so the pause may grow with its size. In a busy
-  // cluster, a long pause is not a change of leader.
+  // Whether a change lies outside the burst. The allowed pause grows with the burst's size, because a move rechecks its
+  // source before deleting it. It shrinks if many other changes passed meanwhile, because no leader election can then
+  // explain it.
   [[nodiscard]] bool is_beyond(std::int64_t zxid, std::int64_t time_ms) const {
     constexpr std::int64_t longest_pause_ms = 600'000;
     constexpr std::int64_t busy_pause_ms = 1000;
@@ -149,7 +151,8 @@ class BurstReader::Direction {
   }
 
  private:
-  // No write ends a burst. But heartbeats and locks go on for ever, so they do not prolong it either.
+  // Restarts the pause timer if the transaction could be part of a command. Heartbeats and locks never stop, so they do
+  // not extend a burst. They do not end it either.
   void prolong_by(const Transaction& transaction) {
     const Footprint& first = transaction.changes.front();
     const bool is_multi = transaction.changes.size() > 1;
@@ -172,10 +175,10 @@ class BurstReader::Direction {
   std::string area_;  // The top-level znode above the first transaction.
   std::int64_t session_start_ = 0;
   std::int64_t last_time_ms_ = 0;
-  std::size_t passed_changes_ = 0;  // Since that time.
-  std::size_t bulk_changes_ = 0;    // Of multis.
+  std::size_t passed_changes_ = 0;  // The number of changes seen since last_time_ms_.
+  std::size_t bulk_changes_ = 0;    // The number of changes in the burst's multis.
   std::size_t small_transactions_ = 0;
-  std::vector<zk::Change> pending_;  // Of one transaction.
+  std::vector<zk::Change> pending_;  // The changes of the transaction being read.
   bool has_ended_ = false;
 };
 
@@ -196,7 +199,7 @@ zk::Result<Burst> BurstReader::read(const std::string& path, std::int64_t zxid) 
   if (is_of_an_application(burst.transactions.front())) {
     return burst;
   }
-  // Backwards comes second, because the size of what follows a pause says how long that may be.
+  // Extend forwards first, because the allowed length of a pause depends on the size of what follows it.
   for (const bool is_backwards : {false, true}) {
     if (const zk::Result<void> read = extend(*top, is_backwards, burst); !read) {
       return std::unexpected(read.error());
@@ -236,7 +239,7 @@ zk::Result<std::string> BurstReader::read_anchor(const std::string& path, std::i
 zk::Result<std::vector<zk::Change>> BurstReader::read_transaction(const std::string& top, std::int64_t zxid,
                                                                   Burst& burst) {
   std::vector<zk::Change> changes;
-  // A page of one byte ends with its first change. So a transaction of one change is read without any other.
+  // With max_bytes = 1 the first page has one change, so a transaction with a single change is read without any others.
   for (zk::ChangeQuery query{.recursive = true, .from = zk::Position{zxid}, .max_bytes = 1}; query.from->zxid == zxid;
        query.max_bytes = next_page_bytes(std::max(query.max_bytes, first_page_bytes))) {
     zk::Result<zk::ChangePage> page = pages_(top, query);
@@ -260,7 +263,8 @@ zk::Result<std::vector<zk::Change>> BurstReader::read_transaction(const std::str
 
 zk::Result<void> BurstReader::extend(const std::string& top, bool is_backwards, Burst& burst) {
   Direction direction(burst, is_backwards);
-  const std::size_t reserve = is_backwards ? 0 : changes_left_ / 2;  // For the other direction.
+  // Leave half of the budget for the backward direction.
+  const std::size_t reserve = is_backwards ? 0 : changes_left_ / 2;
   const zk::Position start{is_backwards ? burst.transactions.front().zxid : burst.transactions.back().zxid + 1};
   zk::ChangeQuery query{.recursive = true, .backwards = is_backwards, .from = start, .max_bytes = first_page_bytes};
   for (; !direction.has_ended(); query.max_bytes = next_page_bytes(query.max_bytes)) {
@@ -268,14 +272,14 @@ zk::Result<void> BurstReader::extend(const std::string& top, bool is_backwards, 
     if (!page) {
       return std::unexpected(page.error());
     }
-    // A page without a change that may be shown has its cost too.
+    // Even a page without visible changes counts against the budget.
     spend(std::max<std::size_t>(page->changes.size(), 1));
     burst.has_hidden = burst.has_hidden || page->is_incomplete;
     for (zk::Change& change : page->changes) {
       direction.add(std::move(change));
     }
     if (page->state == zk::ChangePage::State::not_kept) {
-      // Only the time at which the history begins is known, and not that of another gap.
+      // The time of a gap is known only if the gap is the start of the history.
       const bool is_start = is_backwards && page->start.zxid <= page->oldest_zxid;
       direction.flush();
       const bool is_far = is_backwards && direction.is_beyond(page->start.zxid - 1,

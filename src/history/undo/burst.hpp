@@ -12,61 +12,62 @@
 
 namespace quorate::history {
 
-// What is kept of a change in order to tell which command it belongs to.
+// The details of a change that are needed to tell which command it belongs to.
 struct Footprint {
   std::string path{};
   zk::ChangeType type{};
   bool is_ephemeral = false;
-  std::int32_t data_length = 0;    // Afterwards, or of a znode that it deletes.
-  std::uint64_t acl_checksum = 0;  // Of a new ACL.
+  std::int32_t data_length = 0;    // The length after the change or, for a delete, before it.
+  std::uint64_t acl_checksum = 0;  // For an ACL change, the checksum of the new ACL.
 };
 
 struct Transaction {
   std::int64_t zxid = 0;
   std::int64_t time_ms = 0;
-  std::optional<std::int64_t> session{};  // Empty: an ACL hides whose it is.
-  bool shows_all_authors = false;         // Each of its changes names that session.
+  std::optional<std::int64_t> session{};  // Empty if an ACL hides the author.
+  bool shows_all_authors = false;         // The author is visible in every one of the changes.
   std::vector<Footprint> changes{};
 
-  // Raised counters aside, it has changes of this type only.
+  // Whether all changes have this type, ignoring raised counters.
   [[nodiscard]] bool is_all(zk::ChangeType type) const;
-  // It is about as large as a request can be, so a command may have had to go on in another one.
+  // Whether it is nearly as large as a request can be, so that its command may continue in another transaction.
   [[nodiscard]] bool is_full() const;
   [[nodiscard]] bool may_be_of(std::optional<std::int64_t> other) const {
     return !session || !other || session == other;
   }
-  // The lowest path that its changes are within, raised counters aside.
+  // The root of the smallest subtree that contains all changes, ignoring raised counters.
   [[nodiscard]] std::string_view top() const;
 };
 
-// One session's transactions around a given one, as far as they follow each other closely and could be the requests of
-// one command (H-508). It also has the transactions whose author is hidden, and other sessions' deletes nearby.
+// The transactions of one session that closely precede and follow a given one, and so could belong to the same command
+// (H-508). It also includes transactions with a hidden author, and nearby deletes of other sessions.
 struct Burst {
-  std::optional<std::int64_t> session{};   // Empty: an ACL hides it.
+  std::optional<std::int64_t> session{};   // Empty if an ACL hides the author.
   std::deque<Transaction> transactions{};  // Oldest first.
-  bool is_cut_off = false;                 // A gap or a limit has ended it, and it may go on there.
-  bool is_clipped = false;                 // It goes on with small writes, as applications make them.
-  bool has_hidden = false;                 // Some changes of that time are hidden from the reader.
+  bool is_cut_off = false;                 // Reading stopped at a gap or a limit, so the burst may be incomplete.
+  bool is_clipped = false;  // Reading stopped because the session kept making small writes, as applications do.
+  bool has_hidden = false;  // Some changes of that time are hidden from the reader.
 };
 
 // Reads bursts from the history of the whole tree, without values.
 class BurstReader {
  public:
-  // It looks at `changes_max` changes at most, for all its bursts together.
+  // The reader examines at most `changes_max` changes in total, over all bursts.
   BurstReader(PageSource pages, std::size_t changes_max) : pages_(std::move(pages)), changes_left_(changes_max) {}
 
-  // The transaction `zxid` has changed a znode at or below `path`. Errors: bad_arguments if it has not, or was no
-  // client's request; history_gap; limit_reached; those of the pages.
+  // Reads the burst around transaction `zxid`. Fails with bad_arguments unless that is a client's request that changed
+  // a znode at or below `path`. Other errors are history_gap, limit_reached and those of the PageSource.
   [[nodiscard]] zk::Result<Burst> read(const std::string& path, std::int64_t zxid);
-  // The same, but the burst has only that transaction.
+  // Like read(), but the burst has only the transaction `zxid`.
   [[nodiscard]] zk::Result<Burst> read_one(const std::string& path, std::int64_t zxid);
-  // Counts other work against the limit, and returns whether that leaves any.
+  // Charges other work to the budget of changes. Returns whether any budget is left.
   bool spend(std::size_t changes);
 
  private:
   class Direction;
 
-  // Finds the transaction at the highest ancestor of `path` whose history shows it, and returns that ancestor.
+  // Reads transaction `zxid` into `burst`. Tries the ancestors of `path` from the root down, and returns the first
+  // whose history shows the transaction.
   [[nodiscard]] zk::Result<std::string> read_anchor(const std::string& path, std::int64_t zxid, Burst& burst);
   [[nodiscard]] zk::Result<std::vector<zk::Change>> read_transaction(const std::string& top, std::int64_t zxid,
                                                                      Burst& burst);

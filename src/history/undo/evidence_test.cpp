@@ -1,4 +1,4 @@
-// H-501, H-511 to H-513: histories that resemble a command, where an undo must not act on the resemblance.
+// Histories that merely resemble a command. An undo must not treat them as one (H-501, H-511 to H-513).
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -28,7 +28,7 @@ RelativeImages images_within(const NetChanges& changes, std::string_view top, Ne
   return images;
 }
 
-// For each znode that fits, a hash of its subtree without its own name.
+// Returns a hash of the subtree of each znode that passes `fits`. The hash excludes the znode's own name.
 std::map<std::string_view, std::uint64_t> subtree_digests(const NetChanges& changes, NetFilter fits) {
   std::map<std::string_view, std::uint64_t> digests;
   std::map<std::string_view, std::uint64_t> of_children;
@@ -72,7 +72,8 @@ std::vector<ProvenMove> find_moves(const NetChanges& changes) {
     return {};
   }
   const std::map<std::string_view, std::uint64_t> deleted = subtree_digests(changes, is_net_delete);
-  // The znodes of a subtree that has no copy may have been moved one by one, and have then kept their names.
+  // If a deleted subtree has no copy as a whole, its children may have been moved one by one. They match only copies
+  // with the same name.
   std::map<std::string_view, bool> is_moved;
   std::vector<ProvenMove> moves;
   for (const auto& [path, digest] : deleted) {

@@ -88,7 +88,7 @@ class OutcomeChecker {
 
  private:
   struct State {
-    std::uint64_t origin = 0;  // Digests.
+    std::uint64_t origin = 0;  // The content_digest() at the undo's target zxid, and now.
     std::uint64_t present = 0;
   };
   struct Request {
@@ -96,7 +96,8 @@ class OutcomeChecker {
     std::optional<std::int64_t> session{};
   };
 
-  // A znode may take several writes to reach its target.
+  // Returns whether the change looks like one of the plan's writes. A znode stays pending until it matches its target,
+  // which may take several writes.
   bool take_if_planned(const zk::Change& change) {
     const auto planned = pending_.find(change.path);
     if (planned == pending_.end()) {
@@ -112,7 +113,8 @@ class OutcomeChecker {
     return after == nullptr || has_data || (are_both && change.type != zk::ChangeType::data_changed);
   }
 
-  // Newest first. Without a session, a range has to end at another client's request.
+  // Returns the zxid ranges of the undo's own requests, newest first. If authors are hidden, a range cannot filter by
+  // session, so it must end at another client's request.
   [[nodiscard]] std::vector<UndoScope> own_ranges() const {
     std::vector<UndoScope> ranges;
     bool is_open = false;

@@ -14,7 +14,7 @@
 
 namespace quorate::history {
 
-// The znodes that differ from an undo's point, counted by their reasons.
+// The znodes that still differ from their state at the undo's target zxid, grouped by reason.
 struct Remainder {
   struct Group {
     std::string_view reason{};
@@ -24,20 +24,20 @@ struct Remainder {
 
   std::vector<Group> groups{};
   std::size_t total = 0;
-  bool is_exact = true;  // False: there may be more, which are hidden or were not read.
+  bool is_exact = true;  // False if more znodes may differ whose changes are hidden or were not read.
 
   void add(std::string_view path, std::string_view reason);
   // Adds the keys that the command and the HTTP API share.
   void write(JsonWriter& json) const;
 };
 
-// What the plan expects to remain.
+// Returns the differences that the plan expects to remain.
 [[nodiscard]] Remainder remainder_of(const ScopeReader& reader, const UndoPlan& plan);
 
 struct UndoOutcome {
   Remainder remainder{};
-  // The scopes that take the undo back, in this order. There are several only if authors are hidden and other clients
-  // have written between its requests.
+  // The scopes that reverse the undo, to be applied in this order. There are several only if authors are hidden and
+  // other clients wrote between the undo's requests.
   std::vector<UndoScope> take_back{};
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 using Image = zk::ZnodeImage;
 
-// Whether the caller has seen too little to replace the one by the other.
+// Whether hidden data or password hashes keep the caller from replacing `present` by `target`.
 bool is_withheld(const Image* present, const Image* target) {
   if ((present != nullptr && !present->has_data) || (target != nullptr && !target->has_data)) {
     return true;
@@ -21,8 +21,8 @@ bool is_withheld(const Image* present, const Image* target) {
          (present == nullptr || present->acl != target->acl || has_other_kind(*present, *target));
 }
 
-// Decides for each changed path what becomes of it. A znode that has to be deleted was created after the point, and so
-// were all znodes below it, which are therefore among the changed paths too.
+// Decides what to do with each changed path. A znode that must be deleted was created after the undo's target zxid. So
+// were all of its descendants, which are therefore among the changed paths too.
 class UndoPlanner {
  public:
   UndoPlanner(const NetChanges& changes, const PlanOptions& options) : options_(options) {
@@ -85,14 +85,15 @@ class UndoPlanner {
     Node* parent = nullptr;  // Null unless the parent has changed too.
     const Image* present = nullptr;
     const Image* target = nullptr;
-    const Node* copy = nullptr;  // These two link the ends of a proven move.
+    // In a proven move, `copy` links the source znode to its copy, and `original` links back.
+    const Node* copy = nullptr;
     const Node* original = nullptr;
-    std::string_view reason{};  // Why it is not taken back.
+    std::string_view reason{};  // Why the znode is not restored.
     std::string_view conflict{};
-    bool is_needed = false;        // A child of it is to exist.
-    bool is_ancestor = false;      // It was reaped, and returns only for such a child.
-    bool stays = false;            // It exists and may not be deleted, or that holds for a znode below it.
-    bool is_removed = false;       // It may be created again.
+    bool is_needed = false;    // It must exist, because a child of it is restored.
+    bool is_ancestor = false;  // The servers deleted it, and it is re-created only as the parent of a restored znode.
+    bool stays = false;        // It, or one of its descendants, exists and must not be deleted.
+    bool is_removed = false;   // The plan deletes it, and may then create it again.
     std::size_t write = no_write;  // Its position among the plan's writes.
 
     [[nodiscard]] bool is_created() const { return present == nullptr && target != nullptr; }
@@ -141,7 +142,8 @@ class UndoPlanner {
     }
   }
 
-  // The old znode, with the present data or ACL if the scope has not changed that part.
+  // Returns the state to restore. This is the old znode, except that data or an ACL that the scope did not change keeps
+  // its present value.
   const Image* reverted(const Node& node) {
     const NetChange& net = *node.net;
     const Image* left = net.left();
@@ -191,7 +193,8 @@ class UndoPlanner {
     }
   }
 
-  // New data does not stand in the way of restoring an ACL. A new ACL might reveal old data, so it does.
+  // Whether the znode is still as the scope left it. Newer data is ignored if only the ACL is restored. A newer ACL is
+  // never ignored, because it might expose the restored data.
   [[nodiscard]] static bool is_as_left(const Node& node) {
     const Image* left = node.net->left();
     if (left == nullptr) {
@@ -201,7 +204,8 @@ class UndoPlanner {
     return restores_only_acl ? left->acl == node.present->acl : !differs(left, node.present);
   }
 
-  // What was deleted later must not return, whether it was the znode itself, a successor or its moved self.
+  // Checks for conflicts before a missing znode is re-created. It must not come back if a client has since deleted it,
+  // a later znode at the same path, or its moved copy.
   void check_absent(Node& node) const {
     const NetChange& net = *node.net;
     const Node* copy = node.copy;
@@ -210,7 +214,7 @@ class UndoPlanner {
     const std::int64_t returned_zxid =
         std::max(net.restored_zxid, successor == nullptr || is_path_absent_as_left_ ? 0 : successor->czxid);
     const bool is_moved_again = copy != nullptr && !is_copy_gone && copy->present->czxid > returned_zxid;
-    // Clients create empty parents as they need them, which restores nothing.
+    // Clients create empty parents on demand, so such a create does not count as restoring the znode.
     const bool is_mere_parent =
         node.is_needed &&
         (node.target->data.empty() || (net.restored_zxid == 0 && successor != nullptr && successor->data.empty()));
@@ -328,12 +332,12 @@ class UndoPlanner {
 
   const PlanOptions& options_;
   std::vector<Node> nodes_;  // It never grows beyond what was reserved, because nodes point to each other.
-  // Of the znodes that the scope has created without a proven move, and that clients have deleted since. A resemblance
-  // is not enough to delete a znode, but it is enough to ask before restoring one.
+  // The names and values of znodes that the scope created outside a proven move, and that clients have since deleted.
+  // Restoring a znode with the same name or value is reported as a conflict, because it may have been moved there.
   std::set<std::string_view> vanished_names_;
   std::set<std::string_view> vanished_values_;
-  // The scope has deleted its whole path, and nothing is there now. That is also the state after a replacement was
-  // undone, so successors with other data are then no conflict.
+  // The scope deleted its root, which is also absent now. Undoing a replacement of the subtree leaves the same state,
+  // so later znodes with different data do not cause a conflict in this case.
   bool is_path_absent_as_left_ = false;
   UndoPlan plan_;
 };

@@ -13,12 +13,13 @@ namespace quorate::history {
 enum class OnConflict : std::uint8_t { stop, skip, force };
 
 struct PlanOptions {
-  std::string_view path = "/";  // These two are the scope's. Changed znodes above them are only there as ancestors.
+  // `path` and `moved_to` come from the UndoScope. Changed znodes above them matter only as ancestors.
+  std::string_view path = "/";
   std::string_view moved_to{};
   std::string_view server_path = "/zookeeper";  // The subtree that belongs to the servers. Empty under a chroot.
   OnConflict on_conflict = OnConflict::stop;
   bool has_hidden_deletes = false;                // The scope may have deleted znodes that the history does not show.
-  std::set<std::string_view> above_exclusions{};  // Znodes that may have children of which the history knows nothing.
+  std::set<std::string_view> above_exclusions{};  // Znodes that may have descendants that history.exclude hides.
 };
 
 // `changes` must reach to the present, and have been read with their data.

@@ -1,4 +1,4 @@
-// H-705: random mistakes amid other work, and the commands that are printed for them.
+// Makes random mistakes among intended writes, and checks the undo commands that are suggested for them (H-705).
 
 #include <cstdlib>
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ namespace {
 
 using Goals = std::map<std::string, int>;
 
-// The events of one seed. It knows which writes were mistakes, and checks each undo against that knowledge.
+// One random scenario. It knows which writes were mistakes, and checks each undo against that knowledge.
 class UndoStory {
  public:
   UndoStory(std::uint64_t seed, Goals& goals) : prng_(seed), goals_(goals) {
@@ -21,7 +21,7 @@ class UndoStory {
     server_.page_changes = 2 + prng_.below(9);
   }
 
-  // Returns the first violation, or nothing.
+  // Returns the first violation, or an empty string.
   std::string run() {
     set_up();
     for (std::int64_t left = prng_.between(1, 3); left > 0; --left) {
@@ -46,7 +46,7 @@ class UndoStory {
 
   struct Mistake {
     std::string kind{};
-    std::string path{};  // Where its author would look for it.
+    std::string path{};  // The path whose history the user would list to find the mistake.
     std::vector<std::int64_t> zxids{};
     std::map<std::string, Model::State> before{};
     std::map<std::string, Model::State> left{};
@@ -143,7 +143,7 @@ class UndoStory {
     while (prng_.chance(1, 2)) {
       server_.reap();
     }
-    // Without authors, only time tells another session's delete from the mistake's.
+    // If authors are hidden, only a pause separates another session's delete from the mistake.
     if (!server_.is_admin || prng_.chance(1, 2)) {
       pause();
     }
@@ -188,7 +188,7 @@ class UndoStory {
     }
   }
 
-  // The intended new subtree resembles the old one. Only another session's is equal to it.
+  // Deliberately creates a subtree that resembles `top`. It is an exact copy only if another session creates it.
   void make_look_alike(const std::string& top) {
     Writes writes = copied(top, "/app/spare/v" + fresh());
     const std::uint64_t difference = prng_.below(4);
@@ -338,7 +338,7 @@ class UndoStory {
     return back;
   }
 
-  // Returns the commands that take these back.
+  // Runs the undo commands, and returns the commands that reverse them.
   std::vector<Command> run_all(const std::vector<Command>& commands) {
     std::vector<Command> all;
     for (const Command& command : commands) {

@@ -21,14 +21,14 @@ bool UndoScope::has(std::int64_t zxid, zk::ChangeType type, std::string_view cha
 }
 
 Selected UndoScope::selects(const zk::Change& change) const {
-  // What the servers did by themselves is taken back only with everything else.
+  // Changes that the servers made on their own are selected only if the scope has no filter.
   const bool is_everything = !through && !session && !only && moved_to.empty();
   if (!has(change.position.zxid, change.type, change.path) ||
       (change.cause != zk::ChangeCause::request && !is_everything)) {
     return Selected::no;
   }
   if (session && !change.author) {
-    return through == to + 1 ? Selected::yes : Selected::uncertain;  // A transaction has one author.
+    return through == to + 1 ? Selected::yes : Selected::uncertain;  // A scope of one transaction has only one author.
   }
   return !session || change.author->session_id == session ? Selected::yes : Selected::no;
 }

@@ -12,26 +12,26 @@
 
 namespace quorate::history {
 
-// The changes that an undo takes back (H-509). Whether a change is among them depends on nothing but that change.
+// Selects the changes that an undo reverts (H-509). Each change is tested on its own, independently of all others.
 struct UndoScope {
   std::string path{};
-  std::int64_t to = 0;                    // Those after this zxid,
-  std::optional<std::int64_t> through{};  // up to and including this one.
+  std::int64_t to = 0;                    // The undo's target zxid. Only later changes are selected.
+  std::optional<std::int64_t> through{};  // If set, the last zxid that is selected.
   std::optional<std::int64_t> session{};
   std::optional<zk::ChangeType> only{};  // `deleted` or `acl_changed`.
-  // If set, the scope has the deletes within `path` and all changes within this subtree. These are taken back only if
-  // they have made an equal copy of what was deleted.
+  // The destination of a move. If set, the scope selects the deletes within `path` and all changes within `moved_to`.
+  // The latter are undone only if they made an exact copy of what was deleted.
   std::string moved_to{};
 
   // `path`, and `moved_to` if there is one.
   [[nodiscard]] std::vector<std::string> tops() const;
   [[nodiscard]] bool has_path(std::string_view changed) const;
-  // Whether it has such a change of its session.
+  // Whether a change matches the scope's zxids, type and paths. The session is not checked.
   [[nodiscard]] bool has(std::int64_t zxid, zk::ChangeType type, std::string_view changed) const;
   [[nodiscard]] Selected selects(const zk::Change& change) const;
   // Errors: bad_arguments if its parts contradict each other.
   [[nodiscard]] zk::Result<void> validate() const;
-  // Such as "the deletes within /a by session 0x1f in 0x20..0x2f". It may contain any bytes of a path.
+  // Returns a text such as "the deletes within /a by session 0x1f in 0x20..0x2f". Paths are not escaped.
   [[nodiscard]] std::string text() const;
 };
 
@@ -40,11 +40,11 @@ struct UndoScope {
 [[nodiscard]] std::optional<zk::ChangeType> parse_only(std::string_view word);
 
 struct UndoLimits {
-  std::size_t memory_bytes_max = 0;  // Of the changes within the scope's path.
-  std::size_t changes_max = 0;       // Of those outside the scope, which are read only to give advice.
+  std::size_t memory_bytes_max = 0;  // The memory limit for the changes within the scope's path.
+  std::size_t changes_max = 0;       // How many changes outside the scope may be read in order to give advice.
 };
 
-// Such as "1 znode" or "2 znodes".
+// Returns a text such as "1 znode" or "2 znodes".
 [[nodiscard]] std::string counted_things(std::size_t count, std::string_view noun);
 
 }  // namespace quorate::history

@@ -12,8 +12,8 @@
 namespace quorate::history {
 namespace {
 
-// Whether a change from `query.from` up to the zxid `through` may be hidden. An incomplete page that reaches further
-// does not tell, so it is read again in smaller ones.
+// Whether a change from `query.from` up to the zxid `through` may be hidden. An incomplete page that extends beyond
+// `through` is inconclusive, so it is read again in smaller pages.
 zk::Result<bool> hides_changes(const PageSource& pages, const std::string& path, zk::ChangeQuery query,
                                std::int64_t through) {
   while (query.from->zxid <= through) {
@@ -31,7 +31,8 @@ zk::Result<bool> hides_changes(const PageSource& pages, const std::string& path,
     } else if (query.max_bytes > 1) {
       query.max_bytes = std::max(query.max_bytes / 16, 1);
     } else {
-      return !page->changes.empty();  // Its one change is shown, so an exclusion has made it incomplete.
+      // If the page's only change is visible, an exclusion must have made the page incomplete.
+      return !page->changes.empty();
     }
   }
   return false;
@@ -52,7 +53,7 @@ bool has_unproven_create(const NetChanges& changes) {
   });
 }
 
-// The zxid of the first delete that counts, or 0.
+// Returns the zxid of the first selected delete, or 0.
 std::int64_t first_delete_of(const NetChanges& changes) {
   std::int64_t first = 0;
   for (const NetChange& net : std::views::values(changes.paths())) {
@@ -94,7 +95,8 @@ zk::Result<bool> ScopeReader::scan(const std::string& path, zk::ChangeQuery& que
 zk::Result<void> ScopeReader::add(const std::string& path, bool is_recursive, zk::Position from, bool may_narrow) {
   zk::ChangeQuery query{.recursive = is_recursive, .with_data = true, .from = from};
   std::size_t later_bytes = 0;
-  // A move's proof needs the other end as it was when the delete began, whoever had written to it (H-511).
+  // To prove a move, the destination is compared as it was at the first delete, including other sessions' writes
+  // (H-511).
   const std::int64_t copied_before = path == scope_.moved_to ? first_delete_of(changes_) : 0;
   const auto visit = [&](zk::Change& change) {
     later_bytes += change.position.zxid > scope_.through.value_or(now_) ? wire::reply_bytes_of(change) : 0;
@@ -136,9 +138,10 @@ zk::Result<void> ScopeReader::read(std::int64_t now) {
   return result;
 }
 
-// A few disjoint areas that hold all changed paths that fit, and the subtrees of those that were created or deleted.
+// Returns a few disjoint areas that cover all changed paths that pass `fits`. For a created or deleted znode they also
+// cover its subtree.
 ScopeReader::Areas ScopeReader::areas_of(bool (*fits)(const NetChange&)) const {
-  constexpr std::size_t areas_max = 16;  // The server reads its journal once for each.
+  constexpr std::size_t areas_max = 16;  // Each area costs the server one pass over its journal.
   Areas areas;
   const auto append = [&areas](std::string_view path, bool is_recursive) {
     if (!areas.empty() && is_within(path, areas.rbegin()->first)) {
@@ -193,10 +196,11 @@ bool ScopeReader::may_have_exclusion(const std::string& path) const {
   return !page || page->is_incomplete;
 }
 
-// A move is usually one transaction, whose source may be anywhere in the tree. An exclusion makes every page above it
-// incomplete, so the search covers the largest subtree around the scope that has none.
+// Whether a transaction that created a znode also has a hidden change, which could be the delete of a move. The source
+// could be anywhere, but an exclusion makes every page above it incomplete. So this searches the largest subtree around
+// the scope that has no exclusion.
 zk::Result<bool> ScopeReader::creates_beside_hidden_change() const {
-  constexpr std::size_t searches_max = 16;  // The server reads its journal once for each.
+  constexpr std::size_t searches_max = 16;  // Each search costs the server one pass over its journal.
   std::set<std::int64_t> creates;
   for (const NetChange& net : std::views::values(changes_.paths())) {
     if (is_net_create(net) && net.after) {
@@ -223,8 +227,9 @@ zk::Result<bool> ScopeReader::creates_beside_hidden_change() const {
 
 zk::Result<void> ScopeReader::examine_hidden() {
   Areas sources = has_hidden_ ? areas_of(is_net_delete) : Areas();
-  // A new znode may have been moved here although no delete is shown. If the path itself is new, its source would be
-  // outside it. The root is not searched for that, or any exclusion would concern every top-level znode.
+  // A new znode may have been moved here from a source whose delete is hidden. If the scope's root is itself new, look
+  // for the source under its parent. Skip this if the parent is "/", because any exclusion would then affect every
+  // top-level znode.
   const auto own = changes_.paths().find(scope_.path);
   const bool is_new = own != changes_.paths().end() && is_net_create(own->second);
   if (scope_.moved_to.empty() && has_unproven_create(changes_)) {

@@ -12,8 +12,8 @@
 
 namespace quorate::history {
 
-// Reads the changes of a scope, and what has happened to their znodes and to the ancestors of those since (H-509,
-// H-513). Unlike read_changes(), it goes on where changes are hidden, and finds out what that may concern.
+// Reads the changes of a scope, and the later changes of the same znodes and their ancestors (H-509, H-513). Unlike
+// read_changes(), it continues if changes are hidden, and works out which znodes they may affect.
 class ScopeReader {
  public:
   using Visit = std::function<void(zk::Change&)>;
@@ -21,11 +21,13 @@ class ScopeReader {
   ScopeReader(PageSource pages, UndoScope scope, UndoLimits limits)
       : pages_(std::move(pages)), scope_(std::move(scope)), limits_(limits) {}
 
-  // Reads up to the zxid `now`. Errors of all calls: history_gap, limit_reached, and those of the pages.
+  // Reads up to the zxid `now`. All read methods can fail with history_gap, limit_reached or an error of the
+  // PageSource.
   [[nodiscard]] zk::Result<void> read(std::int64_t now);
-  // After read(): adds the ancestors of absent znodes, and examines what is hidden.
+  // Call after read(). Reads the changes of the ancestors of missing znodes, and examines the hidden changes.
   [[nodiscard]] zk::Result<void> read_surroundings();
-  // Shows the changes from there up to `later`, subtree by subtree, and leaves changes() as it is.
+  // Passes `visit` the changes from the end of read() up to the zxid `later`, one subtree at a time. changes() is not
+  // updated.
   [[nodiscard]] zk::Result<void> read_on(std::int64_t later, const Visit& visit) const;
 
   [[nodiscard]] const UndoScope& scope() const { return scope_; }
@@ -33,16 +35,18 @@ class ScopeReader {
   // An ACL or history.exclude hides changes within the path.
   [[nodiscard]] bool has_hidden() const { return has_hidden_; }
   [[nodiscard]] bool has_exclusion() const { return has_exclusion_; }
-  // These two are as in PlanOptions.
+  // See the fields with the same names in PlanOptions.
   [[nodiscard]] bool has_hidden_deletes() const { return has_hidden_deletes_; }
   [[nodiscard]] const std::set<std::string_view>& above_exclusions() const { return above_exclusions_; }
   // The path had too many later changes, so only those near the scope's znodes were read to the end.
   [[nodiscard]] bool is_narrowed() const { return narrowed_at_.has_value(); }
 
  private:
-  using Areas = std::map<std::string, bool, PathOrder>;  // True: with the subtree.
+  // Paths to read. The value says whether the subtree is included.
+  using Areas = std::map<std::string, bool, PathOrder>;
 
-  // Advances `query.from` beyond `through`, or until `is_enough` says so. Returns whether something was hidden.
+  // Visits changes and advances `query.from` until it passes `through` or `is_enough` returns true. Returns whether any
+  // change was hidden.
   [[nodiscard]] zk::Result<bool> scan(const std::string& path, zk::ChangeQuery& query, std::int64_t through,
                                       const Visit& visit, const std::function<bool()>& is_enough = {}) const;
   [[nodiscard]] zk::Result<void> add(const std::string& path, bool is_recursive, zk::Position from, bool may_narrow);
@@ -57,7 +61,7 @@ class ScopeReader {
   const UndoLimits limits_;
   NetChanges changes_;
   std::int64_t now_ = 0;
-  Areas areas_;  // What has been read up to `now_`, apart from ancestors.
+  Areas areas_;  // The paths that have been read up to `now_`, not counting ancestors.
   std::optional<zk::Position> narrowed_at_;
   bool has_hidden_ = false;
   bool has_exclusion_ = false;

@@ -33,8 +33,9 @@ UndoScope limited(UndoScope scope, const std::string& path, std::int64_t to) {
   return scope;
 }
 
-// A row of the history, and a command that 0.3.0 has printed, name the path, the first and the last transaction of a
-// run. That may be more than an action, such as the deletes of some siblings. `first` follows the point.
+// Returns the scope of the run from `first` through `action`, if they form one. `first` is the transaction right after
+// the undo's target zxid. History rows and the commands that 0.3.0 printed describe such runs, which can be larger than
+// one action, for example the deletes of several siblings.
 std::optional<UndoScope> scope_of_run(const Transaction& first, const Action& action, const std::string& path) {
   const Transaction& last = *action.transactions.back();
   const bool is_whole = action.changes > 1 && last.changes.back().path == action.top;
@@ -50,7 +51,7 @@ std::optional<UndoScope> scope_of_run(const Transaction& first, const Action& ac
     run.only = type;
     return run;
   }
-  // A copy ends with the ACLs that would have kept it from writing.
+  // A copy can end with ACL changes, because it sets restrictive ACLs after its writes.
   const bool is_copy =
       first.changes.size() > 1 && first.is_all(zk::ChangeType::created) && first.changes.front().path == path;
   return is_copy && last.session && action.kind == Action::Kind::acl_change ? std::optional(run) : std::nullopt;
@@ -100,7 +101,8 @@ zk::Result<void> UndoSearch::check_permitted() const {
                        ": some of the changes are hidden by an ACL or history.exclude, so the undo is incomplete");
 }
 
-// A pause, a create or a new session may have cut a recursive delete in two.
+// Warns about deletes just before the scope. A pause, a create or a new session may have split a recursive delete in
+// two.
 void UndoSearch::notice_earlier_delete() {
   const auto top = reader_->changes().paths().find(scope_.path);
   const bool is_top_deleted = top != reader_->changes().paths().end() && is_net_delete(top->second);
@@ -170,7 +172,8 @@ zk::Result<void> UndoSearch::narrow_to_action(std::int64_t zxid) {
   return {};
 }
 
-// The znodes to delete come first, because one of them may be the only copy of what was moved.
+// Examines the actions behind the planned znodes. Those to delete come first, because one may be the only copy of a
+// moved znode.
 zk::Result<void> UndoSearch::examine_plan() {
   std::size_t actions = 0;
   for (const std::vector<UndoAction>* planned : {&plan_.removals, &plan_.writes}) {
@@ -191,7 +194,7 @@ zk::Result<void> UndoSearch::examine_plan() {
                          std::string("command that also changed znodes outside ") + scope_.path);
           return {};
         } else if (action.error().code == zk::Code::bad_arguments) {
-          examined_.insert(zxid);  // The servers have made that change.
+          examined_.insert(zxid);  // The servers made this change on their own, so it belongs to no action.
         } else {
           return std::unexpected(action.error());
         }
@@ -201,7 +204,8 @@ zk::Result<void> UndoSearch::examine_plan() {
   return {};
 }
 
-// Counts the change if it is outside the scope, and says so. The groups below its path are merged into its own.
+// Adds the change to `groups` and returns true if it is outside the scope. Groups below its path are merged into its
+// group.
 bool UndoSearch::count_in(Groups& groups, const Transaction& transaction, const Footprint& change) const {
   if (change.is_ephemeral || change.type == zk::ChangeType::counter_raised ||
       scope_.has(transaction.zxid, change.type, change.path)) {
@@ -220,8 +224,8 @@ bool UndoSearch::count_in(Groups& groups, const Transaction& transaction, const 
   return true;
 }
 
-// The session's other deletes may be the rest of a command that was not recognized, such as an unproven move. Those of
-// hidden authors may be anybody's, so they are named only near the path, or where they follow a create.
+// Notes the session's other deletes, which may belong to an unrecognized command such as an unproven move. A delete
+// with a hidden author could be any client's, so it is noted only if it is near the path or follows a possible copy.
 void UndoSearch::notice_nearby(const Action& action) {
   const Burst& burst = finder_.burst();
   const std::pair extent(burst.transactions.front().zxid, burst.transactions.back().zxid);
@@ -273,7 +277,8 @@ void UndoSearch::examine(const Action& action) {
   if (action.may_be_partial) {
     doubts_.insert(action.summary() + " may be only a part of a command, whose rest is not in the history");
   }
-  // What is hidden within the path has its own note. Elsewhere it matters if it may be the source of a move.
+  // Hidden changes within the path are reported separately. Those elsewhere matter only because they could be the
+  // source of a move.
   if (finder_.burst().has_hidden && scope_.moved_to.empty() && !plan_.removals.empty()) {
     doubts_.insert(
         "an ACL or history.exclude hides some changes of that time, so a znode to delete may have been moved here "

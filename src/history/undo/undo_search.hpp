@@ -17,13 +17,13 @@ namespace quorate::history {
 
 struct UndoRequest {
   UndoScope scope{};
-  // If set, the scope is first narrowed to the one that is suggested for the action of this transaction.
+  // The zxid of a transaction. If set, the scope is first narrowed to the action that this transaction belongs to.
   std::optional<std::int64_t> action{};
   OnConflict on_conflict = OnConflict::stop;
 };
 
-// Reads the history for an undo, makes its plan, and finds out what that leaves out of the actions that it concerns
-// (H-504, H-509). It changes nothing.
+// Reads the history for an undo and makes its plan. It also finds the actions, such as moves, that the plan would undo
+// only in part (H-504, H-509). It writes nothing.
 class UndoSearch {
  public:
   // Changes at and below `path` that the plan does not take back.
@@ -34,31 +34,32 @@ class UndoSearch {
   // An action that the plan takes back only in part.
   struct CutAction {
     std::string summary{};
-    std::string top{};  // Above both ends of a move.
+    std::string top{};  // The root of the action's changes. For a move, it covers both source and destination.
     UndoScope whole{};
   };
 
-  // `server_path` is as in PlanOptions.
+  // See PlanOptions::server_path for `server_path`.
   UndoSearch(PageSource pages, UndoRequest request, std::string server_path, UndoLimits limits);
 
   // `now` is the newest zxid to look at. Errors: those of UndoScope::validate(), ScopeReader and ActionFinder::find().
   [[nodiscard]] zk::Result<void> run(std::int64_t now);
-  // After the plan was applied. See check_outcome().
+  // Checks the result after the plan was applied. See check_outcome().
   [[nodiscard]] zk::Result<UndoOutcome> check(std::int64_t now) const { return check_outcome(*reader_, plan_, now); }
 
   [[nodiscard]] const UndoScope& scope() const { return scope_; }
   [[nodiscard]] const UndoPlan& plan() const { return plan_; }
   [[nodiscard]] Remainder remainder() const { return remainder_of(*reader_, plan_); }
-  // Fails with no_auth if the plan lacks a part of the scope that another login could take back.
+  // Fails with no_auth if the plan omits a part of the scope that a login with more permissions could undo.
   [[nodiscard]] zk::Result<void> check_permitted() const;
-  // Those of the same actions come first, and then the session's other deletes of that moment.
+  // Related changes that the plan does not undo. Those of the same actions come first, followed by the session's other
+  // deletes from about that time.
   [[nodiscard]] const std::vector<LeftOut>& left_out() const { return left_out_; }
   [[nodiscard]] const std::vector<CutAction>& cut_actions() const { return cut_actions_; }
-  // Sentences about what could not be examined.
+  // Messages for the user about what could not be examined.
   [[nodiscard]] const std::set<std::string>& doubts() const { return doubts_; }
 
  private:
-  // Changes, counted at the topmost of their paths.
+  // The changes within one subtree. Groups are keyed by the topmost changed path.
   struct Group {
     zk::ChangeType type{};
     std::size_t count = 0;
@@ -82,8 +83,8 @@ class UndoSearch {
   ActionFinder finder_;
   std::optional<ScopeReader> reader_;
   UndoPlan plan_;
-  std::set<std::int64_t> examined_;  // The zxids of the actions so far.
-  std::set<std::int64_t> noticed_;   // Those of their sessions' other transactions.
+  std::set<std::int64_t> examined_;  // The zxids of the actions examined so far.
+  std::set<std::int64_t> noticed_;   // The zxids of the same sessions' other deletes that notice_nearby() has seen.
   std::pair<std::int64_t, std::int64_t> noticed_burst_;
   Groups nearby_;
   std::vector<LeftOut> left_out_;
