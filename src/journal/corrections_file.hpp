@@ -1,7 +1,8 @@
 #pragma once
 
-// A copy of the cluster's corrections of the time, beside the journal's files. A server has them in its state. But a
-// restore reads the journal with a backup that may be older than a correction, and would misread its times (H-408).
+// Stores a copy of the cluster's time corrections beside the journal's files. A running server has them in its
+// replicated state. A restore needs the copy to interpret the journal's times, because its backup may predate a
+// correction (H-408).
 
 #include "base/result.hpp"
 #include "journal/journal.hpp"
@@ -14,7 +15,7 @@ namespace quorate::journal {
 Result<void> write_corrections(storage::Disk& disk, const JournalConfig& journal,
                                const tree::TimeCorrections& corrections);
 
-// Without the file there are none. Errors: corrupt, and those of the disk.
+// Returns no corrections if the file does not exist. Fails with `corrupt` or a disk error.
 Result<tree::TimeCorrections> read_corrections(storage::Disk& disk, const JournalConfig& journal);
 
 }  // namespace quorate::journal

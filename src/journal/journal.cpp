@@ -21,14 +21,14 @@ using wire::JournalSpan;
 constexpr std::string_view journal_suffix = ".journal";
 constexpr std::size_t journal_name_bytes = 16 + 1 + 16 + journal_suffix.size();
 constexpr std::uint64_t journal_file_bytes_max = 16U << 20;
-// Files are deleted whole, so one covers at most this fraction of the limits on size and age.
+// Files are deleted whole, so each file covers at most 1 / journal_files_min of the size and age limits.
 constexpr std::int64_t journal_files_min = 8;
-// One sync of much more would hold up the log's, which may share the device.
+// A much larger sync would delay the syncs of the Raft log, which may be on the same device.
 constexpr std::uint64_t journal_unsynced_bytes_max = 2U << 20;
 // A block counts as at least this large, so that the size limit also bounds the index in memory.
 constexpr std::uint64_t journal_block_weight_min = 512;
 
-// A busy server's blocks have this many pages, and bypass the page cache. Filling it costs a fifth of the throughput.
+// Blocks of at least this many pages bypass the page cache, which would cost a busy server a fifth of its throughput.
 constexpr std::uint64_t journal_uncached_pages_min = 32;
 constexpr std::size_t journal_buffer_bytes_kept = 4U << 20;
 
@@ -40,7 +40,7 @@ std::string data_directory_of(const JournalConfig& config) {
   return config.directory.substr(0, std::max<std::size_t>(config.directory.rfind('/'), 1));
 }
 
-// The bytes were not read, so they may be intact.
+// Whether the read itself failed, in which case the bytes on disk may still be intact.
 bool is_read_failure(const Error& error) {
   return storage::is_environmental(error) || storage::is_unreadable(error);
 }
@@ -91,7 +91,7 @@ Result<std::unique_ptr<storage::File>> Journal::open_file(const std::string& nam
   return storage::try_twice([&] { return disk_.open(path_of(name), storage::Disk::Open::existing); });
 }
 
-// Fails unless a whole block of this cluster stands at `offset` in a file of `size` bytes.
+// Reads the header at `offset`. Fails unless the block belongs to this cluster and ends within the file's `size`.
 Result<JournalHeader> Journal::read_header(storage::File& file, std::uint64_t offset, std::uint64_t size) const {
   std::array<char, JournalHeader::bytes> bytes{};
   const Result<std::size_t> read = storage::try_twice([&] { return file.read(offset, bytes); });
@@ -158,11 +158,11 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
     return std::unexpected(size.error());
   }
   std::optional<JournalSpan> end;
-  std::uint64_t whole_bytes = 0;  // Up to the end of the last whole entry.
+  std::uint64_t whole_bytes = 0;  // The offset at which the last complete entry ends.
   for (std::uint64_t offset = 0; offset < *size;) {
     const Result<JournalHeader> header = read_header(**file, offset, *size);
     if (!header && header.error().code == ErrorCode::unsupported && offset == 0) {
-      return end;  // A newer release has written it, and may want it back.
+      return end;  // A newer release wrote this file. Keep it in case the server is upgraded again.
     }
     const Result<ByteView> read = header ? read_body(**file, *header, offset) : std::unexpected(header.error());
     if (!read && is_read_failure(read.error())) {
@@ -182,7 +182,7 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
     }
   }
   bytes_cut_ += *size - whole_bytes;
-  // What an earlier process has left unsynced is relied on from now on.
+  // Sync even if nothing is truncated, because the previous process may have left the file unsynced.
   Result<void> done = end && whole_bytes < *size ? (*file)->truncate(whole_bytes) : Result<void>();
   done = !done ? done : end ? (*file)->sync() : disk_.remove(path_of(name));
   if (!done) {
@@ -209,21 +209,21 @@ history::FinalAcls Journal::load_index(std::int64_t now, history::FinalAclsConfi
   return acls;
 }
 
-// A file is read up to its first bad header. Looking for a later one could take a client's data for it.
+// Stops at the first bad header. A scan for a later header could mistake a client's data for one.
 void Journal::index_file(const std::string& name, std::int64_t now) {
   const Result<std::unique_ptr<storage::File>> file = open_file(name);
   const Result<std::uint64_t> measured = size_of_opened(file);
   const std::uint64_t size = measured.value_or(0);
   Result<JournalHeader> header = measured ? read_header(**file, 0, size) : std::unexpected(measured.error());
   if (!header || !is_own(name)) {
-    // The age of an own file that cannot be read is unknown, so it expires with the next one.
+    // An unreadable file of this cluster has an unknown age, so it expires together with the next file.
     const bool may_be_intact = !header && is_own(name) && is_read_failure(header.error());
     other_files_.push_back({.name = name, .bytes = size, .last_time = may_be_intact ? INT64_MAX - 1 : now});
     return;
   }
   files_.push_back({.name = name, .bytes = size});
   for (std::uint64_t offset = 0; header; header = read_header(**file, offset, size)) {
-    if (!end_ || header->span.start() >= end_->end()) {  // A crash in erase() leaves blocks twice.
+    if (!end_ || header->span.start() >= end_->end()) {  // Skip duplicates left by a crash in erase().
       add_to_index(*header, offset);
     }
     offset += stored_bytes(*header);
@@ -251,8 +251,8 @@ Result<void> Journal::append(const history::Block& block) {
   return appended;
 }
 
-// The parts of an entry have a file to themselves, so they expire together, and a release that does not know parts
-// loses nothing else.
+// A split entry gets a file of its own. Its parts then expire together, and an older release that cannot read split
+// entries loses only that entry.
 bool Journal::needs_new_file(const JournalSpan& span) const {
   const JournalFile& file = files_.back();
   return file.blocks > 0 && span.first_ordinal == 0 &&
@@ -278,7 +278,7 @@ Result<void> Journal::append_if_allowed(const history::Block& block) {
   if (written && unsynced_bytes_ >= journal_unsynced_bytes_max) {
     unsynced_bytes_ = 0;
     written = writing_->sync();
-    writing_->forget_contents();  // Few blocks are ever read, and reusing these pages is cheaper than getting new ones.
+    writing_->forget_contents();  // Blocks are rarely read, and reusing cache pages is cheaper than getting new ones.
     if (!written) {
       writing_.reset();
     }
@@ -300,7 +300,8 @@ std::optional<std::string> Journal::pack(const history::Block& block) {
 }
 
 Result<void> Journal::write(const history::Block& block) {
-  // The mark of the end is named after the zxid before it, so that no later block shares its sector.
+  // The empty block that marks the journal's end has last < first. Naming its file after `last` gives the next block a
+  // different file, so that the two never share a sector.
   const std::int64_t first = std::min(block.span.first, block.span.last);
   if (Result<void> begun = writing_ ? Result<void>() : begin_file(first); !begun) {
     return begun;
@@ -368,7 +369,7 @@ Result<void> Journal::begin_file(std::int64_t first) {
   const std::string name = name_for(first);
   // A failed write may have left a file of this name.
   const bool is_known = !files_.empty() && files_.back().name == name;
-  // A data directory that has been moved away or unmounted must not come back empty.
+  // Do not re-create a data directory that has been moved away or unmounted.
   if (!disk_.exists(data_directory_of(config_)).value_or(false)) {
     return failure(ErrorCode::not_found, data_directory_of(config_) + " is gone");
   }
@@ -388,7 +389,7 @@ Result<void> Journal::begin_file(std::int64_t first) {
   return named;
 }
 
-// A later block would share a sector with the last one, and a power loss during its write could destroy both.
+// Also closes the file. A later block would share a sector with the synced one, and a torn write could destroy both.
 Result<void> Journal::sync() {
   return close_file();
 }
@@ -429,7 +430,7 @@ Result<void> Journal::expire(std::int64_t now) {
   return done;
 }
 
-// A file that cannot be deleted is tried again, and does not keep the journal's own files from going.
+// A failed delete is retried at the next call, and does not block the expiry of the journal's own files.
 void Journal::remove_other_files(std::int64_t before) {
   std::erase_if(other_files_, [&](const JournalFile& file) {
     return file.last_time < before &&
@@ -437,13 +438,13 @@ void Journal::remove_other_files(std::int64_t before) {
   });
 }
 
-// When the last file goes, a block without entries marks the end. Otherwise a replay of the log would record again what
-// has just been deleted.
+// After deleting the last file, this writes an empty block to mark the journal's end. Otherwise a replay of the log
+// would record the deleted changes again.
 Result<void> Journal::remove_oldest_file() {
   if (files_.size() == 1) {
     writing_.reset();
   } else if (files_.size() == 2) {
-    (void)close_file();  // Only that file will show where the journal ends.
+    (void)close_file();  // Sync the remaining file, which will be the only record of where the journal ends.
   }
   if (Result<void> removed = disk_.remove(path_of(files_.front().name));
       !removed && removed.error().code != ErrorCode::not_found) {
@@ -545,7 +546,7 @@ std::optional<ByteView> Journal::body_of(std::size_t block) {
   return body ? std::optional(*body) : std::nullopt;
 }
 
-// A block that is known to be damaged is read again, so that it is a gap for every path alike.
+// Skips a block whose path index rules out `path`. A damaged block is never skipped, so all paths see the same gap.
 std::optional<ByteView> Journal::body_for(std::size_t block, std::string_view path, bool is_recursive) {
   const Stored& stored = blocks_[block];
   storage::File* const file = stored.header.is_packed && !stored.is_damaged ? file_of(stored) : nullptr;

@@ -22,13 +22,15 @@ struct JournalConfig {
   std::uint64_t cluster_low = 0;
   std::int64_t age_ms_max = 86'400'000;
   std::uint64_t bytes_max = 1U << 30;
-  std::uint64_t reserved_bytes = 256U << 20;  // Of the free space. The journal takes a tenth of the rest at most.
-  std::uint16_t page_bytes = 4096;            // A power of two. Large blocks end at a multiple of it.
-  // While more than this is recorded, blocks are not compressed, so that a server at full load loses no time to that.
+  // Free disk space that the journal never uses. It takes at most a tenth of the rest.
+  std::uint64_t reserved_bytes = 256U << 20;
+  std::uint16_t page_bytes = 4096;  // A power of two. Large blocks end at a multiple of it.
+  // Above this rate of recording, in bytes per millisecond, blocks are not compressed. That saves CPU time at full
+  // load.
   std::uint64_t packed_bytes_a_ms = 2000;
 };
 
-// Zxids that the journal lacks, wholly or in part.
+// A range of zxids whose changes are wholly or partly missing from the journal.
 struct JournalGap {
   std::int64_t first = 0;
   std::int64_t last = 0;
@@ -39,50 +41,51 @@ struct JournalSummary {
 
   std::optional<wire::JournalSpan> oldest{};  // The first block.
   std::uint64_t bytes = 0;
-  std::int64_t last_time = 0;  // Of the newest block.
-  bool is_full = false;        // Its size, and not the age of its files, decides how far it reaches.
+  std::int64_t last_time = 0;  // The time of the last entry in the newest block.
+  bool is_full = false;        // The size limit, and not the age limit, determines how far back the journal reaches.
   std::uint64_t gaps = 0;
   std::vector<JournalGap> newest_gaps{};  // Oldest first.
-  std::int64_t whole_through = 0;         // The last zxid whose end was written.
+  std::int64_t whole_through = 0;         // The zxid of the last entry that was written completely.
   std::int64_t failed_through = 0;        // The last zxid that could not be written.
-  std::size_t other_files = 0;            // Another cluster's, a newer version's, or unreadable.
+  // The number of files that are unreadable, or belong to another cluster or a newer release.
+  std::size_t other_files = 0;
 };
 
-// Gaps come in ascending order. One that touches the last is joined with it.
+// Adds a gap, and merges it with the previous one if they touch. Gaps must be added in ascending order.
 void add_journal_gap(JournalSummary& summary, JournalGap gap);
 
-// The files of the history (docs/internals/formats/journal.md), and an index of their blocks in memory.
+// The files of the history (docs/internals/formats/journal.md), and an in-memory index of their blocks.
 //
-// No error is final: a block that cannot be written or read is a gap. But a block is never shown unless it is what this
-// cluster has committed. One thread at a time may use it. Times are milliseconds since 1970.
+// A block that cannot be written or read is not fatal, and becomes a gap. A block is served only if it holds what this
+// cluster has committed. The class is not thread-safe. Times are milliseconds since 1970.
 class Journal final : private history::BlockSource {
  public:
   Journal(storage::Disk& disk, JournalConfig config) : disk_(disk), config_(std::move(config)) {}
 
-  // For a server, before it applies an entry. Cuts off a torn tail, an entry that lacks its last parts, and the blocks
-  // beyond `log_end`, which is the last zxid of the log: a log that has lost entries gives their zxids to others.
-  // Returns the span of the last block, if any. It reads only the newest file. After an error the journal must not be
-  // used, and nothing was cut because of it.
+  // Call at server startup, before any entry is applied. Reads only the newest file, and returns the span of the last
+  // block, if any. It truncates a torn tail, an entry that lacks its last parts, and the blocks beyond `log_end`, the
+  // log's last zxid. Those blocks must go because a log that has lost entries reuses their zxids. An error never causes
+  // truncation, but the journal must not be used after one.
   Result<std::optional<wire::JournalSpan>> recover(std::int64_t log_end);
-  // The `log_end` of a log that is being repaired. It gets back the same entries, of which the journal may be the last
-  // copy.
+  // Pass this as `log_end` while the log is being repaired. The repair restores the same entries, and the journal may
+  // be their last copy.
   static constexpr std::int64_t keep_all = INT64_MAX;
-  // How much recover() has cut off.
+  // The number of bytes that recover() has truncated.
   [[nodiscard]] std::uint64_t bytes_cut() const { return bytes_cut_; }
-  // Reads the headers of all blocks, and changes nothing. It precedes all calls below.
+  // Builds the index from the headers of all blocks, without changing any file. Call it before any method below.
   history::FinalAcls load_index(std::int64_t now, history::FinalAclsConfig acls_config = {});
-  // The exclusions under which the block that recover() has returned was written.
+  // The excluded paths that are recorded in the last block that recover() found.
   [[nodiscard]] const std::vector<std::string>& recovered_exclusions() const { return recovered_exclusions_; }
 
-  // Blocks come in ascending order, and only searches may come between the parts of an entry.
-  // Errors: no_space, and those of the disk.
+  // Blocks must be appended in ascending order. Between the parts of one entry, the only other calls allowed are
+  // searches. Fails with no_space or a disk error.
   Result<void> append(const history::Block& block);
   // Makes all that was appended durable (H-302).
   Result<void> sync();
   // Deletes the oldest files beyond the limits on age and size (H-305).
   Result<void> expire(std::int64_t now);
-  // Deletes every change that the erasure covers, those of up to a second later that share a block with one, and all
-  // files that it cannot read. Returns the last zxid that it has deleted, or 0.
+  // Deletes every block that has a change covered by the erasure, and all unreadable files. Such a block may also hold
+  // up to a second of later changes. Returns the last deleted zxid, or 0.
   Result<std::int64_t> erase(const wire::Erasure& erasure);
 
   [[nodiscard]] zk::ChangePage find(const wire::ChangesRequest& request, const history::SearchBounds& bounds);
@@ -105,7 +108,7 @@ class Journal final : private history::BlockSource {
   struct Stored {
     wire::JournalHeader header{};
     const JournalFile* file = nullptr;
-    std::uint64_t offset = 0;  // Of its header.
+    std::uint64_t offset = 0;  // The offset of the block's header in its file.
     bool is_damaged = false;
   };
 
@@ -149,18 +152,19 @@ class Journal final : private history::BlockSource {
   std::vector<JournalFile> other_files_;
   std::deque<Stored> blocks_;
   std::optional<wire::JournalSpan> end_;
-  std::unique_ptr<storage::File> writing_;  // The last of `files_`, or null.
+  std::unique_ptr<storage::File> writing_;  // The last of `files_` while it is open for appending, or null.
   std::uint64_t unsynced_bytes_ = 0;
-  std::uint64_t bytes_allowed_ = UINT64_MAX;  // As of the last expire().
-  std::unique_ptr<storage::File> reading_;    // Of `read_file_`, within one call.
+  std::uint64_t bytes_allowed_ = UINT64_MAX;  // The size limit that the last expire() computed.
+  std::unique_ptr<storage::File> reading_;    // The open handle of `read_file_`, cached for the duration of one call.
   const JournalFile* read_file_ = nullptr;
   std::string buffer_;
   std::string unpacked_;
-  std::uint64_t packing_debt_ = 0;  // Bytes that were recorded lately. It shrinks as the log's time passes.
+  // A leaky bucket of recently recorded bytes, which drains at packed_bytes_a_ms in log time.
+  std::uint64_t packing_debt_ = 0;
   std::vector<std::string> recovered_exclusions_;
   std::int64_t failed_through_ = 0;
   std::uint64_t bytes_cut_ = 0;
-  std::optional<JournalSummary> gaps_;  // Only the figures about gaps. Empty if they have to be counted again.
+  std::optional<JournalSummary> gaps_;  // A cache of the summary's gap fields. Empty if they must be recomputed.
 };
 
 }  // namespace quorate::journal

@@ -61,7 +61,7 @@ Result<void> write_replay_rules(storage::Disk& disk, const std::string& director
   const Result<std::unique_ptr<storage::File>> written =
       storage::write_whole_file(disk, directory, replay_file_name, bytes + body);
   if (!written) {
-    (void)disk.remove(directory + "/" + replay_file_name + ".tmp");  // A full disk is the likely cause.
+    (void)disk.remove(directory + "/" + replay_file_name + ".tmp");  // Free the space, as the disk may be full.
     return std::unexpected(written.error());
   }
   return {};

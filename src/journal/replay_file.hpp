@@ -10,10 +10,11 @@
 
 namespace quorate::journal {
 
-// `directory` is the journal's. A file that is there and cannot be read counts as one that forbids everything.
+// `directory` is the journal's directory. If the file exists but is unreadable, returns rules that forbid all
+// recording.
 [[nodiscard]] std::optional<history::StoredReplayRules> read_replay_rules(storage::Disk& disk,
                                                                           const std::string& directory);
-// It is durable on success. The directory must exist.
+// On success the file is durable. The directory must exist.
 Result<void> write_replay_rules(storage::Disk& disk, const std::string& directory,
                                 const history::StoredReplayRules& stored);
 
