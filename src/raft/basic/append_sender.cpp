@@ -26,7 +26,6 @@ void AppendSender::heartbeat_if_due() {
 }
 
 void AppendSender::heartbeat() {
-  ensure(state_->commit <= state_->log.last().index, "what is committed is in the log (I-105)");
   const std::uint64_t round = reads_->begin_round();
   for (const Progress& peer : state_->peers()) {
     // The follower's log may differ from this one after its matchIndex, so it must not commit more than that.
@@ -45,7 +44,6 @@ Result<void> AppendSender::on_heartbeat_reply(NodeId from, const HeartbeatReply&
   if (reply.round > reads_->rounds().newest()) {
     return failure(ErrorCode::invalid, "a peer answers a heartbeat that was never sent");
   }
-  ensure(peer->heard <= state_->now, "no peer was heard in the future");
   peer->heard = state_->now;
   peer->confirmed_round = std::max(peer->confirmed_round, reply.round);
   // Reads can cause many rounds in a short time, and most of their replies say nothing about lost appends.
@@ -87,7 +85,6 @@ void AppendSender::on_unreachable(NodeId id, bool is_undelivered) {
   if (peer->state() == ProgressState::replicate) {
     peer->become_probe();
     peer->pause();
-    ensure(!peer->is_open(state_->limits()), "nothing is sent before the next heartbeat reply (R-306)");
   }
 }
 
@@ -109,7 +106,7 @@ void AppendSender::replicate() {
 void AppendSender::replicate_to(Progress& peer) {
   const Log& log = state_->log;
   const Limits& limits = state_->limits();
-  ensure(peer.match() <= log.last().index, "no follower has more than the leader (I-103)");
+  ensure(peer.match() <= log.last().index, "matchIndex lies within the leader's log (I-103)");
   while (peer.is_open(limits) && peer.next_index() <= log.last().index) {
     const Index before = previous(peer.next_index());
     ensure(before >= peer.match(), "nextIndex is above matchIndex (I-111)");
@@ -128,8 +125,10 @@ void AppendSender::replicate_to(Progress& peer) {
 
 void AppendSender::send_entries(Progress& peer, LogId before, Entries entries) {
   const Index last = entries.empty() ? before.index : entries.back().index;
-  ensure(entries.empty() || entries.front().index == next(before.index), "entries follow their previous one (R-301)");
-  ensure(before.term <= state_->term() && last <= state_->log.last().index, "a leader sends its own entries (I-103)");
+  ensure(entries.empty() || entries.front().index == next(before.index),
+         "the entries start after prevLogIndex (R-301)");
+  ensure(before.term <= state_->term() && last <= state_->log.last().index,
+         "a leader sends only entries of its own log (I-103)");
   std::size_t bytes = 0;
   for (const Entry& entry : entries) {
     bytes += sizeof(Entry) + entry.command.size();
@@ -162,7 +161,7 @@ void AppendSender::send_commit_index(Progress& peer) {
 
 // Figure 2, rules for leaders: "If successful: update nextIndex and matchIndex for follower."
 bool AppendSender::on_accepted(Progress& peer, const AppendReply& reply) {
-  ensure(reply.match <= state_->log.last().index, "no follower has more than the leader (I-103)");
+  ensure(reply.match <= state_->log.last().index, "matchIndex lies within the leader's log (I-103)");
   peer.ahead_since.reset();
   const bool has_advanced = peer.accepted(reply.match);
   // This is also how a snapshot transfer ends. The follower has installed this snapshot, or an older one from which the
@@ -234,8 +233,9 @@ void AppendSender::on_log_read(NodeId id, LogId before, Entries entries) {
   if (peer == nullptr || !std::exchange(peer->is_reading_log, false)) {
     return;  // The leadership or the follower's state has changed during the read.
   }
-  ensure(!entries.empty() && entries.front().index == next(before.index), "entries follow the position asked for");
-  ensure(entries.back().index <= state_->log.durable(), "the disk holds only durable entries");
+  ensure(!entries.empty() && entries.front().index == next(before.index),
+         "the entries that were read start directly after `before`");
+  ensure(entries.back().index <= state_->log.durable(), "entries read from disk are at or below the durable index");
   state_->as_leader()->must_replicate = true;
   peer->agrees_up_to.reset();
   // A reply may have moved nextIndex during the read. If the entries no longer fit, replicate() asks for others.

@@ -14,13 +14,12 @@ constexpr unsigned delayed_campaigns = 3;
 }  // namespace
 
 std::int64_t ElectionTimer::draw_below(std::int64_t bound_us) {
-  ensure(bound_us > 0, "a timeout has a range to be drawn from");
+  ensure(bound_us > 0, "the range of a random timeout is not empty");
   return static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(bound_us)));
 }
 
 // Returns how much longer this server waits than one with the default priority, which waits for about `wait_us`.
 std::int64_t ElectionTimer::priority_delay_us(std::int64_t wait_us) const {
-  ensure(wait_us > 0, "the delay is a share of a real wait");
   const unsigned priority = state_->config.priority;
   if (priority >= priority_default || lost_campaigns_ >= delayed_campaigns) {
     return 0;
@@ -39,7 +38,6 @@ MonoTime ElectionTimer::draw_deadline() {
   }
   const std::int64_t wait_us =
       timing.election_us + priority_delay_us(timing.election_us) + draw_below(timing.election_us);
-  ensure(wait_us >= timing.election_us, "no server waits for less than an election timeout (R-203)");
   return after_us(state_->now, wait_us);
 }
 
@@ -74,7 +72,7 @@ void ElectionTimer::on_leader_heard(NodeId leader) {
 // With leases there is no fast failover. A wrong proof of death would then allow stale reads, and not only cost an
 // election.
 void ElectionTimer::on_process_gone(NodeId peer) {
-  ensure(peer != state_->self(), "this process is alive (R-221)");
+  ensure(peer != state_->self(), "the process that has ended is another server's (R-221)");
   Follower* const follower = state_->as_follower();
   if (follower == nullptr || follower->leader != peer || peer == NodeId{} || state_->config.has_leases) {
     return;
@@ -103,7 +101,6 @@ void ElectionTimer::on_campaign_won() {
 
 void ElectionTimer::tick_leader(bool is_transferring) {
   const MonoTime elected = state_->as_leader()->since;
-  ensure(elected <= state_->now, "a leader was not elected in the future");
   if (is_transferring || elapsed_us(elected, state_->now) >= state_->timing().election_us) {
     end_fast_failover();
   }

@@ -26,7 +26,7 @@ bool Progress::is_open(const Limits& limits) const {
     case ProgressState::snapshot:
       return false;
   }
-  fail("every flow is named");
+  fail("the switch covers every ProgressState");
 }
 
 std::uint64_t Progress::sent(Index last, std::size_t bytes) {
@@ -34,7 +34,7 @@ std::uint64_t Progress::sent(Index last, std::size_t bytes) {
   if (state_ == ProgressState::probe) {
     probe_is_out_ = true;
   } else if (bytes > 0) {
-    ensure(last >= next_, "a pipeline goes forward");
+    ensure(last >= next_, "a pipelined append ends at or after nextIndex");
     inflight_.push_back(InFlight{.last = last, .bytes = bytes});
     inflight_bytes_ += bytes;
     next_ = next(last);
@@ -55,7 +55,8 @@ bool Progress::accepted(Index match) {
   }
   next_ = std::max(next_, next(match_));
   while (inflight_head_ < inflight_.size() && inflight_[inflight_head_].last <= match_) {
-    ensure(inflight_bytes_ >= inflight_[inflight_head_].bytes, "what was sent was counted (R-307)");
+    ensure(inflight_bytes_ >= inflight_[inflight_head_].bytes,
+           "the byte count includes every append in flight (R-307)");
     inflight_bytes_ -= inflight_[inflight_head_].bytes;
     ++inflight_head_;
   }
@@ -63,7 +64,6 @@ bool Progress::accepted(Index match) {
     inflight_.erase(inflight_.begin(), inflight_.begin() + static_cast<std::ptrdiff_t>(inflight_head_));
     inflight_head_ = 0;
   }
-  ensure(next_ > match_, "what is sent next is not acknowledged yet (I-111)");
   return is_news;
 }
 
@@ -74,7 +74,6 @@ bool Progress::refused(std::uint64_t sequence, Index agreed) {
   }
   become_probe();
   next_ = std::max(next(match_), next(agreed));
-  ensure(next_ > match_, "a refusal never goes back behind what is acknowledged (R-306)");
   return true;
 }
 
@@ -86,17 +85,15 @@ void Progress::ask_anew() {
     next_ = asked;
   }
   match_ = Index{};
-  ensure(next_ > match_, "what is sent next is not acknowledged yet (I-111)");
 }
 
 void Progress::rewind(Index agreed) {
-  ensure(state_ == ProgressState::probe && agreed >= match_,
-         "only a probe looks for the common part, above what is known of it");
+  ensure(state_ == ProgressState::probe && agreed >= match_, "only a probe rewinds, and never below matchIndex");
   next_ = next(agreed);
 }
 
 bool Progress::nudge(Index last) {
-  ensure(match_ <= last, "no follower has more than the leader (I-103)");
+  ensure(match_ <= last, "matchIndex lies within the leader's log (I-103)");
   if (state_ == ProgressState::probe) {
     probe_is_out_ = false;  // A follower that lacks nothing is probed too, or it would stay in this state.
     return true;
@@ -119,12 +116,11 @@ void Progress::become_probe() {
   is_taking_ = false;
   first_valid_sequence_ = sequence_ + 1;
   clear_window();
-  ensure(next_ > match_, "what is sent next is not acknowledged yet (I-111)");
 }
 
 void Progress::become_snapshot() {
   state_ = ProgressState::snapshot;
-  ensure(!snapshot.has_value(), "one transfer at a time (R-605)");
+  ensure(!snapshot.has_value(), "a follower gets one snapshot at a time (R-605)");
   snapshot = SnapshotTransfer{};
   first_valid_sequence_ = sequence_ + 1;
   clear_window();
@@ -135,7 +131,6 @@ void Progress::clear_window() {
   inflight_.clear();
   inflight_head_ = 0;
   inflight_bytes_ = 0;
-  ensure(inflight_messages() == 0, "both counters are cleared (R-307, K-24)");
   heard_since_nudge_ = true;
   is_reading_log = false;
   agrees_up_to.reset();

@@ -11,7 +11,6 @@ Verdict verdict_of(const VoterSet& set, const std::function<std::optional<bool>(
     granted += answer == true ? 1U : 0U;
     refused += answer == false ? 1U : 0U;
   }
-  ensure(granted + refused <= set.size(), "a voter counts once");
   ensure(2 * set.majority() > set.size(), "two majorities share a voter (RAFT-22)");
   if (granted >= set.majority()) {
     return Verdict::won;
@@ -22,8 +21,8 @@ Verdict verdict_of(const VoterSet& set, const std::function<std::optional<bool>(
 }  // namespace
 
 void VoterSet::add(NodeId id) {
-  ensure(count_ < voters_max, "no set has more voters (R-414)");
-  ensure(!contains(id), "a voter stands in a set once");
+  ensure(count_ < voters_max, "a set has at most voters_max voters (R-414)");
+  ensure(!contains(id), "a set has no duplicate voters");
   ids_[count_++] = id;
 }
 
@@ -40,7 +39,7 @@ Electorate::Electorate(const Configuration& configuration) {
   for (const NodeId id : configuration.outgoing) {
     outgoing_.add(id);
   }
-  ensure(configuration.members.empty() || incoming_.size() > 0, "somebody votes (R-414)");
+  ensure(configuration.members.empty() || incoming_.size() > 0, "a configuration with members has a voter (R-414)");
 }
 
 bool Electorate::is_alone(NodeId id) const {

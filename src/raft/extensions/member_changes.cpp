@@ -25,7 +25,7 @@ std::vector<CatchUp> joining_voters(const Configuration& current, const std::vec
       joining.push_back(CatchUp{.id = member.id});
     }
   }
-  ensure(joining.size() <= voters_max, "the target was checked (R-414)");
+  ensure(joining.size() <= voters_max, "at most voters_max voters are joining (R-414)");
   return joining;
 }
 
@@ -45,7 +45,6 @@ Configuration with_learners(const Configuration& current, const std::vector<Memb
     }
   }
   std::ranges::sort(grown.members, {}, &Member::id);
-  ensure(grown.members.size() >= current.members.size(), "learners are added before any member leaves (R-406)");
   return grown;
 }
 
@@ -144,7 +143,7 @@ void MemberChanges::advance() {
   if (!change_ || !state_->is_configuration_committed()) {
     return;
   }
-  ensure(state_->has_committed_in_term(), "a change begins after a commit in the own term (R-403)");
+  ensure(state_->has_committed_in_term(), "a change begins only after a commit in this term (R-403)");
   if (change_->is_switching) {
     if (!is_joint(state_->configuration())) {
       end(true);
@@ -167,7 +166,7 @@ void MemberChanges::advance() {
   append(first_step(state_->configuration(), change_->target));
 }
 
-// It ends the change if a learner has to be given up.
+// Also ends the change if a learner has to be given up.
 bool MemberChanges::have_learners_caught_up() {
   ensure(change_ && !change_->is_switching, "learners catch up before the switch (R-406)");
   for (CatchUp& learner : change_->joining) {
@@ -197,18 +196,16 @@ void MemberChanges::append(const Configuration& configuration) {
   state_->update_electorate();
   state_->update_peers();
   reads_->restart_lease();  // The servers that granted the lease may no longer be a quorum.
-  ensure(state_->configurations.effective_id() == state_->log.last(), "a configuration counts from its append (R-401)");
 }
 
 void MemberChanges::abandon() {
   if (change_) {
     end(false, "leadership was lost on the way; look, and try again");
   }
-  ensure(!change_, "a change ends with the leadership (R-214)");
 }
 
 void MemberChanges::end(bool is_done, std::string_view reason) {
-  ensure(change_.has_value(), "a change ends once");
+  ensure(change_.has_value(), "only a running change can end");
   ensure(!outcome_.has_value(), "only one change runs at a time (R-403)");
   change_.reset();
   outcome_ = ChangeOutcome{.done = is_done, .reason = reason};

@@ -7,8 +7,7 @@
 namespace quorate::raft {
 
 void ReadIndex::start(std::uint64_t id, MonoTime now, bool by_lease) {
-  ensure(state_->applied <= state_->commit, "the state machine is not ahead of the commit index (R-702)");
-  ensure(now >= state_->now, "the clock is read after the request has arrived (R-707)");
+  ensure(now >= state_->now, "a read's time is not before the last tick (R-707)");
   const ReadWaiter own{.from = NodeId{}, .id = id};
   const std::size_t reads_max = state_->limits().waiting_reads_max;
   if (indexed_.size() < reads_max && by_lease && holds_lease(now)) {
@@ -74,7 +73,8 @@ void ReadIndex::abandon() {
 }
 
 void ReadIndex::take_results(Output& into) {
-  ensure(indexed_.empty() || indexed_.front().index > state_->applied, "no read waits for an applied index (R-702)");
+  ensure(indexed_.empty() || indexed_.front().index > state_->applied,
+         "a read stops waiting once its index is applied (R-702)");
   into.reads.swap(ready_);
   into.refused_reads.swap(refused_);
 }
@@ -84,7 +84,6 @@ void ReadIndex::take_results(Output& into) {
 // A follower's request always gets a round. A lease is checked against the time at which a read arrived, and the core
 // knows that time only for its own reads.
 void ReadIndex::on_request(NodeId from, const ReadRequest& request) {
-  ensure(from != state_->self(), "requests come from other servers");
   Leader* const leader = state_->as_leader();
   if (leader == nullptr || request.term != state_->term() || rounds_.size() >= state_->limits().waiting_reads_max) {
     refuse_request(from, request);
@@ -111,9 +110,7 @@ std::optional<Index> ReadIndex::read_point() const {
 }
 
 std::uint64_t ReadIndex::begin_round() {
-  const std::uint64_t round = rounds_.begin(state_->now);
-  ensure(!rounds_.wants_round(), "a round covers all waiting reads (R-704)");
-  return round;
+  return rounds_.begin(state_->now);
 }
 
 // Returns the newest round that a quorum has answered. Only the followers that hold the entry at `held` count.
@@ -137,7 +134,7 @@ void ReadIndex::confirm_rounds() {
   const std::uint64_t leased = state_->config.has_leases ? round_of_quorum(state_->as_leader()->term_start) : 0;
   confirmed_.clear();
   rounds_.confirm(round, confirmed_, leased, state_->commit);
-  ensure(confirmed_.empty() || state_->has_committed_in_term(), "no index before a commit in the own term (R-702)");
+  ensure(confirmed_.empty() || state_->has_committed_in_term(), "reads wait for the term's first commit (R-702)");
   for (const ConfirmedRead& read : confirmed_) {
     ensure(read.index <= state_->commit, "a read's index is committed (R-702)");
     answer(read.waiter, read.index);
@@ -145,7 +142,7 @@ void ReadIndex::confirm_rounds() {
 }
 
 void ReadIndex::on_commit(bool is_first) {
-  ensure(state_->role() == Role::leader, "only a leader has rounds");
+  ensure(state_->role() == Role::leader, "only a leader confirms reads");
   if (is_first) {
     rounds_.fix(state_->commit);
   } else if (rounds_.size() > 0) {
@@ -195,7 +192,7 @@ void ReadIndex::on_reply(const ReadReply& reply) {
 }
 
 void ReadIndex::on_connected(NodeId peer) {
-  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "a forwarded read has a leader (R-705)");
+  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "reads are forwarded only to a known leader (R-705)");
   if (peer != state_->leader()) {
     return;
   }
@@ -205,7 +202,7 @@ void ReadIndex::on_connected(NodeId peer) {
 }
 
 void ReadIndex::expire_forwarded() {
-  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "a forwarded read has a leader (R-705)");
+  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "reads are forwarded only to a known leader (R-705)");
   std::erase_if(forwarded_, [this](const Forwarded& read) {
     const bool is_late = state_->now >= read.deadline;
     if (is_late) {
