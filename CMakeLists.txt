@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.4.0 LANGUAGES CXX)
+project(quorate VERSION 0.5.0 LANGUAGES CXX)
 
 if(EMSCRIPTEN)
   include(cmake/playground.cmake)

@@ -30,7 +30,7 @@ def make_repository(folder):
         shutil.copytree(servers.ROOT / name, folder / name)
     shutil.copy(servers.ROOT / "CMakeLists.txt", folder)
     git = ("git", "-C", folder, "-c", "user.name=test", "-c", "user.email=test@example.org")
-    for words in (("init",), ("add", "."), ("commit", "-m", "all"), ("tag", "v0.4.0")):
+    for words in (("init",), ("add", "."), ("commit", "-m", "all"), ("tag", "v0.5.0")):
         run(*git, *words)
 
 

@@ -3,7 +3,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(quorate_rsm_examples LANGUAGES CXX)
 
-find_package(QuorateRsm 0.4 REQUIRED)
+find_package(QuorateRsm 0.5 REQUIRED)
 
 add_executable(counter counter.cpp)
 target_link_libraries(counter PRIVATE Quorate::rsm)
