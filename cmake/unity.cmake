@@ -47,6 +47,8 @@ set(QUORATE_ALONE
   # The installed client library takes them from their modules.
   tree/common/path wire/zookeeper/errors wire/zookeeper/jute wire/zookeeper/opcodes formats/server_line
   wire/zookeeper/client/changes wire/zookeeper/client/lock_line wire/zookeeper/client/pages wire/zookeeper/client/replies wire/zookeeper/client/requests
+  # It has a mutant for each row of its table.
+  storage/recovery/decide
   # It changes with every commit.
   server/process/version
   # They have flags of their own.
@@ -64,7 +66,7 @@ set(QUORATE_THIRD
   paxos/describe node/writes/stream_intake_test sim/history/register_steps sim/storage_tests/storage_snapshots_test
   tree/watches/watch_model_test formats/disk/snapshot_format)
 set(QUORATE_APART
-  formats/entry/batch_test sim/storage_tests/host_rules_test
+  formats/entry/batch_test sim/storage_tests/host_rules_test sim/storage_tests/start_table_test
   sim/history/causal_events sim/history/history_core sim/history/linearizability sim/storage_tests/storage_anew_test
   sim/storage_tests/storage_damage_test sim/storage_tests/storage_repair_test sim/storage_tests/storage_space_test
   sim/storage_tests/storage_transfer_test tree/watches/watch_table_test formats/entry/batch wire/entry/command)

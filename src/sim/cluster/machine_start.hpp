@@ -28,6 +28,7 @@ struct MachineStart final : host::StartEnvironment {
   [[nodiscard]] WallTime wall_time() const override { return wall; }
   [[nodiscard]] storage::Identity fresh_identity() override { return fresh; }
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override;
+  void note_plan(const storage::Plan& plan) override { plans.push_back(plan); }
   Result<void> rescue(node::StoredLog stored, const node::NewCluster& successor,
                       const node::WriteFirstSnapshot& write) override {
     return rescue_state(std::move(stored), successor, write);
@@ -49,6 +50,7 @@ struct MachineStart final : host::StartEnvironment {
   std::optional<storage::Identity> asks_for_leader;  // As this server, and has ended for lack of an answer.
   std::optional<paxos::Cluster> checks_for;          // It has ended to check for a second cluster beside this one.
   std::vector<storage::Damage> damage;
+  std::vector<storage::Plan> plans;
 };
 
 }  // namespace quorate::sim

@@ -89,6 +89,10 @@ class Disk final : public storage::Disk {
   using StrikesByOperation = std::array<Strikes, 8>;
   [[nodiscard]] const StrikesByOperation& strikes() const { return strikes_; }
   [[nodiscard]] bool has_crashed() const { return crashed_; }
+  // Whether a call may fail for another reason than a bad sector or a crash.
+  [[nodiscard]] bool has_faults() const {
+    return is_read_only_ || is_failing_ || capacity_ != UINT64_MAX || fail_at_ > operations_ || passing_.has_value();
+  }
 
   // Changes bytes behind everyone's back, durably (F-304, F-305).
   void corrupt(const std::string& path, std::uint64_t offset, std::uint8_t mask);

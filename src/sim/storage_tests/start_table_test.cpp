@@ -1,0 +1,297 @@
+// Each row of the start table, as an operator sees it: a directory is written and damaged, a server starts from
+// it, and the test looks at the result and the files. Every start is also compared with its dry run.
+
+#include <gtest/gtest.h>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "formats/entry/configuration.hpp"
+#include "host/disk/loss_files.hpp"
+#include "host/startup/open_data.hpp"
+#include "node/common/server_list.hpp"
+#include "sim/cluster/place.hpp"
+#include "sim/cluster/start_forecast.hpp"
+#include "sim/registers/register_store.hpp"
+#include "storage/damage/repair.hpp"
+#include "storage/damage/verify.hpp"
+#include "storage/directory/founding_file.hpp"
+
+namespace quorate::sim {
+namespace {
+
+using enum host::StartFailure::Kind;
+
+constexpr const char* first_segment = "datalog/log/00000000000000000001.log";
+constexpr const char* identity_file = "data/identity";
+
+// Server 1, on an empty disk.
+class StartTable : public ::testing::Test {
+ protected:
+  StartTable() {
+    options.format = &register_format;
+    options.paths = machine_paths;
+    options.wal.segment_bytes = 16 * formats::log_block_bytes;
+    options.node = NodeId{1};
+    peers.fresh = {.node = NodeId{1}, .incarnation_high = 1};
+    peers.sink = [] { return formats::SnapshotSink{}; };
+    peers.has_found_member.reset();
+  }
+
+  // Lists the servers 1 to `count`, and returns them as a configuration. With 0 the server is standalone.
+  raft::Configuration list(std::uint64_t count) {
+    raft::Configuration listed;
+    options.cluster.servers.clear();
+    for (std::uint64_t id = 1; id <= count; ++id) {
+      const std::string address = place_of(NodeId{id}, raft::MemberRole::voter);
+      options.cluster.servers.push_back(node::parse_line(NodeId{id}, address).value());
+      listed.members.push_back({.id = NodeId{id}, .incarnation_high = id, .address = address});
+    }
+    return listed;
+  }
+
+  host::Started<host::OpenedData> start() {
+    disk.restart();
+    seen = peers;
+    const StartForecast forecast(options, disk);
+    host::Started<host::OpenedData> data = host::open_data(options, disk, seen);
+    EXPECT_EQ(forecast.find_difference(seen, data).value_or(""), "");
+    return data;
+  }
+
+  // Bootstraps a cluster of `voters`, flushes three entries one by one, and crashes.
+  void live(std::uint64_t voters) {
+    const raft::Configuration members = list(voters);
+    peers.cluster = cluster_of(members);
+    const host::OpenedData data = start().value();
+    for (std::uint64_t index = 1; index <= 3; ++index) {
+      const std::vector<raft::Entry> entries{{.term = Term{1},
+                                              .index = Index{index},
+                                              .kind = raft::EntryKind::configuration,
+                                              .command = formats::configuration_codec().encode(members)}};
+      data.wal->stage(raft::HardState{.term = Term{1}, .vote = NodeId{1}}, entries, Index{}, raft::PersistToken{index});
+      storage::Wal::Flush flush = data.wal->take_flush();
+      ASSERT_TRUE(flush.run());
+      data.wal->finish(std::move(flush));
+    }
+    peers.cluster.reset();
+    peers.fresh.incarnation_high = 100;
+  }
+
+  storage::DataDirectory directory() {
+    disk.restart();
+    return storage::DataDirectory::inspect(register_format, disk, machine_paths).value();
+  }
+  void damage_second_entry() { disk.corrupt(first_segment, 2 * formats::log_block_bytes + 80, 1); }
+  void restore() {
+    ASSERT_TRUE(restore_backup(register_format, disk, {.cluster_high = 5, .node = NodeId{1}, .incarnation_high = 1}));
+  }
+
+  void expect_refusal(host::StartFailure::Kind kind, const std::string& phrase) {
+    peers.has_found_leader = true;  // A leader must make no difference.
+    const auto data = start();
+    ASSERT_FALSE(data);
+    EXPECT_EQ(data.error().kind, kind);
+    EXPECT_TRUE(data.error().message.contains(phrase)) << data.error().message;
+    EXPECT_EQ(disk.count("data/damaged"), 0U);
+  }
+  void expect_empty_with_data_aside() {
+    const auto data = start();
+    EXPECT_TRUE(!data && data.error().kind == stopped) << "it waits to join";
+    EXPECT_TRUE(disk.holds("data/damaged/identity"));
+    EXPECT_EQ(directory().identity().incarnation_high, 100U);
+  }
+  void expect_resync(host::StartFailure::Kind kind) {
+    peers.has_found_leader = false;
+    const auto data = start();
+    EXPECT_TRUE(!data && data.error().kind == kind && seen.asks_for_leader);
+    EXPECT_EQ(disk.count("data/damaged"), 0U) << "without a leader, the data stays";
+    peers.has_found_leader = true;
+    expect_empty_with_data_aside();
+  }
+  void expect_repair() {
+    const auto data = start();
+    ASSERT_TRUE(data && data->stored.log.loss);
+    EXPECT_EQ(data->stored.log.entries.size(), 1U);
+    EXPECT_EQ(data->stored.log.loss->ceiling.index, Index{3});
+    EXPECT_EQ(disk.count("datalog/salvage/", ".log"), 1U);
+  }
+
+  Disk disk;
+  host::StartOptions options;
+  MachineStart peers;  // The answers that the next start gets.
+  MachineStart seen;   // What the last start has asked.
+};
+
+TEST_F(StartTable, an_intact_directory_starts_with_all_entries) {
+  live(3);
+  EXPECT_EQ(start().value().stored.log.entries.size(), 3U);
+  EXPECT_EQ(disk.count("data/damaged"), 0U);
+}
+
+TEST_F(StartTable, a_diverged_server_stays_out) {
+  live(3);
+  disk.plant("data/diverged", "a reason\n");
+  ASSERT_TRUE(host::write_departure(
+      disk, "data",
+      {.cluster = simulated_cluster, .incarnation = 1, .last = {Term{1}, Index{3}}, .follows = NodeId{2}}));
+  expect_refusal(diverged, "details in data/diverged");
+}
+
+TEST_F(StartTable, a_diverged_server_heals_only_with_peers) {
+  live(3);
+  disk.plant("data/diverged", "a reason\nresync 1\n");
+  list(0);
+  expect_refusal(diverged, "has diverged");
+  list(1);
+  options.is_library = true;
+  expect_refusal(diverged, "has diverged");
+  list(3);
+  expect_resync(diverged);
+  EXPECT_FALSE(disk.holds("data/diverged"));
+}
+
+TEST_F(StartTable, only_a_start_that_goes_on_removes_an_outdated_marker) {
+  live(3);
+  disk.plant("data/diverged", "a reason\nresync 77\n");
+  list(0);
+  EXPECT_TRUE(!start() && disk.holds("data/diverged"));
+  list(3);
+  EXPECT_TRUE(start() && !disk.holds("data/diverged"));
+}
+
+TEST_F(StartTable, a_member_leaves_after_an_accepted_loss_unless_it_finds_more_entries) {
+  live(3);
+  host::Departure departure{
+      .cluster = simulated_cluster, .incarnation = 1, .last = {Term{1}, Index{2}}, .follows = NodeId{2}};
+  ASSERT_TRUE(host::write_departure(disk, "data", departure));
+  EXPECT_EQ(start().value().stored.log.entries.size(), 3U);
+  departure.last.index = Index{3};
+  ASSERT_TRUE(host::write_departure(disk, "data", departure));
+  expect_empty_with_data_aside();
+}
+
+TEST_F(StartTable, a_removed_directory_is_set_aside_without_asking) {
+  live(3);
+  options.begins_anew = true;
+  expect_empty_with_data_aside();
+}
+
+TEST_F(StartTable, another_servers_directory_is_refused) {
+  live(3);
+  options.node = NodeId{2};
+  expect_refusal(unusable, "belongs to server 1");
+}
+
+TEST_F(StartTable, a_lost_identity_needs_peers) {
+  live(3);
+  disk.erase(identity_file);
+  list(0);
+  expect_refusal(damaged, "no file \"identity\"");
+  list(3);
+  expect_resync(damaged);
+}
+
+TEST_F(StartTable, the_bootstrap_record_of_another_cluster_needs_peers) {
+  live(3);
+  paxos::Cluster other = cluster_of(list(3));
+  ++other.id.high;
+  ASSERT_TRUE(storage::write_founding(directory(), {.enrolled = {}, .decree = {}, .cluster = other}));
+  const auto report = storage::verify(register_format, disk, machine_paths, {});
+  EXPECT_TRUE(!report && report.error().code == ErrorCode::corrupt);
+  list(0);
+  expect_refusal(damaged, "were mixed");
+  list(3);
+  expect_resync(damaged);
+}
+
+TEST_F(StartTable, a_restored_directory_waits_for_the_other_listed_voters) {
+  restore();
+  list(3);
+  EXPECT_TRUE(!start() && disk.holds("data/founding"));
+  list(0);
+  EXPECT_EQ(start().value().cluster.id.high, 5U);
+}
+
+TEST_F(StartTable, a_restored_directory_is_refused_beside_an_old_log) {
+  restore();
+  disk.plant(first_segment, "old");
+  expect_refusal(unusable, "from before the restore");
+}
+
+TEST_F(StartTable, a_restored_directory_is_refused_with_a_damaged_snapshot) {
+  restore();
+  disk.plant("data/snapshots/00000000000000000005.snapshot", "noise");
+  expect_refusal(damaged, "is damaged");
+}
+
+TEST_F(StartTable, a_directory_that_waits_for_its_cluster_does_not_start_standalone) {
+  list(3);
+  EXPECT_FALSE(start());
+  list(0);
+  expect_refusal(unusable, "was created for a cluster");
+}
+
+TEST_F(StartTable, a_damaged_log_is_cut_only_with_peers) {
+  live(1);
+  damage_second_entry();
+  list(0);
+  expect_refusal(damaged, "restore a backup");
+  list(1);
+  options.is_library = true;
+  expect_refusal(damaged, "The first damage is a corrupt record");
+  list(3);
+  expect_repair();
+}
+
+TEST_F(StartTable, a_member_that_may_have_lost_its_vote_resyncs) {
+  live(3);
+  disk.erase(first_segment);
+  disk.corrupt(identity_file, 30, 1);
+  expect_resync(damaged);
+}
+
+TEST_F(StartTable, an_import_does_not_start_without_its_snapshot) {
+  ASSERT_TRUE(storage::DataDirectory::open(register_format, disk, machine_paths,
+                                           {.cluster_high = 5, .node = NodeId{1}, .incarnation_high = 1}));
+  options.needs_snapshot = [](const storage::DataDirectory&) { return true; };
+  const auto report = storage::verify(register_format, disk, machine_paths, {}, false, {}, options.needs_snapshot);
+  EXPECT_EQ(report.value().verdict, storage::Verdict::stops_start);
+  expect_refusal(damaged, "is damaged");
+}
+
+TEST_F(StartTable, an_unfinished_repair_goes_on_standalone_only_once_its_loss_is_accepted) {
+  live(1);
+  damage_second_entry();
+  expect_repair();
+  expect_repair();
+  list(0);
+  expect_refusal(damaged, "is damaged");
+  const storage::StoredLoss loss = directory().loss().value();
+  ASSERT_TRUE(storage::write_acceptance(directory(), loss));
+  expect_repair();
+}
+
+TEST_F(StartTable, one_of_several_voters_does_not_start_standalone) {
+  live(3);
+  list(0);
+  expect_refusal(unusable, "server 2, 3 is also a voter");
+}
+
+TEST_F(StartTable, the_only_voter_does_not_start_as_an_observer) {
+  live(1);
+  list(3);
+  options.cluster.servers.front().observer = true;
+  expect_refusal(unusable, "its line says observer");
+}
+
+TEST_F(StartTable, the_only_voter_first_asks_the_listed_servers) {  // F-704
+  live(1);
+  list(3);
+  EXPECT_TRUE(!start() && seen.checks_for);
+  peers.has_found_member = false;
+  EXPECT_TRUE(start());
+}
+
+}  // namespace
+}  // namespace quorate::sim
