@@ -7,10 +7,10 @@ namespace quorate::storage {
 ErrorCode code_of_errno(int number) {
   switch (number) {
     case EIO:
-    case ENODATA:  // A medium error, with direct I/O.
-    case EILSEQ:   // The block layer's integrity check.
-    case EBADMSG:  // The checksums of ext4 and XFS,
-    case EBADE:    // and of ZFS.
+    case ENODATA:  // Direct I/O has met a medium error.
+    case EILSEQ:   // The block layer's integrity check has failed.
+    case EBADMSG:  // A checksum of ext4 or XFS has failed.
+    case EBADE:    // A checksum of ZFS has failed.
     case EUCLEAN:
       return ErrorCode::io;
     case ENOSPC:

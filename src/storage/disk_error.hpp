@@ -1,22 +1,25 @@
 #pragma once
 
-// What a failed call on a Disk says about the stored bytes. All code that acts on such an error asks here.
+// Classifies the errors of Disk and File by whether they indicate damaged data. All code that reacts to a disk
+// error uses these functions.
 
 #include "base/result.hpp"
 
 namespace quorate::storage {
 
-// The code for an errno. Only the errors by which a device or a file system reports bad blocks become `io`. Those
-// without a code of their own become `busy`, such as a lack of permission, descriptors or memory.
+// Maps an errno to an ErrorCode. Only errors that report bad blocks become `io`. Errors without a matching code, such
+// as a lack of permission, descriptors or memory, become `busy`.
 [[nodiscard]] ErrorCode code_of_errno(int number);
 
-// The call was refused for a reason outside the file, so nothing may be concluded from it. It can be tried again.
+// Whether the error is environmental, such as a full disk or a lack of permission. Such an error says nothing about the
+// stored data, and the call can be retried.
 [[nodiscard]] bool is_environmental(const Error& error);
 
-// The device did not return the bytes. They count as damaged for now, and are kept, because the error may pass.
+// Whether the device failed to read the data. The file counts as damaged for now, but is kept, because the error may be
+// temporary.
 [[nodiscard]] bool is_unreadable(const Error& error);
 
-// For the result of reading a file: its bytes are wrong or unreadable.
+// Whether an error from reading a file means that its bytes are wrong or unreadable.
 [[nodiscard]] bool is_damage(const Error& error);
 
 // Repeats a failed call once, so that a single error has no lasting effect. Never use it for a sync.

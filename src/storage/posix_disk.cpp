@@ -49,13 +49,15 @@ class Descriptor {
 
 using FileId = std::pair<dev_t, ino_t>;
 
-// Asked after each flush of the log, so without the times: once somebody has seen them, Linux 6.13 and later give the
-// next write a new one at once, and the next flush an inode to write. nullopt: see errno.
+// Returns the file's device and inode. On failure it returns nothing, and errno has the reason.
+//
+// This runs after every flush of the log, so it avoids asking for timestamps. Since Linux 6.13, reading them makes the
+// next write update them, and the next flush then has to write the inode too.
 std::optional<FileId> identify(int directory, const char* path, int flags) {
   if (struct statx status{}; ::statx(directory, path, flags, STATX_INO, &status) == 0) {
     return FileId{makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_ino};
   }
-  // The filters of older containers forbid statx().
+  // The seccomp filters of older container runtimes forbid statx().
   if (struct stat status{}; errno == EPERM && ::fstatat(directory, path, &status, flags) == 0) {
     return FileId{status.st_dev, status.st_ino};
   }
@@ -64,7 +66,7 @@ std::optional<FileId> identify(int directory, const char* path, int flags) {
 
 class PosixFile final : public File {
  public:
-  // `held`: open for as long as the file is.
+  // `held` is a second descriptor that stays open as long as this file does.
   PosixFile(Descriptor descriptor, std::string path, Descriptor held = Descriptor{-1})
       : descriptor_(std::move(descriptor)), held_(std::move(held)), path_(std::move(path)) {}
 
@@ -87,7 +89,7 @@ class PosixFile final : public File {
     return done;
   }
 
-  // Direct I/O needs whole pages. Without it, the file's clean pages are dropped from the cache first.
+  // Direct I/O reads only whole pages. If it fails, the range is dropped from the page cache and then read normally.
   Result<std::size_t> read_uncached(std::uint64_t offset, std::span<char> into) override {
     constexpr std::size_t page_bytes = 4096;
     const int file = descriptor_.value();
@@ -117,7 +119,8 @@ class PosixFile final : public File {
         continue;
       }
       if (put < 0) {
-        errno = errno == EBADF ? EROFS : errno;  // Only there it was opened without the right to write.
+        // EBADF means that open_descriptor() fell back to O_RDONLY, because the file system is read-only.
+        errno = errno == EBADF ? EROFS : errno;
         return system_failure("write", path_);
       }
       if (put == 0) {
@@ -129,7 +132,7 @@ class PosixFile final : public File {
     return {};
   }
 
-  // Whatever direct I/O cannot write, for any reason, goes through the cache, which also reports the error.
+  // If direct I/O fails or writes only a part, an ordinary write does the rest and reports any error.
   Result<void> write_uncached(std::uint64_t offset, ByteView bytes) override {
     const int file = descriptor_.value();
     const int flags = ::fcntl(file, F_GETFL);
@@ -179,8 +182,8 @@ class PosixFile final : public File {
   }
 
  private:
-  // After a failed fsync the kernel calls the pages clean, so a second one would succeed without having written them
-  // the first failure is remembered for the life of the file.
+  // After a failed fsync the kernel marks the pages as clean, so a second fsync would succeed without writing them.
+  // Therefore, once a sync has failed, all later syncs of this file fail too.
   Result<void> synced(int outcome) {
     if (failed_) {
       return failure(ErrorCode::io, fmt::format("cannot sync {}: an earlier sync of it failed", path_));
@@ -188,7 +191,7 @@ class PosixFile final : public File {
     if (outcome != 0) {
       failed_ = true;
       auto error = system_failure("sync", path_);
-      // A sync that could not find space has lost data like any other failed sync: it is never a soft error.
+      // Even a sync that fails with ENOSPC may have lost data, so every failure becomes the fatal `io`.
       return failure(ErrorCode::io, std::move(error).error().message);
     }
     return {};
@@ -211,9 +214,10 @@ std::string parent_of(std::string path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-// What root makes in somebody's directory is theirs: a server with a user of its own has to open what an operator's
-// tools left there. Never what has another name elsewhere, which the owner of the directory may have put here. A
-// failure shows when that server starts.
+// If this process runs as root, gives a new file to the owner of its directory. A server that runs as that user can
+// then open the files that an operator's tools have created. A failure is ignored, and shows when the server starts.
+//
+// Never pass an existing file, because the directory's owner could have planted a hard link to one of root's files.
 void give_to_owner_of(const std::string& directory, int descriptor) {
   struct stat theirs{};
   struct stat made{};
@@ -233,7 +237,8 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags) {
     } while (descriptor < 0 && errno == EINTR);
     return descriptor;
   };
-  // Only what this very call has made is given away: anything else may have been moved here for that.
+  // O_EXCL shows whether this call has created the file. Only then is its owner changed, because an attacker could have
+  // moved an existing file here to gain access to it.
   const bool may_make = (flags & O_CREAT) != 0;
   int descriptor = try_open(may_make ? flags | O_EXCL : flags);
   if (may_make && descriptor >= 0) {
@@ -244,7 +249,8 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags) {
     descriptor = try_open(flags & ~O_CREAT);
   }
   if (descriptor < 0 && errno == EROFS && may_be_old) {
-    // What is there can be read: by tools, from a backup, or from a disk that the system protects after errors.
+    // Tools must still be able to read a read-only file system, such as a backup or a disk that was remounted after
+    // errors.
     descriptor = try_open(O_RDONLY);
   }
   if (descriptor < 0) {
@@ -253,7 +259,7 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags) {
   return Descriptor{descriptor};
 }
 
-// On a read-only file system that lacks the file, the directory serves as well.
+// Opens or creates the lock file. If it is missing on a read-only file system, its directory is opened instead.
 Result<Descriptor> open_lock(const std::string& path) {
   auto descriptor = open_descriptor(path, O_RDWR | O_CREAT);
   if (descriptor || descriptor.error().code != ErrorCode::not_found) {
@@ -267,23 +273,23 @@ bool is_directory(const Descriptor& descriptor) {
   return ::fstat(descriptor.value(), &status) == 0 && S_ISDIR(status.st_mode);
 }
 
-// Of a directory that was there already: an earlier start may have been killed between making it and this.
+// Syncs the parent of an existing directory. An earlier start may have been killed between the mkdir and that sync.
 Result<void> sync_name_of(const std::string& path) {
   const std::string parent = parent_of(path);
   const Descriptor descriptor{::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (descriptor.value() < 0) {
-    // Where this user may not read, no start of this user has made anything.
+    // If this user cannot read the parent, no earlier start has created the directory, so no sync is needed.
     return errno == EACCES || errno == EPERM ? Result<void>{} : system_failure("open directory", parent);
   }
-  // Nor on a read-only file system, or on one whose directories know no sync.
+  // The sync is also skipped on a read-only file system, and on one that cannot sync directories.
   if (::fsync(descriptor.value()) != 0 && errno != EROFS && errno != EINVAL) {
     return failure(ErrorCode::io, system_failure("sync directory", parent).error().message);
   }
   return {};
 }
 
-// btrfs writes elsewhere what is written over old content, and so needs space for it on a full disk too, unless
-// it is told otherwise while the file is empty. Others know no such flag, and need none.
+// Turns off copy-on-write for the file, which must still be empty. Otherwise btrfs needs free space even to overwrite
+// data, and that fails on a full disk. Errors are ignored, because other file systems lack the flag.
 void keep_in_place(const Descriptor& descriptor) {
   int flags = 0;
   if (::ioctl(descriptor.value(), FS_IOC_GETFLAGS, &flags) == 0) {
@@ -347,7 +353,7 @@ Result<void> PosixDisk::make_directory(const std::string& path) {
   } else if (errno != EEXIST) {
     return system_failure("create directory", path);
   }
-  return sync_directory(parent);  // A directory whose name may be lost holds nothing safely.
+  return sync_directory(parent);  // A crash must not lose the new directory with all its files.
 }
 
 Result<std::vector<std::string>> PosixDisk::list(const std::string& directory) {
@@ -366,7 +372,7 @@ Result<std::vector<std::string>> PosixDisk::list(const std::string& directory) {
       break;
     }
     const std::string_view name{entry->d_name};
-    if (name != "." && name != ".." && name != "lost+found") {  // The last one stands where a file system begins.
+    if (name != "." && name != ".." && name != "lost+found") {  // The root of a file system has lost+found.
       names.emplace_back(name);
     }
   }
@@ -390,8 +396,8 @@ bool PosixDisk::is_shared(const std::string& path) {
   return ::lstat(path.c_str(), &status) == 0 ? status.st_nlink > 1 : errno != ENOENT && errno != ENOTDIR;
 }
 
-// Where the file system keeps no such time copies are not noticed: inode numbers are soon another file's, or change
-// with each mount.
+// If the file system stores no creation times, copies go undetected. Inode numbers are no substitute, because they are
+// soon reused, and on some file systems they change with each mount.
 std::uint64_t PosixDisk::birth_of(const std::string& path) {
   constexpr std::uint64_t second_ns = 1'000'000'000;
   struct statx status{};
@@ -428,14 +434,14 @@ Result<std::uint64_t> PosixDisk::inode_of(const std::string& path) {
 }
 
 Result<void> PosixDisk::sync_directory(const std::string& path) {
-  // The data directory itself may be a symbolic link that the operator made; only what lies inside it may not.
+  // O_NOFOLLOW is left out, because the data directory itself may be a symbolic link.
   const Descriptor descriptor{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (descriptor.value() < 0) {
     return system_failure("open directory", path);
   }
   // EINVAL: the file system (CIFS, some FUSE and VM shares) has no fsync for directories, so nothing more can be done.
   if (::fsync(descriptor.value()) != 0 && errno != EINVAL) {
-    // Like a file's failed sync, it is never a soft error, whatever the system calls it.
+    // A failed sync is always fatal, so every errno becomes `io`.
     return failure(ErrorCode::io, system_failure("sync directory", path).error().message);
   }
   return {};
@@ -463,7 +469,7 @@ bool is_same_directory(const std::string& one, const std::string& other) {
   }
   const auto spelled_out = [](const std::string& path) {
     std::error_code trouble;
-    // With a slash at the end of all, whoever wrote one and whoever did not are told the same.
+    // Appending a slash makes "a" and "a/" compare equal.
     const std::filesystem::path absolute = std::filesystem::absolute(path, trouble) / "";
     const std::filesystem::path whole = trouble ? absolute : std::filesystem::weakly_canonical(absolute, trouble);
     return trouble ? path : whole.string();
@@ -472,7 +478,8 @@ bool is_same_directory(const std::string& one, const std::string& other) {
 }
 
 Result<std::unique_ptr<File>> PosixDisk::lock(const std::string& path) {
-  const auto failed = [](const Error& error) {  // Here `busy` means that another process has the lock.
+  // lock() returns `busy` only if another process holds the lock, so other `busy` errors become `io`.
+  const auto failed = [](const Error& error) {
     return failure(error.code == ErrorCode::busy ? ErrorCode::io : error.code, error.message);
   };
   auto descriptor = open_lock(path);
@@ -485,15 +492,16 @@ Result<std::unique_ptr<File>> PosixDisk::lock(const std::string& path) {
         fmt::format("{} is locked: another process uses this directory; stop that process, or choose another directory",
                     path));
   };
-  // An open file description holds it: a second open in this very process is refused too, and a crash releases it.
+  // The lock belongs to the open file description. So a second attempt within this process fails too, and a crash
+  // releases the lock.
   if (::flock(descriptor->value(), LOCK_EX | LOCK_NB) != 0) {
     return errno == EWOULDBLOCK ? busy() : failed(system_failure("lock", path).error());
   }
   if (is_directory(*descriptor)) {
     return std::make_unique<PosixFile>(std::move(*descriptor), path);
   }
-  // The file looks as if nobody needed it: whoever deletes it does not take the lock away. Not every file system locks
-  // directories.
+  // The directory is locked too, in case an operator deletes the empty lock file. Errors other than a conflict are
+  // ignored, because not every file system can lock directories.
   Descriptor directory{::open(parent_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (directory.value() >= 0 && ::flock(directory.value(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     return busy();

@@ -1,6 +1,7 @@
 #pragma once
 
-// The real disk: POSIX files, owner-only, never through a symbolic link (S-602).
+// PosixDisk implements Disk with POSIX calls. It creates files that only their owner can access, and refuses to open a
+// file that is a symbolic link (S-602).
 
 #include <string>
 
@@ -26,11 +27,11 @@ class PosixDisk final : public Disk {
   Result<std::unique_ptr<File>> lock(const std::string& path) override;
 };
 
-// Opens a file that the user named and that is only read: it may be read-only, or behind a symbolic link.
+// Opens a file that the user has named, for reading only. Unlike PosixDisk::open(), it follows symbolic links.
 Result<std::unique_ptr<File>> open_for_reading(const std::string& path);
 
-// Whether both name one directory, however each is spelled: relative, with a slash at its end, through a symbolic link.
-// Either may not exist yet.
+// Whether both paths name the same directory. A path may be relative, end with a slash or contain symbolic links, and
+// it need not exist yet.
 [[nodiscard]] bool is_same_directory(const std::string& one, const std::string& other);
 
 }  // namespace quorate::storage

@@ -53,7 +53,8 @@ Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& di
     return std::unexpected(renamed.error());
   }
   if (auto synced = disk.sync_directory(directory); !synced) {
-    return failure(ErrorCode::io, synced.error().message);  // Either file may have the name after a crash.
+    // A crash could now leave the old file or the new one, so the error is fatal.
+    return failure(ErrorCode::io, synced.error().message);
   }
   return file;
 }
@@ -86,7 +87,7 @@ Result<void> copy_file(Disk& disk, const std::string& from, const std::string& t
   auto copied = copy_contents(**source, **copy);
   copy->reset();
   if (!copied) {
-    (void)disk.remove(to);  // Whatever took the space must not stay.
+    (void)disk.remove(to);  // Frees the space of the partial copy.
   }
   return copied;
 }
@@ -98,7 +99,7 @@ Result<void> move_file(Disk& disk, const std::string& from, const std::string& t
     return renamed;
   }
   if (const auto begun = disk.exists(to); begun && *begun) {
-    (void)disk.remove(to);  // A crash has cut a copy short.
+    (void)disk.remove(to);  // This is a partial copy from before a crash.
   }
   if (auto copied = copy_file(disk, from, to); !copied) {
     return copied;

@@ -1,6 +1,6 @@
 #pragma once
 
-// A small file that is written as a whole: after a crash the old one stands there or the new one.
+// Helpers that write, read, copy and move whole files.
 
 #include <cstddef>
 #include <memory>
@@ -13,19 +13,20 @@
 
 namespace quorate::storage {
 
-// Durable, name and all, when it returns; the new file stays open. After an error of the environment the old file is in
-// place. Any other error is final.
+// Creates or replaces a small file atomically, so a crash leaves either the old file or the new one.
+// Returns the open file once its contents and its name are durable. After an environmental error the old file is still
+// in place. Any other error is fatal.
 Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& directory, const std::string& name,
                                                ByteView bytes);
 
-// The file's first `bytes_max` bytes; empty if there is no such file.
+// Returns at most the first `bytes_max` bytes of the file, or nothing if it does not exist.
 Result<std::optional<std::string>> read_small_file(Disk& disk, const std::string& path, std::size_t bytes_max);
 
-// To a new file, whose name is not durable yet. An error leaves none behind.
+// Copies `from` to the new file `to`, and syncs its contents but not its directory. A failed copy is removed.
 Result<void> copy_file(Disk& disk, const std::string& from, const std::string& to);
 
-// Another name is enough, also for what cannot be read any more; only between two file systems it is copied, and then
-// removed. At no time does neither directory name it; the caller syncs both.
+// Moves a file by renaming it, which also works if it is unreadable. Between two file systems it copies the file and
+// then removes the original. At least one of the two names always exists. The caller syncs both directories.
 Result<void> move_file(Disk& disk, const std::string& from, const std::string& to);
 
 }  // namespace quorate::storage

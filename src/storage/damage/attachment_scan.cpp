@@ -17,7 +17,7 @@ Result<std::uint64_t> AttachmentScan::step() {
     bytes = failure(ErrorCode::corrupt, path_ + ": the attached file fails its checksum");
   }
   if (!bytes || (file_ && file_->is_done())) {
-    // The open file keeps its inode from being used again.
+    // report() compares inodes, so the file stays open until then. Otherwise its inode could be reused.
     const bool is_damaged = !bytes && key_ && !is_done_ && is_damage(bytes.error());
     const Result<void> reported = is_damaged ? report(bytes.error().message) : Result<void>();
     file_.reset();
@@ -60,7 +60,7 @@ Result<void> AttachmentScan::open_next() {
   return {};
 }
 
-// Every snapshot that has this very file is damaged.
+// Reports damage for every snapshot that has a hard link to the current file.
 Result<void> AttachmentScan::report(const std::string& fault) {
   const Result<std::vector<formats::AttachmentId>> ids = list_attachments(directory_);
   if (!ids) {

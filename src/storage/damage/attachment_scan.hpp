@@ -1,8 +1,8 @@
 #pragma once
 
-// AttachmentScan rereads each attached file of a running member once, past the page cache, and reports damage to the
-// AttachmentKeeper. A pass may take longer than many snapshots live, so it follows the files and not the
-// snapshots: it takes them in the order of their checksums, under whichever names they have by then.
+// AttachmentScan rereads each snapshot attachment of a running member once, bypassing the page cache, and reports
+// damage to the AttachmentKeeper. Snapshots may come and go during a scan, which changes the attachments'
+// names. The scan therefore visits the files in the order of their checksums, and looks up the current name of each.
 
 #include <cstdint>
 #include <optional>
@@ -18,7 +18,8 @@ class AttachmentScan {
   explicit AttachmentScan(DataDirectory& directory)
       : directory_(directory), is_done_(!directory.format().has_attachments) {}
 
-  // Reads one piece, and returns its bytes. After an error of the environment it goes on with the next file.
+  // Reads the next piece of a file, and returns the number of bytes read. After an environmental error, the next call
+  // continues with the next file.
   Result<std::uint64_t> step();
   [[nodiscard]] bool is_done() const { return is_done_; }
 
@@ -30,7 +31,7 @@ class AttachmentScan {
 
   DataDirectory& directory_;
   bool is_done_;
-  std::optional<Key> key_;  // Of the file that is being read, or was read last.
+  std::optional<Key> key_;  // The file that is being read, or was read last.
   std::string path_;
   std::optional<FileChecksum> file_;
 };

@@ -94,7 +94,7 @@ Result<FileScan::OpenSegment> FileScan::open_segment(std::uint64_t sequence, std
   return OpenSegment{.reader = std::move(*reader), .generation = header->generation, .chain = header->chain};
 }
 
-// One record. A closed segment ends where the chain reaches the next header's.
+// Checks the next record. A closed segment ends with the record whose checksum is in the next segment's header.
 std::uint64_t FileScan::step_segment(std::vector<BadFile>& found) {
   const bool is_open = sequence_ == log_.last;
   if (!segment_) {

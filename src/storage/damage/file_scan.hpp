@@ -1,8 +1,10 @@
 #pragma once
 
-// FileScan rereads the snapshots and the log of a running server once, in slices and past the page cache, and reports
-// the files that a start would find damaged. It changes nothing. One thread at a time may use it, and the
-// server may remove or recycle the files meanwhile, so its owner has to check that a reported file is still in use.
+// FileScan rereads the snapshots and the log of a running server once, and reports the files that a start would find
+// damaged. It reads in slices, bypasses the page cache and changes nothing. One thread at a time may use it.
+//
+// The server may remove or recycle files during the scan, so the caller must check that a reported file is still in
+// use.
 
 #include <cstdint>
 #include <optional>
@@ -17,15 +19,15 @@
 namespace quorate::storage {
 
 struct BadFile {
-  std::uint64_t segment = 0;  // Its number; 0 for a snapshot.
+  std::uint64_t segment = 0;  // The segment's number, or 0 if the file is a snapshot.
   Index snapshot{};
-  std::string fault;  // It names the path.
+  std::string fault;  // A description of the damage, including the path.
   bool is_gone = false;
 };
 
 class FileScan {
  public:
-  // `newest_snapshot` has to be among the files, unless it is 0.
+  // The scan reports the snapshot at `newest_snapshot` if its file is missing. Pass 0 if there is no snapshot.
   FileScan(DataDirectory& directory, const Wal::Extent& log, Index newest_snapshot)
       : directory_(directory),
         log_(log),
@@ -33,12 +35,12 @@ class FileScan {
         attachments_(directory),
         sequence_(log.first) {}
 
-  // Reads about `bytes_max` more, and returns how many bytes that were.
+  // Reads about `bytes_max` more bytes, and adds damaged files to `found`. Returns the number of bytes read.
   std::uint64_t step(std::uint64_t bytes_max, std::vector<BadFile>& found);
   [[nodiscard]] bool is_done() const {
     return snapshots_ && snapshots_->empty() && sequence_ > log_.last && attachments_.is_done();
   }
-  // The latest error of the environment that made it skip a file.
+  // The latest environmental error that made the scan skip a file.
   [[nodiscard]] const std::optional<Error>& obstacle() const { return obstacle_; }
 
  private:
@@ -47,7 +49,7 @@ class FileScan {
     std::uint64_t generation = 0;
     std::uint64_t chain = 0;
     std::uint64_t offset = formats::log_block_bytes;
-    std::optional<std::uint64_t> last_chain{};  // The next segment's header names it.
+    std::optional<std::uint64_t> last_chain{};  // The last record's checksum, from the next segment's header.
   };
 
   void list(std::vector<BadFile>& found);
@@ -59,7 +61,8 @@ class FileScan {
   DataDirectory& directory_;
   Wal::Extent log_;
   Index newest_snapshot_;
-  std::optional<std::vector<SnapshotFile>> snapshots_;  // Those that are left; the last one is being read.
+  // The snapshots that remain to be checked. The last element is being read.
+  std::optional<std::vector<SnapshotFile>> snapshots_;
   SnapshotScan snapshot_;
   AttachmentScan attachments_;
   std::uint64_t sequence_;

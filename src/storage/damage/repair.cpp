@@ -12,20 +12,21 @@
 namespace quorate::storage {
 namespace {
 
-// Terms that were used may stand only in what is lost, and an entry written anew must not have a log id of before: the
-// next term lies beyond all of them: three years of elections, ten a second. No cluster takes a jump of 2^32.
+// A repair raises the term by this much, so that no new entry gets the term and index of a lost one. The lost entries
+// may have unknown later terms, but 2^30 covers three years of ten elections a second. The jump has to stay below 2^32,
+// which peers would reject.
 constexpr std::uint64_t terms_skipped = std::uint64_t{1} << 30;
 
 std::string name_of_path(const std::string& path) {
   return path.substr(path.find_last_of('/') + 1);
 }
 
-// Release 0.3.0 looks for the number without leading zeros. It must not find it, because it would keep the sessions.
+// The leading zeros hide this file from release 0.3.0, which would accept the loss without ending the sessions.
 std::string acceptance_name(const StoredLoss& loss) {
   return fmt::format("accept-loss-{:020}", loss.first_segment);
 }
 
-// There is no configuration here, so only the data can show whether the server has peers.
+// The repair command has no configuration file, so only the data can show whether the server has peers.
 Role role_in_data(const Inspection& inspection) {
   const bool has_peers = inspection.recovery.log.had_peers || !inspection.findings.members.other_voters.empty();
   return has_peers ? Role::member : Role::standalone;
@@ -52,10 +53,10 @@ class Repair {
   const Recovery& recovery_;
   bool truncates_ = false;
   std::string quarantine_;
-  std::vector<std::string> snapshots_;  // That do not check: moved.
-  std::vector<std::string> segments_;   // Behind the damage: moved, newest first.
-  std::string cut_;                     // The segment that is cut: copied. Empty: none.
-  bool begins_anew_ = false;            // Nothing of the log is used.
+  std::vector<std::string> snapshots_;  // The damaged snapshots, which are moved to the quarantine.
+  std::vector<std::string> segments_;   // The segments after the damage, newest first. They are moved too.
+  std::string cut_;                     // The segment that is copied and then truncated, or empty if there is none.
+  bool begins_anew_ = false;            // No segment is usable, so the log restarts after the snapshot.
 };
 
 Result<void> Repair::plan() {
@@ -78,7 +79,8 @@ Result<void> Repair::plan() {
     }
   } else {
     if (inspection_.findings.directory == DirectoryState::bad_record && truncates_) {
-      return failure(ErrorCode::corrupt, inspection_.file_error);  // The record may have named other voters.
+      // The damaged bootstrap record may have named other voters, so truncating is not safe.
+      return failure(ErrorCode::corrupt, inspection_.file_error);
     }
     if (!truncates_) {
       return failure(
@@ -173,10 +175,10 @@ Result<void> Repair::act() {
   if (auto begun = directory_.begin_start(recovery_.starts); !begun) {
     return begun;
   }
-  // Snapshots last: until the log is whole again, they are the evidence that it is not.
+  // The bad snapshots are moved last. If a crash interrupts the repair, they still show that the data is damaged.
   if (truncates_) {
-    // Segments behind the damage go first, the newest one first, so that the new one finds its number free. Where the
-    // log begins anew, the new segment comes first and makes the old ones needless.
+    // The segments after the damage are moved first, from newest to oldest, which frees the number for the new segment.
+    // But if the log restarts after the snapshot, the new segment is written first, and makes the old ones obsolete.
     if (!begins_anew_) {
       if (auto copied = copy(cut_); !copied) {
         return copied;
@@ -185,7 +187,7 @@ Result<void> Repair::act() {
         return moved;
       }
     }
-    // The same act as at every start: a new segment that continues where the good part ends.
+    // Wal::open() begins a new segment after the last good entry, as it does at every start.
     Wal::Position position = recovery_.log.position;
     position.hard_state =
         raft::HardState{.term = Term{raw(position.hard_state.term) + terms_skipped}, .vote = NodeId{}};

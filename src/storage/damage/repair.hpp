@@ -1,7 +1,7 @@
 #pragma once
 
-// `quorate repair`: the explicit act that cuts a damaged log where its good part ends, for a server that has no peers
-// to heal from (R-116, design chapter 8). What it cuts is kept beside, in quarantine-<n>.
+// `quorate repair` lets an operator truncate a damaged log after its last good entry. It is meant for a server that has
+// no peers to recover from (R-116, design chapter 8). The removed data is kept in the folder `quarantine-<n>`.
 
 #include <string>
 #include <vector>
@@ -13,14 +13,17 @@
 namespace quorate::storage {
 
 struct RepairReport {
-  bool done = false;  // False: it was only a plan.
+  bool done = false;  // It is false after a dry run.
   std::string quarantine;
-  std::string text;  // For a person: what was found, what is moved and lost.
+  std::string text;  // Tells the operator what was found, moved and lost.
 };
 
-// With `act` false it only says what it would do. Refused where nothing is wrong, where nothing usable is left, and
-// where the whole log is missing, unless `is_log_named`: then that is the place where it was. A crash in the middle
-// leaves a directory that still does not start; repairing it again ends what was begun. `sink` is as for verify().
+// Repairs the directory, or only reports the plan if `act` is false. See verify() for `sink`. After a crash during the
+// repair, a server still refuses the directory, and a second repair completes the work.
+//
+// It fails with ErrorCode::refused if nothing is wrong, if nothing usable is left, or if it would have to truncate the
+// log of a cluster member. It also refuses if the whole log is missing, unless the operator has named the log's
+// directory explicitly (`is_log_named`).
 Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
                             const Executor& executor, bool act, bool is_log_named = false,
                             const formats::SnapshotSink& sink = {}, NeedsSnapshot needs_snapshot = nullptr);

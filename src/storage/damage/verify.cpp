@@ -9,7 +9,7 @@
 namespace quorate::storage {
 namespace {
 
-// A start opens them too, so it ends where it may not.
+// Checks that the spare segments and the reserve can be opened, because a start fails if they cannot.
 Result<void> open_ready_files(const DataDirectory& directory, Disk& disk) {
   const auto names = directory.names_in(directory.log_directory());
   if (!names) {
@@ -28,7 +28,8 @@ Result<void> open_ready_files(const DataDirectory& directory, Disk& disk) {
 
 Result<VerifyReport> report_on_log(const DataDirectory& directory, Inspection& inspection, bool is_verbose) {
   Recovery& recovery = inspection.recovery;
-  // A repair ends when the log reaches the ceiling. The entries that it has set aside may be enough for that.
+  // A repair ends when the log is as long as before the damage. The entries in the folder `salvage` may be enough for
+  // that.
   if (recovery.is_incomplete && action_for_log(inspection.findings) != Action::resync) {
     if (const Result<void> added = add_salvaged_entries(directory, recovery); !added) {
       return std::unexpected(added.error());

@@ -1,6 +1,7 @@
 #pragma once
 
-// `quorate verify`: reads a data directory whole, as a start would and more, and says what it found (S-603).
+// `quorate verify` reads a data directory, including the older snapshots and segments that a start skips, and reports
+// what it has found (S-603).
 
 #include <string>
 
@@ -13,18 +14,18 @@ namespace quorate::storage {
 
 struct VerifyReport {
   Verdict verdict{};
-  std::string text;           // For a person; ends with the verdict.
+  std::string text;           // The report for the operator, which ends with the verdict.
   bool has_diverged = false;  // The file `diverged` prevents a start, whatever the verdict is.
 };
 
-// Changes nothing. Errors: what kept it from reading, as a server that is running on the directory (busy).
-// The text includes counters that are zero only if `is_verbose`. `sink` builds the state as a start does, so that
-// a snapshot counts as damaged if its checksums are right and it does not load.
+// Checks the directory without changing it. An error means that it could not be read: ErrorCode::busy, for example, if
+// a server is using it. `is_verbose` adds the counts that are zero to the text. `sink` should build the state as a
+// start does, in order to detect a snapshot that has valid checksums but does not load.
 Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
                             const Executor& executor, bool is_verbose = false, const formats::SnapshotSink& sink = {},
                             NeedsSnapshot needs_snapshot = nullptr);
 
-// An empty sink only counts.
+// Calls recover() for all snapshots and segments. With an empty sink, the snapshots' items are only counted.
 Result<Recovery> recover_everything(DataDirectory& directory, const Executor& executor,
                                     const formats::SnapshotSink& sink = {});
 

@@ -130,7 +130,7 @@ void AttachmentKeeper::give_up(const DataDirectory& directory, Index snapshot, H
   }
 }
 
-// The holds are read before the names, because a listing may miss a snapshot that its holder is renaming.
+// The holds are collected before the directory is listed, because a listing may miss a snapshot that is being renamed.
 Result<void> AttachmentKeeper::remove_unused(const DataDirectory& directory, std::optional<Index> only) {
   const std::scoped_lock lock(holds_mutex_);
   std::set<Index> used;
@@ -141,7 +141,8 @@ Result<void> AttachmentKeeper::remove_unused(const DataDirectory& directory, std
   }
   const std::string folder = directory.snapshot_directory();
   Result<std::vector<std::string>> names = directory.names_in(folder);
-  // Until a repair has ended, a start may take back the snapshots that an earlier one has set aside.
+  // Snapshots in the folder `salvage` keep their attachments during a repair, because a later start may use them again
+  //
   const auto salvaged =
       directory.loss() ? directory.names_in(directory.salvaged_snapshot_directory()) : std::vector<std::string>();
   if (!names || !salvaged) {
@@ -158,7 +159,7 @@ Result<void> AttachmentKeeper::remove_unused(const DataDirectory& directory, std
     const Index snapshot = index_in_name(name);
     return !name.contains(".attached") || used.contains(snapshot) || only.value_or(snapshot) != snapshot;
   });
-  // A snapshot whose removal a crash takes back must find its attachments.
+  // The removal of a snapshot must be durable first. Otherwise a crash could bring it back without its attachments.
   Result<void> done = names->empty() || only ? Result<void>() : directory.disk().sync_directory(folder);
   for (const std::string& name : *names) {
     if (const Result<void> removed = done ? directory.disk().remove(fmt::format("{}/{}", folder, name)) : done;

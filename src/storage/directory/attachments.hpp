@@ -1,7 +1,7 @@
 #pragma once
 
-// The files that are attached to snapshots. Each snapshot has names of its own for them in the snapshots'
-// directory. They are hard links, so snapshots share a file with each other and with the application.
+// Attachments are files of the application that belong to a snapshot. Each snapshot has its own hard links to
+// them in the snapshot directory, so several snapshots and the application can share one file.
 
 #include <cstdint>
 #include <map>
@@ -20,16 +20,17 @@ namespace quorate::storage {
 class DataDirectory;
 
 [[nodiscard]] std::string attachment_path(const DataDirectory& directory, const formats::AttachmentId& id);
-// Those that have their final names. It makes no call if the application's format has no attachments.
+// Lists the attachments of all snapshots, without temporary files. It does not touch the disk if the application's
+// format has no attachments.
 Result<std::vector<formats::AttachmentId>> list_attachments(const DataDirectory& directory);
 
 // Computes the checksum of a file, one piece at a time.
 class FileChecksum {
  public:
-  // `is_uncached`: it reads past the page cache.
+  // With `is_uncached`, reads bypass the page cache.
   static Result<FileChecksum> open(Disk& disk, const std::string& path, bool is_uncached = false);
 
-  // Returns how many bytes it has read.
+  // Reads the next piece, and returns the number of bytes read.
   Result<std::uint64_t> step();
   [[nodiscard]] bool is_done() const { return offset_ == bytes_; }
   [[nodiscard]] std::uint64_t value() const { return value_; }
@@ -46,15 +47,16 @@ class FileChecksum {
   std::string piece_;
 };
 
-// Compares the attachments of one snapshot with their list, and reports damage to the AttachmentKeeper.
+// Checks a snapshot's attachments against the sizes and checksums that the snapshot lists, and reports damage to the
+// AttachmentKeeper.
 class AttachmentCheck {
  public:
   // Without `reads_contents` it compares only the sizes.
   AttachmentCheck(DataDirectory& directory, Index snapshot, std::vector<formats::Attachment> list, bool reads_contents)
       : directory_(&directory), snapshot_(snapshot), list_(std::move(list)), reads_contents_(reads_contents) {}
 
-  // Returns how many more bytes it has read, and 0 once all files have verified. The last piece of a file counts only
-  // if that file has.
+  // Reads the next piece and returns its size, or 0 once all files are verified. If a file fails its checksum, the call
+  // that reads its last piece returns the error.
   Result<std::uint64_t> step();
 
  private:
@@ -68,23 +70,24 @@ class AttachmentCheck {
   std::optional<FileChecksum> current_;
 };
 
-// Decides how long attachments stay, and collects reports of damaged ones. Any thread may call it.
+// Removes attachments that are no longer needed, and collects reports of damaged ones. Any thread may call it.
 //
-// An attachment stays while a snapshot with its index exists, or somebody holds that index.
+// An attachment is kept as long as its snapshot exists, or there is a Hold on that snapshot's index.
 class AttachmentKeeper {
  public:
   using Hold = std::shared_ptr<const void>;
 
-  // Take it before you look at the snapshot or make its files. It may wait for a removal. Dropping it never waits.
+  // Protects a snapshot's attachments from removal. Call it before you read or write the snapshot. It may wait for a
+  // removal that is in progress, but dropping the Hold never waits.
   [[nodiscard]] Hold hold(Index snapshot);
-  // Removes what need not stay. Errors: the disk's; io is final.
+  // Removes the attachments that are no longer needed. It returns disk errors, of which ErrorCode::io is fatal.
   Result<void> sweep(const DataDirectory& directory);
-  // Drops the hold on a snapshot that has never got its name, and removes what it has left. What fails is left to the
-  // next sweep.
+  // Drops the hold on an unfinished snapshot, and removes its attachments. If that fails, the next sweep() removes
+  // them.
   void give_up(const DataDirectory& directory, Index snapshot, Hold& hold);
 
   void note_damage(Index snapshot, const std::string& fault);
-  // The first fault of each snapshot since the last call. It never waits for the disk.
+  // Returns the first fault that was reported for each snapshot since the last call. It never waits for the disk.
   [[nodiscard]] std::map<Index, std::string> take_damage();
 
  private:

@@ -202,7 +202,8 @@ Result<void> DataDirectory::still_holds(const std::string& path, File* open) con
   return {};
 }
 
-// Either file alone may have been deleted or replaced.
+// The directory is in place if the lock file or the identity file is. Just one of them may have been deleted or
+// replaced.
 Result<void> DataDirectory::check_in_place() const {
   if (lock_ == nullptr || lock_->is_at(paths_.data + "/quorate.lock").value_or(false)) {
     return {};
@@ -211,7 +212,7 @@ Result<void> DataDirectory::check_in_place() const {
   return still_holds(identity_path(), identity_file_.get());
 }
 
-// Data without an identity file is damage, and never a new server.
+// A directory that has data but no identity file is damaged, and must not be taken for a new server.
 Result<void> DataDirectory::check_empty() const {
   for (const std::string& directory : {log_directory(), snapshot_directory()}) {
     const auto names = names_in(directory);
@@ -236,7 +237,8 @@ Result<void> DataDirectory::create(const Identity& fresh) {
     return empty;
   }
   ensure(fresh.node != NodeId{}, "a new directory is given a server id");
-  // What a former server had decided here is not this one's: as its own it would ask nobody to be taken in.
+  // The bootstrap record of an earlier incarnation has to go. With it, the new server would consider itself a
+  // member, and never ask to join.
   const auto has_founding = disk_->exists(founding_path());
   if (!has_founding) {
     return std::unexpected(has_founding.error());
@@ -270,7 +272,7 @@ Result<void> DataDirectory::join_cluster(std::uint64_t high, std::uint64_t low) 
     return {};
   }
   ensure(slot_.identity.cluster_high == 0 && slot_.identity.cluster_low == 0,
-         "a data directory belongs to one cluster in its life (R-805)");
+         "a data directory never changes its cluster (R-805)");
   slot_.identity.cluster_high = high;
   slot_.identity.cluster_low = low;
   return write_slot();
@@ -310,7 +312,7 @@ Result<void> DataDirectory::load() {
     }
     read_error = got ? read_error : got.error().message;
     if (!got || *got < slot_bytes) {
-      continue;  // A bad sector takes one copy, and the other one is there for that (F-304).
+      continue;  // The other slot makes up for an unreadable one (F-304).
     }
     const auto slot = decode_slot(bytes, identity_path());
     if (!slot) {
@@ -345,7 +347,8 @@ Result<void> DataDirectory::load() {
   return {};
 }
 
-// F-706: what no copy takes along. The directory counts too, for a backup of hard links has the very file.
+// Returns the sum of the creation times of the identity file and the directory, which differs in a copy (F-706). The
+// directory is included because a hard-linked backup shares the identity file. Returns 0 if a time is unknown.
 std::uint64_t DataDirectory::birth() const {
   const std::uint64_t file = disk_->birth_of(identity_path());
   const std::uint64_t folder = disk_->birth_of(paths_.data);
@@ -356,14 +359,15 @@ Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t
   if (auto cleaned = remove_leftovers(); !cleaned) {
     return cleaned;
   }
-  // If a slot was lost, the newest one may be the one that is gone, with a start counter one higher than what we read.
-  // No start counter is ever used twice, so that one is skipped.
-  // F-706: nor one of the starts that there may have been since a copy was made. A clock may have been ahead then: by
-  // less than a hundred days. Whose counter is far ahead of the clock keeps that distance, so that an image which
-  // nobody can tell from the original is behind no other one either.
+  // No start counter may be used twice, so the counter skips all values that may have been used:
+  // - A lost slot may have been the newer one, with a counter that is higher by one.
+  // - If the directory is a copy, the original may have started many times since (F-706). Its clock may also have been
+  //   ahead, by up to `ahead_max` ms, which is about a hundred days.
+  // - A counter that is ahead of the clock keeps its lead. So even an old disk image, which is not detected as a copy,
+  //   gets a higher counter than all earlier starts.
   constexpr std::uint64_t starts_since_copy = 1U << 20;
   constexpr std::uint64_t ahead_max = std::uint64_t{1} << 33U;
-  constexpr std::uint64_t usual_step = 600'000;  // Of a clock that is put right.
+  constexpr std::uint64_t usual_step = 600'000;  // The size of an ordinary clock correction, in ms.
   std::uint64_t distance = 0;
   if (clock > 0) {
     const bool is_far = is_copy_ || slot_.identity.starts > clock + usual_step;
@@ -376,7 +380,7 @@ Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t
 }
 
 Result<void> DataDirectory::replace_identity_file() {
-  slot_.birth = 0;  // The new file's is known when it is there.
+  slot_.birth = 0;  // The new file's creation time is not known yet.
   auto own = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + encode_slot(slot_));
   if (!own) {
     return std::unexpected(own.error());
@@ -392,7 +396,8 @@ Result<void> DataDirectory::write_slot() {
     if (!own && (identity_file_ == nullptr || own.error().code != ErrorCode::no_space)) {
       return own;
     }
-    // On a full disk the server matters more than the backup.
+    // A full disk has no space for a new file, so the hard-linked one is overwritten. Keeping the server running
+    // matters more than the backup that shares the file.
   }
   ++slot_.number;
   slot_.birth = birth();
@@ -400,10 +405,10 @@ Result<void> DataDirectory::write_slot() {
     --slot_.number;  // The next attempt goes to the same slot: the other one may now be the only intact one.
     return written;
   }
-  return identity_file_->sync_data();  // Founding made the whole size durable.
+  return identity_file_->sync_data();  // The file's size was made durable when it was created.
 }
 
-// For what a start cannot work out from the older slot, should the newer one be damaged.
+// Use this for a change that must survive damage to either slot.
 Result<void> DataDirectory::write_both_slots() {
   Result<void> written = write_slot();
   written = written ? write_slot() : written;
@@ -411,7 +416,7 @@ Result<void> DataDirectory::write_both_slots() {
   return written;
 }
 
-// Writes the changed slot to both places. After a failure, memory says what it said before.
+// Applies `change` to `slot_`, and writes both slots. If that fails, the change is undone in memory.
 template <class Change>
 Result<void> DataDirectory::record(Change change) {
   const std::scoped_lock held(*writing_);
@@ -439,7 +444,7 @@ Result<void> DataDirectory::record_loss(const StoredLoss& loss, const raft::Hard
   return record([&] {
     slot_.mark = slot_.mark.value_or(LogMark{});
     slot_.mark->hard_state = hard_state;
-    slot_.mark->is_current = true;  // The loss covers whatever followed it.
+    slot_.mark->is_current = true;  // The loss accounts for any entries after the mark.
     slot_.loss = loss;
   });
 }
@@ -484,7 +489,7 @@ Result<void> DataDirectory::record_mark(const LogMark& mark, bool to_both_slots)
 
 Result<void> DataDirectory::advance_mark(const LogMark& mark) {
   const std::scoped_lock held(*writing_);
-  ensure(slot_.mark.has_value(), "a log is marked when it is opened");
+  ensure(slot_.mark.has_value(), "opening the log has recorded a mark");
   const bool is_news = mark.end > slot_.mark->end;
   if (is_news) {
     slot_.mark->end = mark.end;
@@ -529,7 +534,7 @@ Result<std::optional<std::string>> DataDirectory::scrub_identity() {
 
 Result<void> DataDirectory::remove_leftovers() {
   for (const std::string& directory : {log_directory(), snapshot_directory()}) {
-    // A crash while founding may have kept the identity's name and lost theirs: nothing was in them.
+    // A crash during create() may have kept the identity file, but lost these folders while they were still empty.
     if (auto made = disk_->make_directory(directory); !made) {
       return made;
     }
@@ -544,7 +549,8 @@ Result<void> DataDirectory::remove_leftovers() {
         }
       }
     }
-    // A process that was killed between a renaming and its sync has left a name here that a power failure takes back.
+    // An earlier process may have been killed between a rename and its sync. A power failure could still undo that
+    // rename.
     if (auto synced = disk_->sync_directory(directory); !synced) {
       return synced;
     }

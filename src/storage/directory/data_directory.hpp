@@ -1,7 +1,8 @@
 #pragma once
 
-// A server's data directory: its lock, its identity, and where things lie (docs/internals/formats/data-directory.md).
-//   quorate.lock, identity, log/<sequence>.log, snapshots/<index>.snapshot and its attachments
+// DataDirectory owns the lock and the identity file of a server's data directory, and knows the paths in it
+// (docs/internals/formats/data-directory.md). The main files are quorate.lock, identity, log/<sequence>.log, and
+// snapshots/<index>.snapshot with its attachments.
 
 #include <array>
 #include <cstdint>
@@ -22,37 +23,39 @@
 namespace quorate::storage {
 
 struct Paths {
-  std::string data;  // dataDir: identity, lock, snapshots
-  std::string log;   // dataLogDir: segments; the same as data by default
+  std::string data;  // The setting dataDir. It holds the identity file, the lock and the snapshots.
+  std::string log;   // The setting dataLogDir. It holds the log segments, and defaults to `data`.
 };
 
-// Where damaged data is set aside: a data directory of its own, for the tools and for whoever has to rescue something.
+// Returns the paths to which damaged data is moved. They form a complete data directory, which tools such as `quorate
+// rescue` can read.
 [[nodiscard]] Paths set_aside_paths(const Paths& paths);
 class DataDirectory;
-// Whether something lies there. Yes, if that cannot be told.
+// Whether there is data at set_aside_paths(). It also returns true if the check fails.
 [[nodiscard]] bool has_set_aside(const DataDirectory& directory);
 
-// Moves like a value, but Wal and SnapshotWriter keep a reference to the one they were opened with: it outlives them
-// and stays where it is meanwhile. `format` is that of the application whose entries and snapshots it holds.
+// A DataDirectory must not be moved or destroyed while a Wal or a SnapshotWriter refers to it.
 class DataDirectory {
  public:
-  // Touches no file. A start goes on with the following five steps, as far as its plan needs them.
+  // The constructor touches no file. `format` describes the application's entries and snapshots. A start then calls
+  // those of the next five methods that its plan needs.
   DataDirectory(const formats::ContentFormat& format, Disk& disk, Paths paths);
   // Creates dataDir and dataLogDir if they are missing, and locks them. Error: busy, if they are in use.
   Result<void> claim();
   // Reads the identity file, unless that was done before. Returns false if the directory is empty. Errors: corrupt if
-  // the file is damaged, or is missing beside data; unsupported for a newer format.
+  // the file is damaged, or is missing although there is data; unsupported for a newer format.
   Result<bool> read_identity();
   // Error: refused, if the directory belongs to another server. NodeId{} accepts any server.
   [[nodiscard]] Result<void> check_owner(NodeId configured) const;
   // Writes the identity file of an empty directory. It ignores `fresh.starts`.
   Result<void> create(const Identity& fresh);
-  // Stands in for a lost identity file, without writing. It takes the high halves of the cluster id and the incarnation
-  // from a segment header or the bootstrap record. That is enough to rescue the data or set it aside, but not to serve.
+  // Reconstructs a lost identity in memory. It takes the high halves of the cluster id and the incarnation from a
+  // segment header, or else only that of the cluster id from the bootstrap record. The result is enough to rescue the
+  // data or set it aside, but not to serve.
   Result<void> infer_identity(NodeId node);
 
-  // The following four combine those steps.
-  // Claims the directory, and creates it with `fresh` if it is empty.
+  // The next four functions combine the steps above.
+  // Locks and reads the directory. If it is empty, it gets the identity `fresh`.
   static Result<DataDirectory> open(const formats::ContentFormat& format, Disk& disk, Paths paths,
                                     const Identity& fresh, bool of_any_node = false);
   // Locks and reads an existing directory of any server. Error: not_found, if it is empty.
@@ -64,19 +67,21 @@ class DataDirectory {
   static Result<DataDirectory> open_nameless(const formats::ContentFormat& format, Disk& disk, Paths paths,
                                              NodeId node);
 
-  // Before anything else is written: removes what an interrupted write left behind under a temporary name, and raises
-  // the start counter, durably. `starts_seen` is the highest one that log and snapshots show
-  // (Recovery::starts): above that of an identity that was restored from an older copy. `clock`, in milliseconds,
-  // counts the starts of a cluster's servers; 0: this one has no others.
+  // Removes leftover temporary files, and durably raises the start counter. A start calls this before it writes
+  // anything else.
+  //
+  // The new counter exceeds `starts_seen`, the highest one in the log and the snapshots (Recovery::starts). That
+  // matters if the identity file was restored from an older copy. The counter is also at least `clock`, which is the
+  // wall time in milliseconds for a cluster member, and 0 for a standalone server.
   Result<void> begin_start(std::uint64_t starts_seen, std::uint64_t clock = 0);
   [[nodiscard]] bool has_begun_start() const { return has_begun_start_; }
-  // The cluster that this directory belongs to from now on, durable when it returns. It belonged to none yet.
+  // Durably records the cluster that this directory belongs to. It must not belong to another one already.
   Result<void> join_cluster(std::uint64_t high, std::uint64_t low);
-  // Gives up a restored backup that has never served: removes the snapshots, and makes the directory an empty one of
-  // this cluster, with the same incarnation. Durable when it returns, and may be repeated after a crash.
+  // Discards a restored backup that has never been served, and joins the given cluster as an empty server with the same
+  // incarnation. The change is durable on return, and the call can be repeated after a crash.
   Result<void> trade_backup_for_cluster(std::uint64_t high, std::uint64_t low);
-  // Everything in it is damaged, and others have it: what it holds is set aside, durably, in place of what was set
-  // aside before, and the directory is a new one with the identity `fresh`, of the same server.
+  // Durably moves all data to the folder `damaged`, replacing any earlier data there, so that the server can resync.
+  // The directory then gets the identity `fresh`, which must have the same server id.
   Result<void> begin_anew(const Identity& fresh);
 
   [[nodiscard]] const Identity& identity() const { return slot_.identity; }
@@ -87,55 +92,62 @@ class DataDirectory {
   [[nodiscard]] bool is_new() const { return is_new_; }
   [[nodiscard]] std::string founding_path() const { return paths_.data + "/founding"; }
   [[nodiscard]] std::string log_directory() const { return paths_.log + "/log"; }
-  // Keeps the segments that a start has cut out of the log.
+  // The folder for the old segments of a damaged log.
   [[nodiscard]] std::string salvage_directory() const { return paths_.log + "/salvage"; }
   [[nodiscard]] std::string salvaged_snapshot_directory() const { return paths_.data + "/salvage"; }
   [[nodiscard]] std::string snapshot_directory() const { return paths_.data + "/snapshots"; }
 
-  // The newest segment that was ever durable here; 0: the log was never begun. A log that ends earlier has lost its
-  // end, one that is absent although it was begun is not "new" (R-119, K-104).
+  // The number of the newest segment that was ever durable, or 0 if there has never been a log. It lets recovery detect
+  // that the last segments are missing, and tell a lost log from a new server (R-119, K-104).
   [[nodiscard]] std::uint64_t newest_segment() const { return slot_.newest_segment; }
-  // The names in one of its directories, sorted; none if it is not there (a crash while founding may lose its name).
-  // Files of other programs are left out, so that nothing reads, moves or removes them.
+  // Returns the sorted file names in a subdirectory. A missing subdirectory counts as empty, because a crash during
+  // create() can lose it. Files of other programs are left out, so that nothing reads, moves or removes them.
   [[nodiscard]] Result<std::vector<std::string>> names_in(const std::string& directory) const;
-  // An error that is final (F-309): this file of it, which this server has open, is not there any more.
-  // `open`: what this server knows it by, which another file may have taken the place of.
+  // Checks that `path` still exists. If `open` is given, the path must also still refer to that open file. Otherwise it
+  // returns a fatal error (F-309).
   [[nodiscard]] Result<void> still_holds(const std::string& path, File* open = nullptr) const;
-  // The same error if dataDir as a whole is another directory by now, whose files must not be replaced.
+  // Returns a fatal error if dataDir was moved or mounted over. The files that are at its path now must not be
+  // replaced.
   [[nodiscard]] Result<void> check_in_place() const;
-  // Durable when it returns. Called by whoever makes the segment, one thread at a time.
+  // Durably records the number of a new segment. The thread that creates the segment calls it, one thread at a time.
   Result<void> record_newest_segment(std::uint64_t sequence);
 
-  // a start has cut off what may have been acknowledged, and no leader has said yet that nothing is missing.
-  // Durable when it returns, for the starts to come.
+  // Durably records whether the server is in doubt. It is in doubt after a start has dropped a write that may
+  // have been acknowledged, until a leader confirms that nothing is missing.
   Result<void> record_doubt(bool is_in_doubt);
   [[nodiscard]] bool is_in_doubt() const { return slot_.is_in_doubt; }
-  // a start is about to cut damage out of the log. `hard_state` is the newest that the log or the mark holds.
+  // Durably records a loss, before a start cuts the damage out of the log. `hard_state` is the newest term and
+  // vote in the log or the LogMark.
   Result<void> record_loss(const StoredLoss& loss, const raft::HardState& hard_state);
-  // The log is complete again, which ends both kinds of doubt.
+  // Durably clears both the doubt and the loss, once the log is complete again.
   Result<void> record_complete();
   [[nodiscard]] std::optional<StoredLoss> loss() const;
-  // The segments before this number belong to a loss that an operator has accepted. 0: there is none.
+  // Returns StoredLoss::first_segment of the newest loss that an operator has accepted, or 0 if there is none.
   [[nodiscard]] Result<std::uint64_t> accepted_before() const;
-  // whether every flush has to write the mark. That holds while a loss is recorded, and after the other call.
+  // Whether every flush has to write the LogMark. This is the case while a loss is recorded, and after
+  // expect_late_mount().
   [[nodiscard]] bool needs_current_mark() const { return may_be_mounted_over_ || loss().has_value(); }
-  // The log has begun again in an empty dataLogDir, which a late volume may hide at any time. Call it during the start.
+  // A start calls this if it has begun a new log in an empty dataLogDir. The real volume may still be mounted over that
+  // directory, and would hide the new log.
   void expect_late_mount() { may_be_mounted_over_ = true; }
   [[nodiscard]] bool expects_late_mount() const { return may_be_mounted_over_; }
 
-  // It is missing if an earlier release ran here last. Any thread may call these four.
+  // Returns the LogMark, or nothing if a release before 0.3.0 ran here last. Any thread may call this method
+  // and the next three.
   [[nodiscard]] std::optional<LogMark> mark() const;
-  // Durable when it returns, with one flush, or with two if it goes to both slots.
+  // Writes the mark durably. Each slot of the identity file that is written takes one sync.
   Result<void> record_mark(const LogMark& mark, bool to_both_slots);
-  // Takes only how far the log goes, unless a later end is known. Each call writes one slot, until both are current.
+  // Records only the log's end from `mark`, unless a later end is already recorded. Each call writes one slot of the
+  // identity file, until both are up to date.
   Result<void> advance_mark(const LogMark& mark);
   // Reads the identity file from the disk, and writes a new one if it is damaged or gone. Returns what was wrong.
   Result<std::optional<std::string>> scrub_identity();
-  // Only one slot verified at the start, so the mark may not be the newest one.
+  // Whether only one of the identity file's two slots was valid at the start. The mark may then be out of date.
   [[nodiscard]] bool has_lost_slot() const { return slot_lost_; }
 
-  // F-706: it was a copy when it was opened, as of a backup that was put back. What was promised since is missing, so
-  // it is in doubt. A snapshot or an image of the whole file system does not show.
+  // Whether the directory was found to be a copy, such as a restored file backup (F-706). It lacks the votes and
+  // entries since it was copied, so the server is in doubt. An image or snapshot of a whole file system is not
+  // detected.
   [[nodiscard]] bool is_copy() const { return is_copy_; }
 
   [[nodiscard]] std::string identity_path() const { return paths_.data + "/identity"; }
@@ -155,14 +167,14 @@ class DataDirectory {
   const formats::ContentFormat* format_ = nullptr;
   Disk* disk_ = nullptr;
   Paths paths_;
-  // The log's thread, the mark's and the scrubber's all write the identity file.
+  // Guards the identity file, which the threads of the log, the mark writer and the scrubber all write.
   std::unique_ptr<std::mutex> writing_ = std::make_unique<std::mutex>();
   std::unique_ptr<AttachmentKeeper> attachments_ = std::make_unique<AttachmentKeeper>();
   IdentitySlot slot_;
   bool are_slots_equal_ = false;
-  bool slot_lost_ = false;  // One of the two did not check: its start may have been the last one.
+  bool slot_lost_ = false;  // One of the two slots was invalid, and it may have been the newer one.
   std::unique_ptr<File> lock_;
-  std::unique_ptr<File> log_lock_;  // Of a separate dataLogDir.
+  std::unique_ptr<File> log_lock_;  // The lock on dataLogDir, if that is a separate directory.
   std::unique_ptr<File> identity_file_;
   bool is_new_ = false;
   bool is_copy_ = false;

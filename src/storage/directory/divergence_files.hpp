@@ -1,7 +1,7 @@
 #pragma once
 
-// The two text files about a state that differed from the cluster's. The first line of each is the reason, and
-// the optional second line is a word and a number.
+// Reads and writes the two text files that record that this server's state has diverged from the cluster's. The
+// first line of each is the reason, and the optional second line is a keyword and a number.
 
 #include <cstdint>
 #include <optional>
@@ -17,9 +17,10 @@ struct NoteFile {
   const char* name;
   std::string_view word;
 };
-// Keeps the server from serving. With a number, it orders the incarnation with that high half to resync.
+// This file prevents a start. If it has a number, the server resyncs instead. The number is Identity::incarnation_high
+// of the data that has diverged.
 inline constexpr NoteFile divergence_file{.name = "diverged", .word = "resync"};
-// Records when the server last healed itself, in milliseconds since 1970.
+// This file records when the server last recovered from a divergence by itself, in milliseconds since 1970.
 inline constexpr NoteFile healing_file{.name = "last-divergence", .word = "time"};
 
 struct Note {
@@ -28,9 +29,9 @@ struct Note {
 };
 
 [[nodiscard]] std::string note_path(const DataDirectory& directory, const NoteFile& file);
-// Returns nothing if the file does not exist. The errors of all three calls are those of the disk.
+// Returns nothing if the file does not exist. This function and the next two fail only with disk errors.
 Result<std::optional<Note>> read_note(const DataDirectory& directory, const NoteFile& file);
-// These two are durable on return.
+// The changes of these two functions are durable on return.
 Result<void> write_note(const DataDirectory& directory, const NoteFile& file, const Note& note);
 Result<void> remove_note(const DataDirectory& directory, const NoteFile& file);
 

@@ -48,7 +48,7 @@ std::optional<std::uint64_t> parse_segment_name(std::string_view name) {
     return std::nullopt;
   }
   const auto sequence = parse_number<std::uint64_t>(name.substr(0, name_digits));
-  // Sequence numbers are the high half of a position.
+  // A segment's number must fit into the high 32 bits of a log_position().
   return sequence > 0U && sequence <= UINT32_MAX ? sequence : std::nullopt;
 }
 

@@ -51,7 +51,8 @@ Result<void> write_record(const DataDirectory& directory, const char* name, cons
   return written ? Result<void>{} : std::unexpected(written.error());
 }
 
-// An earlier release leaves the copy behind when the directory begins anew.
+// Whether the record names this directory's cluster. The copy may name another one, because earlier releases leave it
+// behind when they set the data aside.
 bool is_of_member(const Result<std::optional<paxos::FoundingState>>& read, const Identity& identity) {
   const paxos::ClusterId own{.high = identity.cluster_high, .low = identity.cluster_low};
   return read && *read && (*read)->cluster && (*read)->cluster->id == own;
@@ -65,7 +66,8 @@ Result<std::optional<paxos::FoundingState>> read_founding(const DataDirectory& d
     return record;
   }
   Result<std::optional<paxos::FoundingState>> copy = read_record(directory, copy_name);
-  // Without either record, a member would count as a server that began alone.
+  // The copy's error must not be ignored. With no record at all, a member would be taken for a server that began
+  // standalone.
   if (!copy && (is_environmental(copy.error()) || (record && directory.identity().cluster_high != 0))) {
     return copy;
   }
@@ -81,7 +83,7 @@ Result<paxos::FoundingState> founding_state(const DataDirectory& directory, cons
   }
   paxos::FoundingState state = std::move(*read).value_or(paxos::FoundingState{});
   if (state.restore.backup) {
-    return state;  // The cluster in its identity is only a proposal.
+    return state;  // In a restored directory, the identity's cluster id is only a proposal.
   }
   const Identity& identity = directory.identity();
   const paxos::ClusterId cluster{.high = identity.cluster_high, .low = identity.cluster_low};

@@ -1,6 +1,7 @@
 #pragma once
 
-// A server's part in the founding of its cluster (docs/internals/founding.md), in one file that is replaced as a whole.
+// Reads and writes the bootstrap record, which is a server's durable state in the bootstrap of its cluster
+// (docs/internals/founding.md). The record is one file, and is always replaced as a whole.
 
 #include <optional>
 #include <string>
@@ -11,8 +12,8 @@
 
 namespace quorate::storage {
 
-// nullopt: there is none, as in a new directory and in one whose server always ran alone. Errors: corrupt, unsupported
-// io. A member's record that is damaged or missing is read from its copy.
+// Returns nothing if there is no record, as in a new directory or on a server that has always been standalone. If a
+// member's record is damaged or missing, its copy is read instead. Errors: corrupt, unsupported, io.
 Result<std::optional<paxos::FoundingState>> read_founding(const DataDirectory& directory);
 
 // Combines the record with the identity file. A server that began standalone has no record, and counts as its cluster's
@@ -22,12 +23,12 @@ Result<paxos::FoundingState> founding_state(const DataDirectory& directory, cons
 // The configuration with which the cluster's log begins. Every initial member is a voter.
 [[nodiscard]] raft::Configuration founders_configuration(const paxos::Cluster& cluster);
 
-// Durable when it returns. An error is final, but for no_space.
+// Writes the record durably. Every error except no_space is fatal.
 Result<void> write_founding(const DataDirectory& directory, const paxos::FoundingState& state);
 
-// For a member, whose record never changes: makes sure that it stands in two files, reading both past the page cache.
-// Returns the damage that it has repaired; a missing copy is none. Errors: as write_founding().
-// A missing copy counts as a fault only if `had_copy`.
+// Checks a member's record and its copy, bypassing the page cache, and rewrites a bad one from `state`. A member's
+// record never changes. Returns a description of the damage, if there was any. A missing copy counts as damage only if
+// `had_copy` is set. The errors are the same as for write_founding().
 Result<std::optional<std::string>> scrub_founding(const DataDirectory& directory, const paxos::FoundingState& state,
                                                   bool had_copy = false);
 

@@ -13,11 +13,12 @@ namespace {
 
 constexpr std::string_view slot_magic = "QUORATID";
 constexpr std::uint32_t slot_version = 1;
-constexpr std::uint32_t extended_slot_version = 2;  // Of a server with an extended id, which follows the other fields.
+// The version for an extended server id, which is stored after the other fields.
+constexpr std::uint32_t extended_slot_version = 2;
 constexpr std::size_t slot_content_bytes = 8 + 4 + 8 + 8 + 8 + 4 + 8 + 8 + 8 + 8;
 
-// Behind a slot that has this checksum: the server is in doubt. Zeros are what an older program has written
-// there, and what it takes for nothing, so the version stays.
+// Returns the value that follows a slot's checksum if the server is in doubt. Older releases write zeros there
+// and ignore the field, so it needed no new format version.
 std::uint64_t doubt_mark(std::uint64_t slot_checksum) {
   return ~slot_checksum;
 }
@@ -26,7 +27,9 @@ constexpr std::size_t mark_at = 112;
 constexpr std::size_t slot_mark_bytes = 15 * sizeof(std::uint64_t);
 constexpr std::uint64_t flag_final = 1;
 constexpr std::uint64_t flag_loss = 2;
-constexpr std::uint64_t flag_doubt = 4;  // The older field is set for a loss too, so that earlier releases see it.
+// The server is in doubt. doubt_mark() cannot show that alone, because it is also written for a loss, so that earlier
+// releases see it.
+constexpr std::uint64_t flag_doubt = 4;
 constexpr std::uint64_t flag_current = 8;
 constexpr std::uint64_t flag_unread = 16;
 constexpr std::size_t unread_at = mark_at + slot_mark_bytes;
@@ -79,7 +82,7 @@ void encode_mark(std::string& out, const IdentitySlot& slot, std::uint64_t slot_
   }
 }
 
-// False if the bytes are damaged. An earlier release leaves zeros there.
+// Returns false if the mark is damaged. Releases before 0.3.0 write zeros instead of a mark, which is valid.
 bool decode_mark(ByteView bytes, std::uint64_t slot_checksum, IdentitySlot& slot) {
   if (bytes.substr(0, slot_mark_bytes).find_first_not_of('\0') == ByteView::npos) {
     return true;
@@ -161,7 +164,9 @@ Result<std::optional<IdentitySlot>> decode_slot(ByteView bytes, const std::strin
   const std::uint64_t stored = unpacker.read_fixed64();
   const std::uint64_t mark = unpacker.read_fixed64();
   slot.is_in_doubt = mark != 0;
-  slot.birth = unpacker.read_fixed64();  // Not under the checksum, which older programs know: damage costs a doubt.
+  // The checksum does not cover this field, because older releases would then reject the slot. Damage here only makes
+  // the directory look like a copy.
+  slot.birth = unpacker.read_fixed64();
   const bool is_whole =
       stored == checksum(bytes.substr(0, slot_content_bytes)) && (mark == 0 || mark == doubt_mark(stored));
   if (magic != slot_magic || !is_whole) {

@@ -35,7 +35,7 @@ bool has_bad_blocks(Disk& disk, const std::string& path) {
   return !bytes && is_unreadable(bytes.error());
 }
 
-// Durable when it returns. At no time does neither directory name a file that can be read.
+// Moves the files durably. A readable file is always in at least one of the two directories.
 Result<void> carry_out(Disk& disk, const Move& move) {
   if (auto made = disk.make_directory(move.to); !made) {
     return made;
@@ -54,7 +54,8 @@ Result<void> carry_out(Disk& disk, const Move& move) {
   return arrived ? disk.sync_directory(move.from) : arrived;
 }
 
-// What holds nothing, or was never finished: on a full disk all else needs the room. What is left in `names` counts.
+// Deletes preallocated and temporary files, and takes them out of `names`. On a full disk, the later steps need their
+// space.
 Result<void> remove_needless(Disk& disk, const std::string& directory, std::vector<std::string>& names) {
   const auto is_needless = [](const std::string& name) { return is_kept_ready(name) || name.ends_with(".tmp"); };
   for (const std::string& name : names) {
@@ -68,8 +69,8 @@ Result<void> remove_needless(Disk& disk, const std::string& directory, std::vect
   return {};
 }
 
-// What an earlier act has set aside makes room: a disk that fails again and again must not fill up with copies. A set
-// without an identity is this act's own, begun before a crash.
+// Deletes the data that was set aside earlier, so that a disk that keeps failing does not fill up with copies. Data
+// without an identity file is kept, because it belongs to the current move, which a crash has interrupted.
 Result<void> remove_former_aside(const DataDirectory& directory, const Paths& aside) {
   Disk& disk = directory.disk();
   const std::string identity = aside.data + "/" + identity_name;
@@ -96,7 +97,7 @@ Result<void> remove_former_aside(const DataDirectory& directory, const Paths& as
   return disk.sync_directory(aside.data);
 }
 
-// No log is whole from here on.
+// Records a newest segment that does not exist, so that every later start finds the log damaged.
 Result<void> declare_damaged(DataDirectory& directory, const std::vector<std::string>& log_names) {
   const std::uint64_t newest = newest_segment_in(log_names);
   return directory.newest_segment() > newest ? Result<void>{} : directory.record_newest_segment(newest + 1);
@@ -116,7 +117,7 @@ Result<void> move_data_aside(DataDirectory& directory) {
   Disk& disk = directory.disk();
   const Paths aside = set_aside_paths(directory.paths());
   for (const std::string& folder : {directory.log_directory(), directory.snapshot_directory()}) {
-    if (auto made = disk.make_directory(folder); !made) {  // Somebody has removed it.
+    if (auto made = disk.make_directory(folder); !made) {  // The folder may have been deleted.
       return made;
     }
   }

@@ -11,7 +11,7 @@ namespace quorate::storage {
 
 namespace {
 
-// Lack of space can be waited out; every other error is final.
+// Turns every error except no_space into the fatal `io`. On a full disk, the flush can be retried.
 std::unexpected<Error> final_unless_full(const Error& error) {
   return failure(error.code == ErrorCode::no_space ? ErrorCode::no_space : ErrorCode::io, error.message);
 }
@@ -31,8 +31,8 @@ Result<void> AppendJob::lay_records() {
   }
   writer.commit_hint = std::max(writer.commit_hint, staged.commit_hint);
   if (raw(staged.first_index) != 0) {
-    // What this flush replaces may be in a record that survives when a later one of it is torn: no hint of it may call
-    // that committed.
+    // The commit hints must not cover the entries that this flush replaces. If the flush is torn, its first records may
+    // survive without the replacements, and the old entries would then look committed.
     writer.synced_index = std::min(writer.synced_index, previous(staged.first_index));
   }
   start = writer.offset;
@@ -46,9 +46,9 @@ Result<void> AppendJob::lay_records() {
   return {};
 }
 
-// The segment was prewritten, but a copy-on-write file system (ZFS) needs space even to overwrite it. Part of the
-// records may be in the file by then. So the very same bytes are written again later, before anything else: whenever
-// the process dies, recovery finds an ordinary torn write.
+// Although the segment is preallocated, a copy-on-write file system such as ZFS can run out of space in the middle of
+// the write. The job is then repeated with exactly the same bytes, before any other flush. So if the process dies in
+// between, recovery finds an ordinary torn write.
 Result<void> AppendJob::append() {
   if (!is_laid) {
     if (auto laid = lay_records(); !laid) {
@@ -75,14 +75,14 @@ Result<void> AppendJob::append() {
     if (!noted && noted.error().code != ErrorCode::no_space) {
       return failure(ErrorCode::io, noted.error().message);
     }
-    staged.ends_doubt = noted.has_value();  // Otherwise a later flush records it.
+    staged.ends_doubt = noted.has_value();  // If the disk was full, a later flush tries again.
   }
-  // What was written to a file without a name is written, and no start finds it.
+  // Writing to a deleted or moved file succeeds, but the next start would not find the data.
   return directory->still_holds(writer.path, writer.file.get());
 }
 
-// a term, a vote or a configuration counts only once it is also durable apart from the log. Other writes cost
-// no second flush, except during a repair.
+// Updates the mark. A new term, vote or configuration must be durable in the identity file before the server acts on it
+// . Ordinary entries need this second sync only during a repair.
 Result<void> AppendJob::record_mark() {
   LogMark mark = staged.mark;
   mark.hard_state = writer.hard_state;
@@ -102,7 +102,7 @@ Result<void> AppendJob::record_mark() {
   return {};
 }
 
-// A file for a segment that holds this much.
+// Makes sure that `spare` names an existing file. If necessary, it creates one with space for `bytes` of records.
 Result<void> AppendJob::take_spare(std::uint64_t bytes) {
   if (auto placed = directory->check_in_place(); !placed) {
     return placed;
@@ -115,7 +115,7 @@ Result<void> AppendJob::take_spare(std::uint64_t bytes) {
     if (*is_there) {
       return {};
     }
-    spare.reset();  // Somebody tidied up: it held nothing, so nothing is lost.
+    spare.reset();  // Another program has deleted the spare. It held no data, so nothing is lost.
   }
   const std::uint64_t needed = formats::log_block_bytes + bytes;
   Spare hasty{hasty_path, std::max(needed, std::min(segment_bytes, small_segment_bytes))};
@@ -127,7 +127,7 @@ Result<void> AppendJob::take_spare(std::uint64_t bytes) {
 }
 
 Result<void> AppendJob::roll(std::uint64_t bytes) {
-  ensure(generation != 0, "whoever takes a flush that does not fit names the next segment's generation");
+  ensure(generation != 0, "a flush that begins a new segment has been given its generation");
   if (auto taken = take_spare(bytes); !taken) {
     return taken;
   }
@@ -155,8 +155,8 @@ Result<void> AppendJob::roll(std::uint64_t bytes) {
   return {};
 }
 
-// the snapshot is durable under a name that says that its log is still to begin; then the log begins; then the
-// snapshot gets the name of every other one. A start finishes what a crash cut short.
+// Installs a snapshot in three durable steps. First the file is renamed to <index>.install. Then a new segment
+// restarts the log. Finally the file is renamed to <index>.snapshot. After a crash, the next start completes the steps.
 Result<void> AppendJob::install() {
   const raft::LogId point = snapshot->point;
   if (snapshot->follows_unwritten) {
@@ -190,7 +190,8 @@ Result<void> AppendJob::install() {
                                         .is_in_service = true},
                              previous);
   if (!begun) {
-    // Without space the old log stays, so the snapshot must not keep the name that tells a start to replace it.
+    // On a full disk the old log stays in use. The rename is undone, because an .install file would make the next start
+    // replace that log.
     const bool is_undone = begun.error().code == ErrorCode::no_space && disk.rename(name, snapshot->path) &&
                            disk.sync_directory(directory->snapshot_directory());
     return failure(is_undone ? ErrorCode::no_space : ErrorCode::io, begun.error().message);

@@ -1,7 +1,7 @@
 #pragma once
 
-// AppendJob is the disk work that moves the end of the log: a flush, or the installation of a snapshot. It owns the
-// open segment while it runs, so any thread can run it.
+// AppendJob does the disk work of one flush, or of installing a snapshot. It owns the open segment while it runs, so
+// any thread can run it.
 
 #include <cstdint>
 #include <functional>
@@ -25,7 +25,7 @@ struct AppendJob {
   DataDirectory* directory = nullptr;
   std::uint64_t segment_bytes = 0;
   bool force_sync = true;
-  bool syncs = true;  // Whether this flush is synced. On a full disk it is, even without force_sync.
+  bool syncs = true;  // Whether this flush calls fdatasync. On a full disk it does so even without force_sync.
   SegmentWriter writer;
   Staged staged;
   std::optional<Install> snapshot;

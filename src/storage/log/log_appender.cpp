@@ -14,7 +14,7 @@ namespace {
 // Buffers up to this size are reused, which avoids a page fault for each of their pages.
 constexpr std::size_t buffer_kept_bytes = 8U << 20;
 
-// A writer without a file, which a new segment can continue.
+// Returns a writer that has no file, and only carries the state from which begin_segment() continues the log.
 SegmentWriter writer_at(const LogPosition& position) {
   SegmentWriter writer;
   writer.chain = position.chain;
@@ -22,7 +22,8 @@ SegmentWriter writer_at(const LogPosition& position) {
   writer.synced_through = position.synced_through;
   writer.hard_state = position.hard_state;
   writer.last_index = position.last_index;
-  // One record of the tail may replace entries of an earlier one, so their commit hints must not cover them.
+  // The commit hints in the copied records must not cover the tail's entries, because a later record of the tail may
+  // replace them.
   writer.synced_index = raw(position.tail_first) == 0 ? position.last_index : previous(position.tail_first);
   writer.commit_hint = position.commit_hint;
   return writer;
@@ -63,7 +64,7 @@ Result<void> LogAppender::open(const LogPosition& position) {
            .generation = writer_.generation,
            .last = {.term = position.last_term, .index = position.last_index},
            .is_current = config_.force_sync && directory_.needs_current_mark()};
-  // Neither slot may go on saying that the server has stopped cleanly.
+  // Both slots are written, so that neither still records the previous clean stop.
   return directory_.record_mark(mark_, /*to_both_slots=*/true);
 }
 
@@ -99,7 +100,7 @@ void LogAppender::stage(const std::optional<raft::HardState>& hard_state, std::s
   ensure(token >= staged_.token, "tokens are handed out in order");
   while (!entries.empty()) {
     const std::size_t length = formats::batch_length(entries);
-    ensure(length > 0, "a run of entries starts with a batch");
+    ensure(length > 0, "a batch has at least one entry");
     staged_.last_index = entries[length - 1].index;
     staged_.lower_first(entries.front().index);
     staged_.batches.push_back(StagedBatch{.first = entries.front().index,
@@ -138,7 +139,7 @@ std::unique_ptr<AppendJob> LogAppender::take_job(Running kind) {
   job->directory = &directory_;
   job->segment_bytes = config_.segment_bytes;
   job->force_sync = config_.force_sync;
-  // A start has to copy all unsynced records, and a full disk has no space for many.
+  // On a full disk every flush is synced. A start has to copy all unsynced records, and would lack the space.
   job->syncs = config_.force_sync || spares_.lacks_space();
   job->writer = std::move(writer_);
   job->buffer = std::move(spent_buffer_);
@@ -241,7 +242,7 @@ void LogAppender::note_flush(AppendJob& job) {
   }
 }
 
-// The entries that the job took along belonged to the old log, and are dropped with it.
+// Any entries that were staged before the install belong to the old log, and are dropped with it.
 void LogAppender::note_install(AppendJob& job) {
   ensure(staged_.payload.empty(), "no entry is staged while a snapshot is being installed");
   const raft::LogId point = job.snapshot->point;

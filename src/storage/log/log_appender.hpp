@@ -26,9 +26,9 @@ class LogAppender {
               LogMap& map, LogGrowth& growth)
       : directory_(directory), config_(config), spares_(spares), retention_(retention), map_(map), growth_(growth) {}
 
-  // Begins the first segment of this start, with a durable copy of the tail. Errors are those of the disk.
+  // Begins the first segment of this start, and durably copies `position.tail` into it. It returns disk errors.
   Result<void> open(const LogPosition& position);
-  // Records in the mark that the log ends here. No job may be running or waiting to be repeated.
+  // Records a clean stop in the identity file. No job may be running or waiting to be repeated.
   Result<void> seal();
 
   void stage(const std::optional<raft::HardState>& hard_state, std::span<const raft::Entry> entries, Index commit_hint,
@@ -78,7 +78,7 @@ class LogAppender {
   LogMap& map_;
   LogGrowth& growth_;
 
-  SegmentWriter writer_;  // A running job has its file.
+  SegmentWriter writer_;  // A running job takes over the writer's file.
   Staged staged_;
   // The buffers of the last flush, which the next one reuses.
   Staged spent_;

@@ -9,7 +9,7 @@ namespace {
 
 // The distance between milestones, and so the precision of the estimate.
 constexpr std::uint64_t milestone_bytes = 256U << 10;
-// A shorter log is no reason for a snapshot, however full the disk is.
+// Up to this many bytes of log never trigger a snapshot, however full the disk is.
 constexpr std::uint64_t growth_min = 4 * milestone_bytes;
 
 }  // namespace

@@ -8,7 +8,7 @@
 namespace quorate::storage {
 namespace {
 
-// What a read may scan in vain before its first entry.
+// The distance between marks. A read skips about this many bytes at most before it reaches its first entry.
 constexpr std::uint64_t mark_bytes = 64U << 10;
 
 }  // namespace
@@ -23,10 +23,10 @@ void LogMap::begin_anew(Index start, std::optional<Term> term) {
   }
 }
 
-// The entries from `first` on are no longer part of the log.
+// Removes the entries from `first` on.
 void LogMap::truncate(Index first) {
   if (first <= start_) {
-    // What a segment that is gone held is written anew; the term before it is not known here.
+    // The truncation reaches back into a segment that the map does not cover, so the term before `first` is unknown.
     begin_anew(previous(first), std::nullopt);
     return;
   }
@@ -46,7 +46,7 @@ void LogMap::add(const PlacedBatch& batch) {
   if (replaces) {
     truncate(batch.first);
   }
-  // Within a span nothing is replaced, and none crosses segments: so a batch that replaces others begins one.
+  // Each mark begins a span. A span must not cross segments or contain replaced entries, so both cases need a new mark.
   const auto is_far = [&batch](const Mark& mark) {
     return segment_of(mark.position) != segment_of(batch.position) || batch.position - mark.position >= mark_bytes ||
            (batch.position == mark.position && batch.in_payload - mark.in_payload >= mark_bytes);
@@ -64,7 +64,7 @@ void LogMap::forget_before(std::uint64_t sequence) {
   while (!marks_.empty() && segment_of(marks_.front().position) < sequence) {
     marks_.pop_front();
   }
-  // The term of the position before what is left stays known.
+  // The map keeps the term of the entry just before the first remaining one.
   const Index start = marks_.empty() ? last_ : previous(marks_.front().index);
   ensure(start >= start_, "the log's start does not go back");
   start_ = start;
@@ -91,7 +91,7 @@ std::vector<LogMap::Span> LogMap::spans(Index from, Index up_to, std::size_t spa
     return found;
   }
   auto mark = std::ranges::upper_bound(marks_, from, {}, &Mark::index);
-  ensure(mark != marks_.begin(), "every entry behind the start lies behind a mark");
+  ensure(mark != marks_.begin(), "every entry in the map has a mark at or before it");
   for (--mark; mark != marks_.end() && mark->index <= up_to && found.size() < spans_max; ++mark) {
     const auto behind = std::next(mark);
     found.push_back(Span{.first = mark->index,

@@ -1,8 +1,8 @@
 #pragma once
 
-// Where the durable log's entries lie, coarsely: the terms of all positions, and the place of every so many bytes'
-// first entry, so that a few entries out of gigabytes are found without a search. About 24 bytes for each 64 KiB of
-// log. Belongs to the loop; a value.
+// LogMap is a sparse in-memory index of the durable log, so that a read finds its entries without scanning gigabytes.
+// It knows the term of every entry, and the disk position of about one batch per 64 KiB, which takes 24 bytes. It can
+// be copied, and is not thread-safe: the running log's map belongs to the event loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,14 +20,14 @@ struct PlacedBatch {
   Index first{};
   Index last{};
   Term term{};
-  std::uint64_t position = 0;    // The record's (log_position()).
-  std::uint32_t in_payload = 0;  // Where in the record's payload it starts.
+  std::uint64_t position = 0;    // The log_position() of the record.
+  std::uint32_t in_payload = 0;  // The batch's offset in the record's payload.
 };
 
 class LogMap {
  public:
-  // Entries [first, end) lie in one segment: the first one at the start of the batch at `position`, the others behind
-  // it, in order.
+  // The entries [first, end), which are stored in order within one segment. `position` and `in_payload` locate the
+  // batch that begins with `first`.
   struct Span {
     Index first{};
     Index end{};
@@ -35,25 +35,27 @@ class LogMap {
     std::uint32_t in_payload = 0;
   };
 
-  // A new one begins behind entry 0 of term 0.
+  // A new map describes an empty log, which follows index 0 of term 0.
   LogMap() { begin_anew(Index{}, Term{}); }
-  // The log begins behind `start`, and holds nothing. Without a term the start is no position to continue from (K-22).
+  // Empties the map, so that the log begins after the entry `start`. If that entry's term is unknown, newest_up_to()
+  // never returns it (K-22).
   void begin_anew(Index start, std::optional<Term> term);
 
-  // What was written behind all before; it replaces any tail from its first entry on.
+  // Adds the next batch in the order of writing. It replaces all entries from its first index on.
   void add(const PlacedBatch& batch);
-  // The segments before `sequence` go.
+  // Forgets the entries in the segments before `sequence`.
   void forget_before(std::uint64_t sequence);
 
   [[nodiscard]] Index last() const { return last_; }
-  // The newest position at or below `bound`, by index and by term; nullopt: it lies before the log's start.
+  // Returns the newest entry whose index and term do not exceed those of `bound`. Returns nothing if that entry
+  // is before the start of the log.
   [[nodiscard]] std::optional<raft::LogId> newest_up_to(raft::LogId bound) const;
-  // The spans that hold the entries from `from` up to `up_to`, in order: at most `spans_max`. None if the first one is
-  // not here.
+  // Returns the spans that hold the entries from `from` to `up_to`, in order, but at most `spans_max` of them. The
+  // result is empty if the log does not hold the entry `from`.
   [[nodiscard]] std::vector<Span> spans(Index from, Index up_to, std::size_t spans_max) const;
 
  private:
-  // A run of one term.
+  // Consecutive entries with the same term.
   struct Run {
     Index first{};
     Term term{};
@@ -66,9 +68,9 @@ class LogMap {
 
   void truncate(Index first);
 
-  Index start_{};  // The position before the first entry.
+  Index start_{};  // The index before the first entry.
   Index last_{};
-  std::deque<Run> runs_;  // The first one holds start_, if its term is known.
+  std::deque<Run> runs_;  // The first run includes `start_`, if the term of that entry is known.
   std::deque<Mark> marks_;
 };
 

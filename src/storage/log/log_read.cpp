@@ -17,13 +17,13 @@ constexpr std::size_t chunk_bytes = 64U << 10;
 
 }  // namespace
 
-// A segment file, with the generation that tells its records from those left over before it was recycled.
+// An open segment file. The generation distinguishes its records from stale ones in a recycled file.
 struct LogRead::OpenSegment {
   SegmentReader reader;
   std::uint64_t generation = 0;
 
   static Result<OpenSegment> open(DataDirectory& directory, std::uint64_t sequence);
-  // The record at `offset`; its payload is valid until the next call.
+  // Returns the record at `offset`. Its payload is valid until the next call.
   Result<formats::DecodedRecord> read(std::uint64_t offset);
   [[nodiscard]] std::unexpected<Error> damaged(std::uint64_t offset, std::string_view what) const {
     const bool is_readable = reader.read_error().empty();
@@ -74,7 +74,7 @@ Result<void> LogRead::read_span(OpenSegment& segment, const LogMap::Span& span) 
     if (!record) {
       return std::unexpected(record.error());
     }
-    // A copy of its own: the entries share it.
+    // The entries share a copy of the payload, because the reader reuses its buffer.
     const Blob payload = at < record->payload.size() ? Blob::copy(record->payload.substr(at)) : Blob{};
     for (std::size_t done = 0; done < payload.size() && expected < span.end && !is_full();) {
       batch.clear();

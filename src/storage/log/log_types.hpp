@@ -27,7 +27,7 @@ struct WalConfig {
 
 // The end of the log as recovery found it, with all that a new segment needs to continue from there.
 //
-// The log has a proven part and a tail. A record is proven if a later record or the mark shows that it was flushed.
+// The log has a proven part and a tail. A record is proven if a later record or the LogMark shows that it was flushed.
 // The records of the tail are valid but may exist only in the page cache, so the new segment gets a copy.
 struct LogPosition {
   std::vector<Segment> segments;     // The segments that are kept, oldest first.
@@ -47,7 +47,8 @@ struct LogPosition {
   LogMap map;                    // Locates the entries of the proven part.
   std::vector<Segment> voided;   // Segments that an installed snapshot has replaced, and that are removed.
   std::optional<Index> install;  // The snapshot whose installation was interrupted. Opening the log completes it.
-  bool may_lack_last = false;    // Opening the log records this doubt before it cuts off a torn write.
+  // The last acknowledged write may be missing. Wal::open() records this before it cuts off a torn write.
+  bool may_lack_last = false;
 
   [[nodiscard]] raft::LogId last() const { return {.term = last_term, .index = last_index}; }
 };

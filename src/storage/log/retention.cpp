@@ -16,7 +16,9 @@ Result<void> Retention::truncate_newest(DataDirectory& directory, std::uint64_t 
   }
   const std::string path = segment_path(directory, closed_.back().sequence);
   if (directory.disk().is_shared(path)) {
-    return {};  // A backup has a hard link to this file. The next segment's header says where its records end.
+    // Truncating would change a hard-linked backup. It can be skipped, because the next segment's header shows where
+    // the records end.
+    return {};
   }
   auto file = directory.disk().open(path, Disk::Open::existing);
   if (!file) {
@@ -53,7 +55,7 @@ std::vector<Segment> Retention::take_released(std::optional<Index> open_first) {
     }
     released.push_back(segment);
   }
-  // A segment may go if the following one begins at or before the first needed entry.
+  // A segment is no longer needed if the next one begins at or before the first needed entry.
   for (std::size_t i = 0; i < closed_.size() && closed_[i].sequence < kept_from; ++i) {
     const std::optional<Index> following = i + 1 < closed_.size() ? closed_[i + 1].first_index : open_first;
     if (!following || *following > release_before_) {

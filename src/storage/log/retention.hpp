@@ -23,7 +23,7 @@ class Retention {
   void add(const Segment& closed) { closed_.push_back(closed); }
   // Truncates the newest closed segment durably, if it is longer than `bytes`. Errors are those of the disk.
   Result<void> truncate_newest(DataDirectory& directory, std::uint64_t bytes);
-  // An installed snapshot has replaced all closed segments.
+  // Marks all closed segments as obsolete, because an installed snapshot has replaced them.
   void void_all();
   // The entries before `index` are no longer needed.
   void release(Index index);
@@ -31,10 +31,10 @@ class Retention {
   void begin_read(std::uint64_t sequence) { being_read_.push_back(sequence); }
   void end_read(std::uint64_t sequence);
 
-  // Returns the segments that may go now, oldest first, and removes their entries from the map. `open_first` is the
-  // first index of the open segment. Without it, the newest closed segment is kept.
+  // Returns the segments that can be recycled now, oldest first, and removes their entries from the map. `open_first`
+  // is the first index of the open segment. Without it, the newest closed segment is kept.
   [[nodiscard]] std::vector<Segment> take_released(std::optional<Index> open_first);
-  // The files of the segments before this number are gone.
+  // Forgets the segments before `sequence`, once their files are gone.
   void forget_before(std::uint64_t sequence);
 
   // Returns the number of the oldest segment that holds a needed entry.
@@ -51,7 +51,8 @@ class Retention {
  private:
   LogMap& map_;
   std::deque<Segment> closed_;
-  std::vector<Segment> voided_;            // They are older than all closed segments.
+  // The segments that an installed snapshot has replaced. They are older than all in `closed_`.
+  std::vector<Segment> voided_;
   std::vector<std::uint64_t> being_read_;  // The oldest segment of each running read.
   Index release_before_{};
 };

@@ -11,7 +11,7 @@ namespace quorate::storage {
 
 namespace {
 
-// Of the own snapshot that is being written.
+// Returns how many bytes of an unfinished local snapshot are already on disk.
 std::uint64_t unfinished_bytes(DataDirectory& directory) {
   const std::string snapshots = directory.snapshot_directory();
   std::uint64_t sum = 0;
@@ -24,8 +24,8 @@ std::uint64_t unfinished_bytes(DataDirectory& directory) {
   return sum;
 }
 
-// What the log leaves free, where snapshots lie on its disk: the next one has to fit, for it alone lets old segments
-// go. nullopt: they lie elsewhere.
+// Estimates how many bytes the log must leave free for the next snapshot, without which no segment can be released.
+// Returns nothing if the snapshots are on another file system, or cannot be listed.
 std::optional<std::uint64_t> room_for_snapshot(DataDirectory& directory) {
   const auto snapshots = list_snapshots(directory);
   if (!directory.disk().share_space(directory.log_directory(), directory.snapshot_directory()) || !snapshots) {
@@ -59,7 +59,8 @@ Result<void> SpareJob::run() {
   if (done) {
     done = make_wanted();
   }
-  growth_max = free_beside_snapshot() / 2 + snapshot_room_.value_or(0) / 5;  // A fifth of that is for growth, too.
+  // A fifth of `snapshot_room_` is already a margin for growth; see room_for_snapshot().
+  growth_max = free_beside_snapshot() / 2 + snapshot_room_.value_or(0) / 5;
   return done;
 }
 
@@ -71,7 +72,7 @@ Result<void> SpareJob::recycle() {
     if (done) {
       made.push_back(std::move(each));
     } else {
-      (void)directory->disk().remove(each.path);  // If it stays, the next start clears it.
+      (void)directory->disk().remove(each.path);  // If this fails, the next start prepares the file again.
     }
   }
   return done;
@@ -79,7 +80,7 @@ Result<void> SpareJob::recycle() {
 
 Result<void> SpareJob::remove_released(std::vector<Spare>& emptied) {
   Disk& disk = directory->disk();
-  // Oldest first, each durable before the next: whatever a crash leaves has no gap.
+  // Segments are removed oldest first, and each removal is synced, so that a crash leaves no gap in the log.
   while (!released.empty()) {
     const Segment& oldest = released.front();
     const std::string path = segment_path(*directory, oldest.sequence);
@@ -94,7 +95,8 @@ Result<void> SpareJob::remove_released(std::vector<Spare>& emptied) {
     } else {
       gone = disk.remove(path);
     }
-    if (gone || gone.error().code == ErrorCode::not_found) {  // Somebody tidied up: it was not needed.
+    // It does no harm if another program has already deleted the segment.
+    if (gone || gone.error().code == ErrorCode::not_found) {
       gone = disk.sync_directory(directory->log_directory());
     }
     if (!gone) {
@@ -127,8 +129,8 @@ Result<void> SpareJob::promote() {
   return {};
 }
 
-// Where there is no room for a whole spare a smaller one serves. It leaves as much again free as it takes: by
-// so much the next snapshot may be larger than the newest (growth_max).
+// Creates the wanted files. If a file does not fit, its size is halved. A spare must leave space for the next
+// snapshot, plus its own size again, because the entries written to it can enlarge that snapshot by as much.
 Result<void> SpareJob::make_wanted() {
   while (!wanted.empty()) {
     Spare& next = wanted.front();

@@ -14,15 +14,16 @@
 
 namespace quorate::storage {
 
-// Names are unique, because they hold the start counter and a number that this start uses once.
+// Returns the path for a new spare. It is unique, because it contains the start counter, and a start uses each `number`
+// only once.
 [[nodiscard]] std::string spare_path(const DataDirectory& directory, std::uint64_t number);
 
 struct SpareJob {
   DataDirectory* directory = nullptr;
   std::uint64_t segment_bytes = 0;
-  std::size_t recycle_max = 0;     // Released segments beyond this number are removed.
+  std::size_t recycle_max = 0;     // At most this many released segments are recycled. The others are deleted.
   std::vector<Segment> released;   // Oldest first. The job takes each one off the list when its file is gone.
-  std::uint64_t released_end = 0;  // The number after that of the newest released segment.
+  std::uint64_t released_end = 0;  // The number of the newest released segment, plus one.
   std::optional<Spare> promoted;   // A spare that becomes the reserve, because there is no space for a new one.
   std::string reserve_path;
   std::vector<Spare> wanted;       // The files to create.

@@ -26,8 +26,8 @@ std::uint64_t SpareSegments::reserve_bytes() const {
   return std::min(config_.segment_bytes, reserve_bytes_max);
 }
 
-// Spares that an earlier start left are as good as new once their old sectors are known. Those of another
-// size may be all that a start on a full disk has.
+// Takes over the spares and the reserve that an earlier start has left, and prepares them for reuse. Files of the wrong
+// size are kept for now, because a start on a full disk may have nothing else.
 Result<void> SpareSegments::adopt_existing() {
   Disk& disk = directory_.disk();
   const auto names = directory_.names_in(directory_.log_directory());
@@ -57,7 +57,8 @@ Result<void> SpareSegments::adopt_existing() {
     if (!bytes) {
       return std::unexpected(bytes.error());
     }
-    // A start may shorten or lengthen the reserve, which a table of old sectors would not survive.
+    // The reserve is zeroed instead of recycled. A start may resize it, which would destroy the table at the end of a
+    // recycled file (old_sectors.hpp).
     const Spare found{path, bytes_before_table(*bytes)};
     if (auto cleared = name == reserve_name ? clear_spare(directory_, found) : recycle_spare(directory_, found);
         !cleared) {
@@ -73,7 +74,7 @@ Result<void> SpareSegments::adopt_existing() {
   return {};
 }
 
-// The smallest file that is large enough: a larger one stays for what needs it.
+// Takes the smallest file that is large enough, which saves the larger ones for larger flushes.
 std::optional<Spare> SpareSegments::take_ready(std::uint64_t bytes, bool with_reserve) {
   auto best = spares_.end();
   for (auto spare = spares_.begin(); spare != spares_.end(); ++spare) {
@@ -93,8 +94,8 @@ std::optional<Spare> SpareSegments::take_ready(std::uint64_t bytes, bool with_re
   return taken;
 }
 
-// A file of at least `bytes` for the segment that open() begins. It is small, so that a start is short, and the spare
-// stays for the first rolling over.
+// Returns a file of at least `bytes` for the first segment of a start. Normally it creates a small file, which is
+// quick, and keeps the spare for the next segment. On a full disk it uses a spare or the reserve.
 Result<Spare> SpareSegments::take_first_file(std::uint64_t bytes) {
   Spare made{next_spare_path(), std::max(bytes, std::min(config_.segment_bytes, first_segment_bytes))};
   auto done = prewrite(directory_, made.path, made.bytes);
@@ -117,8 +118,8 @@ Result<Spare> SpareSegments::take_first_file(std::uint64_t bytes) {
                                                   bytes, done.error().message));
 }
 
-// Half of the reserve is enough for a start. The other half is the next one's, should a crash end this one before it
-// has made good what it took, or the segment before have nothing to give.
+// Takes only half of the reserve, if that is enough. The other half is left for the next start, in case this one
+// crashes before restore_reserve(), or frees no space with which to restore it.
 Result<Spare> SpareSegments::share_reserve(Spare whole, std::uint64_t bytes) {
   Spare half{next_spare_path(), whole.bytes / 2 / formats::log_block_bytes * formats::log_block_bytes};
   if (half.bytes < bytes) {
@@ -143,20 +144,20 @@ Result<Spare> SpareSegments::share_reserve(Spare whole, std::uint64_t bytes) {
   if (done.error().code != ErrorCode::no_space) {
     return std::unexpected(done.error());
   }
-  return whole;  // Somebody else was quicker.
+  return whole;  // Another process has taken the freed space, so the rest of the reserve is used.
 }
 
-// On a full disk each start takes one of the files that were kept ready, and gives up what the segment before held
-// beyond its records. What it took is made good from that at once, before anybody else takes it: so the next start
-// finds what this one found.
+// On a full disk, a start uses up a preallocated file, and frees the unused end of the previous segment. This adds the
+// freed space to the reserve before another process can take it, so that the next start has as much space as this one
+// had.
 Result<void> SpareSegments::restore_reserve() {
   if (!lacks_space_ && !has_lost_reserve_) {
-    return {};  // The spare job makes it, beside service.
+    return {};  // There is enough space, so a spare job can create the reserve in the background.
   }
   const std::uint64_t there = reserve_ ? reserve_->bytes : 0;
   const auto free = directory_.disk().free_bytes(directory_.log_directory());
   std::uint64_t more = free ? std::min(*free, reserve_bytes() - std::min(reserve_bytes(), there)) : 0;
-  // The file system keeps some of its free bytes for itself.
+  // Not all bytes that the file system reports as free can be used, so a failed attempt is repeated with fewer.
   for (; more >= formats::log_block_bytes && there + more > 2 * start_room_bytes; more -= more / 8) {
     more = more / formats::log_block_bytes * formats::log_block_bytes;
     auto done = reserve_ ? lengthen(directory_, *reserve_, more) : prewrite(directory_, reserve_path(), more);
@@ -171,7 +172,7 @@ Result<void> SpareSegments::restore_reserve() {
   return {};
 }
 
-// More files than are of use, or of a size that was configured once. While space is short all of them are of use.
+// Deletes the spares that exceed the configured number or have the wrong size. While space is short, all are kept.
 Result<void> SpareSegments::drop_surplus() {
   std::vector<Spare> kept;
   for (Spare& spare : spares_) {
@@ -236,7 +237,7 @@ std::optional<SpareJob> SpareSegments::take_job(std::vector<Segment> released, s
     const std::uint64_t grown = std::min(config_.segment_bytes, std::max(first_spare_bytes, 2 * largest_bytes));
     job.wanted.push_back(Spare{next_spare_path(), config_.segments_grow ? grown : config_.segment_bytes});
   }
-  // The segments that stay cover one interval between snapshots. The next interval is rarely much longer.
+  // The remaining segments cover one interval between snapshots. The next interval rarely needs many more than that.
   const std::size_t spares_max =
       std::max(config_.recycled_segments_max, config_.spares_follow_log ? staying * 3 / 2 : 0);
   job.recycle_max = spares_max - std::min(spares_max, spares_.size());

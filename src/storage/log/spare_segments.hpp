@@ -25,14 +25,14 @@ class SpareSegments {
  public:
   SpareSegments(DataDirectory& directory, const WalConfig& config) : directory_(directory), config_(config) {}
 
-  // Opening the log calls these four in this order. They wait for the disk, and return its errors.
+  // Opening the log calls these four methods in this order. They block on the disk, and return its errors.
   Result<void> adopt_existing();
   Result<Spare> take_first_file(std::uint64_t bytes);
   Result<void> restore_reserve();
   Result<void> drop_surplus();
 
-  // Returns the generation of a new segment. It is unique within the directory, and a client cannot guess it, so no
-  // stored value can pass for a record.
+  // Returns the generation for a new segment, which seeds its records' checksums. It is unique within the directory. A
+  // client cannot guess it, and so cannot store a value that looks like a valid record.
   [[nodiscard]] std::uint64_t next_generation();
   // Gives the job what it needs to begin a segment of at least `bytes`.
   void equip(AppendJob& job, std::uint64_t bytes, bool may_use_reserve);

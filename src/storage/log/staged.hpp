@@ -16,29 +16,30 @@
 
 namespace quorate::storage {
 
-// A batch of what is staged.
+// Describes one encoded batch in Staged::payload.
 struct StagedBatch {
   Index first{};
   Index last{};
   Term term{};
-  std::size_t offset = 0;  // In the payload.
+  std::size_t offset = 0;  // The batch's offset in Staged::payload.
 };
 
-// What stage() gathered: whole batches, one after the other, cut into records.
+// The data that Wal::stage() has collected. The payload is a sequence of whole batches, which is divided into records.
 struct Staged {
   std::string payload;
-  std::vector<std::size_t> record_ends;  // Offsets into payload; what lies behind the last one is a record too.
-  bool pending = false;                  // There is something to write, be it only a term or a marker.
-  bool ends_doubt = false;               // Once it is written, nothing is missing that was acknowledged.
+  std::vector<std::size_t> record_ends;  // Offsets in `payload`. Any bytes after the last one form a further record.
+  bool pending = false;                  // A flush is needed, even if only for a term or an empty record.
+  bool ends_doubt = false;               // After this flush, no acknowledged entry is missing any more.
   bool closes_segment = false;
   std::optional<raft::LogId> configuration;
-  // These two are set when the flush is taken: the position that its first record follows, and the mark behind it.
+  // These two are set when the flush is taken. `follows` is the entry before the flush's first one, and `mark`
+  // describes the log after the flush.
   std::optional<raft::LogId> follows;
   LogMark mark;
   std::vector<StagedBatch> batches;
   std::optional<raft::HardState> hard_state;
-  Index first_index{};  // The lowest one that is written or replaced; 0: no entries.
-  Index last_index{};   // The newest one's; 0: no entries.
+  Index first_index{};  // The lowest index that is written or replaced, or 0 if there are no entries.
+  Index last_index{};   // The index of the entry that was staged last, or 0 if there are no entries.
   Index commit_hint{};
   raft::PersistToken token{};
 
@@ -49,7 +50,7 @@ struct Staged {
     }
   }
 
-  // The records' payloads; one empty one if there are no entries.
+  // Calls `visit` with the payload of each record. Without entries, there is one empty record.
   template <class Visit>
   void each_record(Visit visit) const {
     std::size_t start = 0;
@@ -68,7 +69,7 @@ struct Staged {
     return bytes;
   }
 
-  // Puts what `later` holds behind this.
+  // Appends the contents of `later`.
   void append(const Staged& later) {
     close_record();
     for (const std::size_t end : later.record_ends) {

@@ -96,7 +96,7 @@ void Wal::release(Index index) {
 }
 
 std::optional<Wal::Flush> Wal::take_spare_job() {
-  // An install may be using the reserve, so no new one may be created under its name.
+  // An install may be using the reserve's file, so no spare job may create a new reserve at that path meanwhile.
   if (spares_.is_job_running() || appender_.is_installing() || is_closed_) {
     return std::nullopt;
   }
@@ -131,7 +131,7 @@ void Wal::finish_spare_job(SpareJob& job) {
   retention_.forget_before(job.released.empty() ? job.released_end : job.released.front().sequence);
   spares_.finish(job);
   growth_.set_limit(job.growth_max);
-  appender_.unblock();  // A blocked flush may need less space than the job did, so it also tries again after a failure.
+  appender_.unblock();  // A blocked flush retries even if the job has failed, because it may need less space.
 }
 
 std::optional<Wal::Read> Wal::take_read(raft::LogId bound, Index up_to, const ReadLimits& limits) {

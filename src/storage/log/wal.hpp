@@ -56,8 +56,8 @@ class Wal {
   static Result<std::unique_ptr<Wal>> open(DataDirectory& directory, WalConfig config, const Position& position);
   Wal(const Wal&) = delete;
   Wal& operator=(const Wal&) = delete;
-  // Records at a clean stop that the log ends here, and takes no more writes. It does nothing while a flush is running
-  // or half written, or after a fatal error.
+  // Records a clean stop in the identity file, after which the log accepts no more writes. It does nothing while a
+  // flush is running or half written, or after a fatal error.
   Result<void> seal();
 
   // Queues entries, and a new term or vote, for the next flush. The entries replace those in the log from their first
@@ -66,7 +66,8 @@ class Wal {
              raft::PersistToken token) {
     appender_.stage(hard_state, entries, commit_hint, token);
   }
-  // Names the newest configuration entry, including staged ones. The next flush records a change in the mark.
+  // Sets the newest configuration entry, which may be a staged one. If it has changed, the next flush records it in the
+  // identity file.
   void stage_configuration(raft::LogId newest) { appender_.stage_configuration(newest); }
   // Queues an empty record if the last record is not yet proven durable, or if the commit index has risen. An idle
   // server calls it, so that recovery can tell damage of the last record from a torn write. Returns
@@ -74,7 +75,8 @@ class Wal {
   bool stage_marker(Index commit_hint = {});
   // Queues a flush that begins a new segment.
   void close_segment() { appender_.close_segment(); }
-  // The Raft core is no longer in doubt, so the next flush clears the doubt in the identity file.
+  // Call this once the Raft core knows that no acknowledged entry is missing. The next flush records that in the
+  // identity file.
   void end_doubt() { appender_.end_doubt(); }
 
   // Whether there is a flush to take. After a flush has found the disk full, it is false until a spare job has run.
@@ -110,8 +112,8 @@ class Wal {
   // How far the log is durable, for DataDirectory::advance_mark(). It is empty with forceSync=no.
   [[nodiscard]] std::optional<LogMark> mark() const;
   [[nodiscard]] Extent extent() const;
-  // Marks a closed segment as damaged, so that its file is removed instead of recycled. Returns the index that
-  // release() has to reach for that.
+  // Marks a closed segment as damaged, so that its file is removed instead of recycled. The removal happens once
+  // release() has been called with at least the returned index.
   Index condemn(std::uint64_t sequence) { return retention_.condemn(sequence, appender_.open_segment()); }
 
   // The approximate size on disk of the log after `index`, including the padding of its records.

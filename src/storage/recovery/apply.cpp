@@ -31,7 +31,7 @@ std::vector<std::string> encode_records(std::span<const raft::Entry> entries) {
   return payloads;
 }
 
-// What an earlier repair has kept makes room, so that a failing disk does not fill up with copies.
+// Deletes the files of an earlier repair from `folder`, so that a failing disk does not fill up with copies.
 Result<void> empty_folder(const DataDirectory& directory, const std::string& folder) {
   Disk& disk = directory.disk();
   Result<void> done = disk.make_directory(folder);
@@ -47,7 +47,7 @@ Result<void> empty_folder(const DataDirectory& directory, const std::string& fol
   return done ? disk.sync_directory(folder) : done;
 }
 
-// The paths lie in one directory.
+// Durably moves the files into `folder`. They must all be in the same directory.
 Result<void> move_into(Disk& disk, const std::vector<std::string>& paths, const std::string& folder) {
   if (paths.empty()) {
     return {};
@@ -60,7 +60,7 @@ Result<void> move_into(Disk& disk, const std::vector<std::string>& paths, const 
   return done ? disk.sync_directory(paths.front().substr(0, paths.front().rfind('/'))) : done;
 }
 
-// Moves a snapshot that has loaded after all from the folder `salvage` back to its place.
+// Moves the loaded snapshot back from the folder `salvage`. An earlier start had taken it for damaged.
 Result<void> return_snapshot(DataDirectory& directory, Recovery& recovery) {
   Disk& disk = directory.disk();
   const std::string path = snapshot_path(directory, recovery.snapshot->index);
@@ -70,17 +70,17 @@ Result<void> return_snapshot(DataDirectory& directory, Recovery& recovery) {
   return done ? disk.sync_directory(directory.salvaged_snapshot_directory()) : done;
 }
 
-// Gives a loss its exact ceiling, now that the end of the old log could be read.
+// Sets the loss's ceiling to the old log's exact last entry, which an earlier start could not read.
 void make_exact(LogCut& cut, raft::LogId ceiling) {
   cut.loss.ceiling = ceiling;
   cut.loss.configuration = std::min(cut.loss.configuration, ceiling);
   cut.loss.unread = UnreadEnd{};
-  // A crash may have come after the last flush, but before the mark had recorded its term.
+  // The log may have a newer term than the identity file, if the server crashed between writing the two.
   cut.hard_state = later_of(cut.hard_state, {.term = ceiling.term, .vote = NodeId{}});
 }
 
-// Records a new loss, or the exact ceiling of an earlier one. The doubt is recorded first, because no later start looks
-// at the torn write again.
+// Records a new loss, or updates an earlier one. A doubt about a torn write is recorded first, because after
+// the cut no start sees that write again.
 Result<void> record_loss(DataDirectory& directory, const Plan& plan, const LogCut& cut) {
   Result<void> done;
   if (!directory.loss()) {
@@ -113,7 +113,7 @@ void restart_log(const LogCut& cut, Recovery& recovery) {
   recovery.log.first_segment = cut.loss.first_segment;
 }
 
-// Keeps Wal::open() from discarding the old segments that an interrupted cut has not moved yet.
+// Keeps Wal::open() from discarding old segments that an interrupted start has not yet moved to the folder `salvage`.
 void protect_old_segments(const DataDirectory& directory, Recovery& recovery) {
   const std::uint64_t first = directory.loss()->first_segment;
   if (recovery.log.first_segment >= first) {
@@ -123,11 +123,11 @@ void protect_old_segments(const DataDirectory& directory, Recovery& recovery) {
   }
 }
 
-// The steps of a repair that come before the new segment.
+// Carries out the steps of a repair that come before Wal::open().
 Result<void> begin_repair(DataDirectory& directory, const Plan& plan, Inspection& inspection) {
   Recovery& recovery = inspection.recovery;
   const bool cuts = plan.action == Action::cut_and_fetch;
-  ensure(cuts ? inspection.cut.has_value() : directory.loss().has_value(), "a repair has a loss to repair");
+  ensure(cuts ? inspection.cut.has_value() : directory.loss().has_value(), "a repair has a new or a recorded loss");
   if (recovery.is_snapshot_salvaged) {
     if (auto returned = return_snapshot(directory, recovery); !returned) {
       return returned;
@@ -147,7 +147,8 @@ Result<void> begin_repair(DataDirectory& directory, const Plan& plan, Inspection
   return cuts || inspection.found_end ? record_loss(directory, plan, cut) : Result<void>{};
 }
 
-// An empty dataLogDir may be a new disk, or a mount point whose volume is late and will hide the new log.
+// An empty dataLogDir may be a new disk. But its volume may also just not be mounted yet, and mounting it later would
+// hide the new log.
 Result<void> prepare_for_late_mount(DataDirectory& directory) {
   const auto old = list_old_segments(directory, *directory.loss());
   if (old && old->empty() && directory.paths().log != directory.paths().data) {
@@ -165,7 +166,8 @@ Result<void> move_to_salvage(DataDirectory& directory, const Recovery& recovery)
   }
   std::vector<std::string> segments;
   for (const std::uint64_t sequence : *sequences) {
-    // A read error may have passed before the cut came about. The old log is then the log.
+    // An earlier start may have recorded the loss and crashed before it began the new log. If the old segments are
+    // readable again, they are still in use, and must stay.
     if (sequence < loss.first_segment && recovery.log.first_segment >= loss.first_segment) {
       segments.push_back(segment_path(directory, sequence));
     }
@@ -180,7 +182,7 @@ Result<void> move_to_salvage(DataDirectory& directory, const Recovery& recovery)
   return moved ? move_into(directory.disk(), snapshots, directory.salvaged_snapshot_directory()) : moved;
 }
 
-// The steps of a repair that come after the new segment.
+// Carries out the steps of a repair that come after Wal::open(), and adds the loss to the state for the Raft core.
 Result<void> hand_over_loss(DataDirectory& directory, Recovery& recovery) {
   const Result<void> prepared = prepare_for_late_mount(directory);
   const Result<void> moved = prepared ? move_to_salvage(directory, recovery) : prepared;

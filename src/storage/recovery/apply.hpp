@@ -3,7 +3,7 @@
 // Changes a data directory as a plan says. The order of the writes makes a start safe against crashes: after a crash at
 // any point, the next start finds the same entries and the same loss.
 //
-// The caller does the waiting for other servers that an action needs. All errors are those of the disk.
+// If an action has to wait for other servers, the caller does that first. These functions fail only with disk errors.
 
 #include <cstdint>
 #include <memory>
@@ -16,12 +16,12 @@ namespace quorate::storage {
 // Carries out `create`, `set_aside` and `resync`. Afterwards the directory is empty, and has the identity `fresh`.
 Result<void> give_new_identity(DataDirectory& directory, const Plan& plan, const Identity& fresh);
 
-// Makes the first writes of a start that goes on: it removes leftovers, and raises the start counter. A second
-// call does nothing. See DataDirectory::begin_start() for `clock`.
+// Makes a start's first writes: it removes leftover files, and raises the start counter. A second call does
+// nothing. See DataDirectory::begin_start() for `clock`.
 Result<void> begin_writing(DataDirectory& directory, const Inspection& inspection, std::uint64_t clock);
 
-// Carries out the actions that open the log, after begin_writing(). Afterwards `inspection.recovery` holds what the
-// Raft core starts from, including its doubt and its loss.
+// Carries out the actions that open the log. Call begin_writing() first. Afterwards `inspection.recovery` holds the
+// state that the Raft core starts from, including which entries may be missing.
 Result<std::unique_ptr<Wal>> open_log(DataDirectory& directory, const Plan& plan, Inspection& inspection,
                                       const WalConfig& config);
 

@@ -77,9 +77,9 @@ struct Fault {
 struct Damage {
   enum class Kind : std::uint8_t {
     torn_tail,        // The last write looks as if a crash had interrupted it.
-    corrupt_record,   // A record that was durable is invalid.
+    corrupt_record,   // A record that was once durable is now invalid.
     missing_segment,  // A segment's file does not exist.
-    gap,              // The log and the snapshot do not meet.
+    gap,              // Some entries are missing between the snapshot and the log.
     bad_header,       // A segment's header is invalid, or belongs to another file.
     bad_snapshot,     // A snapshot does not load.
     beyond_log,       // The log's commit hint is beyond its last entry.

@@ -66,19 +66,19 @@ constexpr auto has_lines = has_peers | lone;
 // clang-format off
 constexpr auto rows = std::to_array<Row>({
     //   order     directory     log                role                action          reason
-    // An order to stay out or to leave holds whatever the directory contains.
+    // An order to stay out or to leave applies regardless of the directory's contents.
     { 1, stay_out, any,          any,               any,                refuse,         Reason::kept_out},
     { 2, leave,    any,          any,               any,                leave_cluster},
-    // The directory has no identity of this server.
+    // The identity file is missing, belongs to another server, or is damaged.
     { 3, staying,  empty,        any,               any,                create},
     { 4, staying,  other_server, any,               any,                refuse,         Reason::wrong_id},
     { 5, staying,  no_identity,  any,               no_peers,           refuse,         Reason::damaged_file},
     { 6, staying,  no_identity,  any,               has_peers,          resync,         Reason::damaged_file},
-    // The data is known to be of no use, so the log is not read.
+    // The server was removed or has diverged, so there is no need to read its log.
     { 7, rejoin,   own,          any,               any,                set_aside},
     { 8, heal,     own,          any,               no_peers,           refuse,         Reason::diverged},
     { 9, heal,     own,          any,               has_peers,          resync,         Reason::diverged},
-    // The directory's cluster is not settled.
+    // It is not yet known which cluster the directory belongs to.
     {10, none,     bad_record,   any,               no_peers,           refuse,         Reason::damaged_file},
     {11, none,     bad_record,   any,               has_peers,          resync,         Reason::damaged_file},
     {12, none,     over_old_log, any,               any,                refuse,         Reason::old_log},
@@ -90,8 +90,8 @@ constexpr auto rows = std::to_array<Row>({
     {17, none,     in_cluster,   damaged,           no_peers,           refuse,         Reason::damaged_log},
     {18, none,     in_cluster,   uncuttable,        has_peers,          resync,         Reason::damaged_log},
     {19, none,     in_cluster,   incomplete,        no_lines,           refuse,         Reason::damaged_log},
-    // These server lines could lead to two clusters: a standalone server commits without the other voters, and empty
-    // servers that list no member as a voter could bootstrap.
+    // These configurations could lead to two clusters. In row 20, the server would commit without the other voters. In
+    // row 21, no member is listed as a voter, so the listed voters could bootstrap a cluster of their own.
     {20, none,     in_cluster,   intact | accepted, unlisted,           refuse,         Reason::has_voters},
     {21, none,     in_cluster,   usable,            sole_observer,      refuse,         Reason::must_vote},
     // The server runs.
@@ -160,7 +160,8 @@ Plan decide(const Findings& findings, const StartSettings& settings) {
                        .directory = findings.directory,
                        .log = findings.log,
                        .role = role_of(findings.members, settings)});
-  // A lost acknowledgement or vote matters only if another server may have received it. Damage may hide such servers.
+  // A lost acknowledgement or vote matters only if another server may have received it. The server lines count too,
+  // because the entries that added other voters may be among the lost ones.
   const bool has_others = !findings.members.other_voters.empty() || settings.lists_others;
   plan.is_in_doubt =
       findings.is_torn_after_ceiling || (has_others && (findings.may_lack_last || findings.may_lack_vote));

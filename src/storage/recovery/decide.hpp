@@ -14,15 +14,15 @@ namespace quorate::storage {
 // What a server knows at its start, apart from its data.
 struct StartSettings {
   bool is_standalone = false;  // The configuration has no server lines.
-  bool is_library = false;     // It is a member of a library group, and not a ZooKeeper server.
-  bool lists_others = false;   // There is a server line other than its own.
-  bool is_observer = false;    // Its own line says observer.
+  bool is_library = false;     // The server is a member of a library group, and not a ZooKeeper server.
+  bool lists_others = false;   // The configuration has a line for another server.
+  bool is_observer = false;    // The server's own line says observer.
   std::vector<NodeId> listed_voters{};
-  bool is_leaving = false;  // It has decided to leave its cluster after an accepted loss.
+  bool is_leaving = false;  // The server has decided to leave its cluster after an accepted loss.
   bool is_removed = false;  // The cluster has removed this directory, or refused it as a copy (R-413, F-706).
 };
 
-// What was decided about the directory before this start. If several apply, the first one counts.
+// A decision about the directory that was made before this start. If several apply, the first in this list wins.
 enum class Order : std::uint8_t {
   stay_out,  // Divergence::stop
   leave,     // StartSettings::is_leaving
@@ -57,8 +57,8 @@ enum class Action : std::uint8_t {
   finish_restore,  // Wait until the other listed voters, if any, have chosen a backup or admitted this server.
   leave_cluster,   // Carry out the departure after an accepted loss.
   set_aside,       // Move the data to the folder `damaged`, and go on as an empty server.
-  // Do the same, but only once the other servers have a leader. A diverged server waits for that without a
-  // limit. A damaged one gives up after a while, and exits with its directory unchanged.
+  // Wait until the other servers have a leader, and then do the same as `set_aside`. A diverged server waits
+  // indefinitely. A damaged one times out, and exits with its directory unchanged.
   resync,
 
   // These open the log.
@@ -92,18 +92,20 @@ struct Plan {
   Action action{};
   Reason reason{};
   Role role{};
-  bool is_in_doubt = false;  // The server does not vote until a leader has confirmed its log, or for a while.
+  // The server may have lost its last write or vote. It does not vote until a leader has confirmed its log, or a
+  // timeout has passed.
+  bool is_in_doubt = false;
 
   friend bool operator==(const Plan&, const Plan&) = default;
 };
 
 [[nodiscard]] Plan decide(const Findings& findings, const StartSettings& settings);
 
-// Returns the plan of every row that matches. The table is correct only if that is always exactly one.
+// Returns the plan of every row that matches. In a correct table, exactly one row does.
 [[nodiscard]] std::vector<Plan> matching_rows(const Case& found);
 
-// The offline commands have no configuration, and judge only the snapshots and the log. This returns what a server in
-// `role` would do with those, if all else were in order.
+// Returns what a server in `role` would do with the snapshots and the log, if nothing else were wrong. It is meant for
+// the offline commands, which have no configuration file.
 [[nodiscard]] Action action_for_log(const Findings& findings, Role role = Role::member);
 
 enum class Verdict : std::uint8_t {

@@ -43,14 +43,14 @@ bool is_blank(ByteView bytes) {
   return bytes.find_first_not_of('\0') == ByteView::npos;
 }
 
-// A record's header has several times as many bytes that are not zero.
+// Tolerates a few damaged bytes in a blank sector. A real record header has several times as many nonzero bytes.
 bool is_nearly_blank(ByteView bytes) {
   constexpr std::ptrdiff_t stray_bytes_max = 4;
   return std::ssize(bytes) - std::ranges::count(bytes, '\0') <= stray_bytes_max;
 }
 
-// The part of a bad record, as offsets in it, that has to hold the fault: its first batch that does not verify. A
-// length that damage has made larger would otherwise take in the zeros behind the record.
+// Returns the start and end offsets of the record's first invalid batch. Only that range is searched for unwritten
+// sectors. Otherwise a damaged length field could include the zeros after the record, and make it look torn.
 std::pair<std::size_t, std::size_t> first_bad_batch(const Blob& record) {
   std::vector<raft::Entry> entries;
   std::size_t at = formats::record_header_bytes;
@@ -79,7 +79,8 @@ Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t gene
   if (blocks.size() < formats::log_block_bytes) {
     return Remains::damage;
   }
-  // One that verifies was written for another place, and may have overwritten entries.
+  // A record with a valid checksum does not count as a damaged empty one. It is a misdirected write, and may have
+  // overwritten entries.
   const std::uint64_t written_as = formats::peek_generation(blocks);
   const bool is_own = written_as == generation || formats::peek_record(blocks, written_as).has_value();
   if (is_own && is_nearly_blank(ByteView(written).substr(empty_record_bytes)) &&
@@ -93,7 +94,9 @@ Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t gene
   const ByteView whole = segment.view(offset, formats::record_bytes(claim->payload_bytes));
   if (!segment.read_error().empty() &&
       whole.substr(0, formats::record_bytes(claim->payload_bytes)).contains(std::string(sector_bytes, '\xFF'))) {
-    return Remains::damage;  // A block of it is unreadable, and its blank sectors may be a client's zeros.
+    // One of the record's blocks is unreadable. Blank sectors then do not show a torn write, because they may be zeros
+    // in a client's data.
+    return Remains::damage;
   }
   const auto [from, to] = first_bad_batch(Blob::copy(whole.substr(0, bytes)));
   const std::string sectors = segment.written(offset, formats::record_bytes(claim->payload_bytes));
@@ -107,7 +110,8 @@ Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t gene
 
 Evidence search(SegmentReader& segment, std::uint64_t from, std::uint64_t generation) {
   Evidence evidence;
-  // False claims of length cost a checksum over what they claim; honest segments hold each byte in one record.
+  // Each block that looks like a record costs a checksum over its claimed length, so forged lengths could make the
+  // search quadratic. Real records do not overlap, and stay within this budget.
   std::uint64_t budget = 4 * segment.bytes() + (1U << 20);
   std::uint64_t offset = from;
   while (offset + formats::log_block_bytes <= segment.bytes()) {

@@ -61,7 +61,7 @@ std::string describe_contents(const Recovery& recovery) {
                            : entries + ", no snapshot yet";
 }
 
-// What a start would cost now.
+// Says which entries would be lost if the server started from this log.
 std::string describe_loss(const Recovery& recovery) {
   const Index good = recovery.log.position.last_index;
   if (recovery.log.last_seen > good) {

@@ -28,7 +28,7 @@ struct Notice {
 [[nodiscard]] std::string explain_reason(const DataDirectory& directory, const Inspection& inspection, const Plan& plan,
                                          std::string_view verify_command, bool is_dry_run);
 
-// A resync does not take place, because the other servers have no leader, or because the damage has gone.
+// These two explain why a resync was called off: the other servers have no leader, or the data is readable again.
 [[nodiscard]] std::string explain_no_leader(std::string_view verify_command);
 [[nodiscard]] std::string explain_passed_fault(const DataDirectory& directory);
 // The warning for DataDirectory::expects_late_mount().

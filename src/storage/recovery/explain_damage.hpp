@@ -1,6 +1,6 @@
 #pragma once
 
-// The wording of a single Damage. explain.hpp has the wording of plans and reports.
+// Puts a single Damage into words. explain.hpp does the same for plans and reports.
 
 #include <string>
 #include <string_view>

@@ -20,9 +20,9 @@ namespace quorate::storage {
 // What the file `diverged` says.
 enum class Divergence : std::uint8_t {
   none,    // There is no such file.
-  stop,    // The server must not run until an operator has looked. A file that cannot be read counts as this.
+  stop,    // The server must not run until an operator has intervened. An unreadable file also means this.
   resync,  // The data in this directory is wrong, and has to be replaced.
-  healed,  // The file is about data that has been replaced since.
+  healed,  // The file is obsolete, because the diverged data has already been replaced.
 };
 
 // What the identity file and the bootstrap record say.
@@ -31,28 +31,28 @@ enum class DirectoryState : std::uint8_t {
   other_server,  // The identity file has another server id than the configuration.
   no_identity,   // Both slots of the identity file are damaged, or there is data without that file.
   bad_record,    // The bootstrap record is damaged and has no valid copy, or it names another cluster.
-  over_old_log,  // It is `restored`, but dataLogDir still has files from before the restore.
+  over_old_log,  // The same as `restored`, but dataLogDir still has files from before the restore.
   restored,      // A restore or a rescue has written the directory, and no cluster has started from it yet.
   no_cluster,    // The directory was created with server lines, and has not joined a cluster yet.
   in_cluster,    // The directory belongs to a cluster. A standalone server is a cluster of one.
 };
 
-// What the snapshots and the log say. Only damage with Damage::stops_start counts here, so a log is intact despite a
-// torn last write, or a bad snapshot that an older one and the log make up for.
+// The state of the snapshots and the log. Only damage with Damage::stops_start counts. A log is still `intact` if its
+// last write is torn, or if an older snapshot can replace a bad one.
 enum class LogState : std::uint8_t {
   unread,
   intact,
-  cuttable,    // It is damaged, but the server knows its last vote, and has a bound on how far the log went.
-  uncuttable,  // It is damaged, and plan_cut() finds no cut, or the snapshot of an import is missing.
-  incomplete,  // It has no new damage, but an earlier start has cut it, and the repair has not ended.
-  accepted,    // It is `incomplete`, and an operator has accepted the loss.
+  cuttable,    // The log is damaged, but the server knows its last vote and a bound on the log's end.
+  uncuttable,  // The log is damaged and plan_cut() returns nothing, or the snapshot of an import is missing.
+  incomplete,  // There is no new damage, but the repair that an earlier start has begun is unfinished.
+  accepted,    // The same as `incomplete`, but an operator has accepted the loss.
 };
 
 // The newest configuration in the intact part of the data.
 struct Members {
   bool is_self_voter = false;
   std::vector<NodeId> other_voters;
-  std::vector<NodeId> learners;  // Only those that have ever connected.
+  std::vector<NodeId> learners;  // The other learners, except those that have never connected.
 
   [[nodiscard]] bool is_self_sole_voter() const { return is_self_voter && other_voters.empty(); }
 };
@@ -66,10 +66,10 @@ struct Findings {
   Members members{};
   raft::LogId ceiling{};          // If the log is cuttable or incomplete, no acknowledged entry is later than this.
   bool has_spare_damage = false;  // A snapshot or segment that a start does not need is damaged.
-  // Reasons for doubt.
-  bool may_lack_last = false;          // The last write is torn, the directory is a copy, or an earlier doubt lasts.
+  // The reasons why the server may have lost its last write or vote, which is called being in doubt.
+  bool may_lack_last = false;          // The last write is torn, the directory is a copy, or a doubt is still recorded.
   bool may_lack_vote = false;          // One slot of the identity file is lost, and the server did not stop cleanly.
-  bool is_torn_after_ceiling = false;  // A torn write follows the ceiling.
+  bool is_torn_after_ceiling = false;  // The damaged log ended with a torn write, which `ceiling` does not include.
 };
 
 }  // namespace quorate::storage

@@ -22,7 +22,8 @@ Result<DirectoryState> if_corrupt(const Error& error, DirectoryState state, Insp
   return state;
 }
 
-// A restored directory has no log of its own yet. A start removes temporary files, so those do not count.
+// A restored directory has no log yet, so any log file is from before the restore. Temporary files are ignored, because
+// a start removes them.
 Result<DirectoryState> inspect_restored(const DataDirectory& directory) {
   const Result<std::vector<std::string>> names = directory.names_in(directory.log_directory());
   if (!names) {
@@ -110,7 +111,8 @@ Result<LogState> inspect_damage(const DataDirectory& directory, NeedsSnapshot ne
   return LogState::intact;
 }
 
-// Finds how far the log went before it was damaged. The cause of an earlier diagnosis may have passed.
+// Finds how far the log went before it was damaged. Files that an earlier start could not read may be readable now
+//
 Result<void> inspect_loss(const DataDirectory& directory, Inspection& inspection) {
   const std::optional<LogCut>& cut = inspection.cut;
   const StoredLoss loss = cut ? cut->loss : *directory.loss();

@@ -2,8 +2,8 @@
 
 // Reads a data directory, and returns what it has found. Nothing here changes a file, or depends on the server's role.
 //
-// Damage is a finding. An error means that no conclusion is possible: the environment has refused a call, or a
-// newer version wrote the data. Every command then ends with that error.
+// Damage is returned as a finding. An error means that the data could not be assessed, because of an environmental
+// error or because a newer version wrote it. Every command then ends with that error.
 
 #include <optional>
 #include <string>
@@ -26,18 +26,20 @@ struct Inspection {
   Recovery recovery;
   raft::Configuration configuration;  // The source of Findings::members.
   std::optional<LogCut> cut;          // It is set if the log is cuttable.
-  std::optional<FoundEnd> found_end;  // The end of the old log, if an earlier start could not read it.
+  // The end of the old log, if it is readable now but was not at an earlier start.
+  std::optional<FoundEnd> found_end;
 };
 
-// Asks the application whether this directory's cluster began with a snapshot that no log can replace. It may be null.
+// Asks the application whether the cluster's initial state came from a snapshot, as after an import. The log alone
+// cannot rebuild such a state. The pointer may be null.
 using NeedsSnapshot = bool (*)(const DataDirectory& directory);
 
-// Reads the small files, which is quick, and is reliable even while a server runs. `node` is the configured server id,
-// or NodeId{} to accept any. See founding_state() for `own_address`.
+// Reads the identity file, the bootstrap record and the file `diverged`. This is quick, and is reliable even while a
+// server runs. `node` is the configured server id, or NodeId{} to accept any. See founding_state() for `own_address`.
 Result<Inspection> inspect_directory(DataDirectory& directory, NodeId node = {}, const std::string& own_address = {});
 
 // Adds the result of recover() to `inspection`, or returns its error. Segments are read a second time only if they are
-// damaged. A command that must work without the small files passes no inspection.
+// damaged. A command that skips inspect_directory() leaves out `inspection`.
 Result<Inspection> inspect_log(const DataDirectory& directory, Result<Recovery> recovery, Inspection inspection = {},
                                NeedsSnapshot needs_snapshot = nullptr);
 

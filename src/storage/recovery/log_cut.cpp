@@ -13,9 +13,10 @@ namespace quorate::storage {
 
 namespace {
 
-constexpr std::uint64_t rewritten_bytes_max = std::uint64_t{2} << 30U;  // They go into one segment.
+constexpr std::uint64_t rewritten_bytes_max = std::uint64_t{2} << 30U;  // The intact entries must fit into one segment.
 
-// What a later start needs to make the ceiling exact. It has room for one unknown end.
+// Returns the facts that a later start needs to find the old log's exact end. The identity file has space for only one
+// unknown end, so if two cuts both have one, neither is kept.
 std::optional<UnreadEnd> note_unread(const std::optional<StoredLoss>& earlier, const std::optional<LogMark>& mark,
                                      std::uint64_t newest, raft::LogId ceiling) {
   const bool is_exact = ceiling.index != raft::unknown_index;
@@ -31,13 +32,15 @@ std::optional<UnreadEnd> note_unread(const std::optional<StoredLoss>& earlier, c
   });
 }
 
-// The snapshot may contradict a log that lacks its end, because the missing records may have replaced those entries.
+// Whether the log and the snapshot come from different histories. A conflict does not prove that if the log's end is
+// missing, because the missing records may have replaced the conflicting entries.
 bool has_two_histories(const Recovery& recovery) {
   const auto first = std::ranges::find_if(recovery.log.damage, &Damage::stops_start);
   return first != recovery.log.damage.end() && first->kind == Damage::Kind::other_history && !recovery.is_incomplete;
 }
 
-// The core takes no run that ends in a later term than its own. Such entries were never acknowledged.
+// Drops the entries with a term above `term`, the server's current one. They were never acknowledged, and the
+// Raft core would reject a run that contains them.
 std::vector<raft::SalvagedRun> up_to_term(std::vector<raft::SalvagedRun> runs, Term term) {
   for (raft::SalvagedRun& run : runs) {
     const auto* const later = std::ranges::upper_bound(run.entries, term, {}, &raft::Entry::term);
@@ -76,12 +79,14 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
     return std::unexpected(read.error());
   }
   const std::optional<raft::LogId> last = find_last(log.mark, salvage.end(), newest);
-  // Without a mark of this release, only a valid record that a blank block follows shows where the log ended.
+  // If the identity file has no mark, the last vote is known only if the log's end is intact. That takes a valid record
+  // followed by a blank block.
   const bool knows_vote = log.mark ? last || !directory.has_lost_slot()
                                    : salvage.end().is_whole && salvage.end().offset > formats::log_block_bytes &&
                                          salvage.end().remains == Remains::nothing &&
                                          (last || salvage.hard_state().term != Term{});
-  // A segment's header that is newer than the identity file shows that this is an older copy of that file.
+  // If read_log() has discarded the directory's mark, the identity file is an outdated copy, and may lack the last
+  // vote.
   if (!knows_vote || (directory.mark() && !log.mark)) {
     return std::nullopt;
   }

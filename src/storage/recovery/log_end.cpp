@@ -45,7 +45,7 @@ std::optional<Fault> find_proof(const LogEnd& end) {
 
 }  // namespace
 
-// Without a mark, nothing shows that an unreadable block lies beyond the end of the log.
+// If the identity file has no mark, any unreadable block counts as damage, because it may have been part of the log.
 std::optional<Fault> find_damage(const LogEnd& end) {
   std::optional<Fault> proof = find_proof(end);
   if (!end.read_error.empty() && (proof || !end.mark)) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Decides what it means that a segment has no further valid record: the end of the log, a torn write, or damage
+// Decides why a segment has no further valid record: the log ends there, a write was torn, or the segment is damaged
 // . It does no I/O.
 
 #include <cstdint>
@@ -22,15 +22,16 @@ struct LogEnd {
   Index snapshot{};             // The index of this server's own snapshot, which the log must once have reached.
   std::optional<LogMark> mark;  // The mark in the identity file.
   Remains remains{};            // The bytes that are there instead of a record.
-  bool has_old_header =
-      false;               // The next record is there, but the segment's header is from an earlier use of the file.
+  // The next record is valid, but the segment's header is from an earlier use of the file.
+  bool has_old_header = false;
   std::string read_error;  // It is empty if the device has returned all bytes.
   Evidence later;          // What the valid records further on in the segment show.
 };
 
 // Returns the evidence that a durable record is missing or damaged, if there is any.
 [[nodiscard]] std::optional<Fault> find_damage(const LogEnd& end);
-// For an end without damage: returns torn_write or harmless_remains, or nothing if the log ends cleanly.
+// Call this if find_damage() has found nothing. Returns torn_write or harmless_remains, or nothing if the log ends
+// cleanly.
 [[nodiscard]] std::optional<Fault> find_torn_tail(const LogEnd& end);
 
 }  // namespace quorate::storage

@@ -115,7 +115,8 @@ Result<void> LogReader::read_needed(std::size_t start) {
   if (!has_met_damage_) {
     check_length(end);
   }
-  // A snapshot from the leader may well replace a log of another history.
+  // A conflict is not damage while a snapshot from the leader is being installed, because that snapshot replaces the
+  // log.
   const std::optional<Damage>& conflict = replay_.conflict();
   if (conflict && !(conflict->kind == Damage::Kind::other_history && snapshot_.is_installing)) {
     contents_.damage.push_back(*conflict);
@@ -213,7 +214,7 @@ bool LogReader::must_stop(std::uint64_t scanned) {
 LogEnd LogReader::examine_end(const SegmentFile& segment, SegmentReader& reader, bool is_newest) const {
   const formats::SegmentHeader& header = *segment.header;
   const ByteView block = reader.view(offset_, formats::log_block_bytes);
-  // A block that holds the previous record's checksum was the next record.
+  // If the block repeats the previous record's checksum, it was written as the next record.
   const bool was_chained = replay_.chain() != 0 && block.size() >= formats::record_header_bytes &&
                            formats::peek_chain(block) == replay_.chain();
   const auto claim = formats::peek_record(block, header.generation);
@@ -223,8 +224,8 @@ LogEnd LogReader::examine_end(const SegmentFile& segment, SegmentReader& reader,
   const bool has_old_header = written_as != header.generation && header.starts < directory_.identity().starts &&
                               reader.record(offset_, written_as).has_value();
   const std::uint64_t generation = has_old_header ? written_as : header.generation;
-  // Releases without a mark leave old records in recycled segments. In their logs, only a block that looks like the
-  // next record counts as written.
+  // Releases before 0.3.0 write no mark, and leave stale records in recycled segments without a table of old sectors.
+  // In their logs, a block counts as written only if it looks like the next record.
   Remains remains = was_chained || (claim && claim->position == offset_) ? Remains::torn_write : Remains::nothing;
   if (contents_.mark) {
     remains = examine(reader, offset_, generation);
@@ -305,7 +306,7 @@ Damage& LogReader::report(Damage::Kind kind, Fault fault, std::string file, std:
                                               .index = next(replay_.last())});
 }
 
-// The usable log ends in the segment `newest`.
+// Fills in the result for a log whose usable part ends in `files_[newest]`.
 void LogReader::continue_in(std::size_t newest) {
   contents_.feature_level = replay_.feature_level();
   contents_.recovered.entries = replay_.take_entries();
@@ -385,8 +386,8 @@ void LogReader::conclude() {
   }
   raft::Recovered& recovered = contents_.recovered;
   LogPosition& position = contents_.position;
-  // A vote is sent only once it is in the mark. So if a log that was unmounted for a while has another vote in the same
-  // term, the mark's is the one that counts.
+  // The mark wins if it has another vote than the log in the same term, because a vote is sent only once it is in the
+  // mark. The two can differ if the log's volume was unmounted for a while.
   recovered.hard_state = contents_.mark ? later_of(contents_.mark->hard_state, hard_state) : hard_state;
   recovered.snapshot = snapshot_.id;
   recovered.commit_hint = std::clamp(replay_.commit_hint(), snapshot_.id.index, position.last_index);
@@ -396,7 +397,7 @@ void LogReader::conclude() {
   position.configuration = contents_.mark ? contents_.mark->configuration : position.last();
   contents_.starts = std::max(segments_.starts(), replay_.starts());
   contents_.last_seen = std::max(contents_.last_seen, replay_.highest_index());
-  // A torn write that an earlier start has cut off shows only in the identity file.
+  // If an earlier start has cut off a torn write, only the identity file still records that.
   contents_.set_doubt(has_torn_write_ || directory_.is_in_doubt());
 }
 

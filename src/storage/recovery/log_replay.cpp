@@ -224,7 +224,8 @@ void LogReplay::prove_before(std::uint64_t end) {
   }
 }
 
-// A proven record is not copied to the next segment, so its place is final and can go into the map.
+// Notes that the records up to `position` were flushed. A start does not copy such records to its new segment, so their
+// positions are final and can go into the map.
 void LogReplay::prove_through(std::uint64_t position) {
   synced_through_ = std::max(synced_through_, position);
   auto record = unproven_.begin();

@@ -30,7 +30,7 @@ class LogReplay {
   // Adds the record, or returns what is wrong with it. Error: unsupported, if a newer version wrote it.
   Result<std::optional<Fault>> add(const SegmentFile& segment, std::uint64_t offset,
                                    const formats::DecodedRecord& record);
-  // The mark shows that the records before this log_position() were flushed.
+  // Notes that the records before this log_position() were flushed, as the LogMark shows.
   void prove_before(std::uint64_t end);
 
   // The checksum of the last record, which the next one has to repeat.
@@ -40,7 +40,7 @@ class LogReplay {
   [[nodiscard]] const raft::HardState& hard_state() const { return hard_state_; }
   // Returns the record that contradicts the snapshot, unless a later one has replaced its entries.
   [[nodiscard]] const std::optional<Damage>& conflict() const { return other_history_ ? other_history_ : too_old_; }
-  // Describes the proven part and the tail, but no files. `offset` is the end of the last record.
+  // Returns the end of the log, without the fields about segment files. `offset` is the end of the last record.
   [[nodiscard]] LogPosition position(std::uint64_t offset) const;
   [[nodiscard]] std::uint32_t feature_level() const;
   [[nodiscard]] std::vector<raft::Entry> take_entries() { return std::move(entries_); }
@@ -88,7 +88,7 @@ class LogReplay {
   std::uint64_t chain_ = 0;
   std::uint64_t synced_through_ = 0;
   std::vector<Unproven> unproven_;
-  LogMap map_;  // Covers only the proven records.
+  LogMap map_;  // Covers only the records that are known to have been flushed.
 
   Term highest_term_{};
   Index highest_index_{};

@@ -9,7 +9,7 @@ namespace quorate::storage {
 
 namespace {
 
-// None if the recorded loss was accepted.
+// Lists the old segments whose entries may still be recovered. The list is empty once the loss has been accepted.
 Result<std::vector<OldSegment>> list_revivable_segments(const DataDirectory& directory, const StoredLoss& loss) {
   const Result<std::uint64_t> accepted = directory.accepted_before();
   if (!accepted) {
@@ -30,7 +30,8 @@ bool continues_log(const raft::SalvagedRun& run, raft::LogId last) {
 
 }  // namespace
 
-// After a crash it is certain only if the end of the newest segment is as a crash leaves it.
+// An up-to-date mark has the last entry. Otherwise the newest segment has to show it, so that segment must end cleanly
+// or with a torn write.
 std::optional<raft::LogId> find_last(const std::optional<LogMark>& mark, const Salvage::End& end,
                                      std::uint64_t sequence) {
   if (mark && (mark->is_final || mark->is_current)) {
@@ -108,7 +109,8 @@ Result<bool> would_find_more(const DataDirectory& directory, Recovery recovery, 
     return std::unexpected(added.error());
   }
   const raft::LogId now{.term = recovery.log.position.last_term, .index = recovery.log.position.last_index};
-  const Term term = directory.mark().value_or(LogMark{}).hard_state.term;  // Later entries were never acknowledged.
+  // Entries of a later term than the mark's were never acknowledged.
+  const Term term = directory.mark().value_or(LogMark{}).hard_state.term;
   return *found_end || recovery.is_snapshot_salvaged || (now > last && now.term <= term);
 }
 

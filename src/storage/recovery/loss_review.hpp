@@ -1,7 +1,7 @@
 #pragma once
 
-// A recorded loss is a diagnosis, which a read error or a late mount may have made wrong. These functions judge the
-// old files again. They change nothing on the disk.
+// A start may have recorded a loss only because of a temporary read error, or a volume that was not mounted yet. These
+// functions check the old files again. They change nothing on disk.
 
 #include <cstdint>
 #include <optional>
@@ -11,25 +11,28 @@
 
 namespace quorate::storage {
 
-// The log's last entry before the damage struck, if that is certain. `end` is that of the newest segment, `sequence`.
+// Returns the last entry that the log had before it was damaged, or nothing if that is uncertain. `sequence` is the
+// number of the newest segment, and `end` describes that segment's end.
 [[nodiscard]] std::optional<raft::LogId> find_last(const std::optional<LogMark>& mark, const Salvage::End& end,
                                                    std::uint64_t sequence);
 
 struct FoundEnd {
   raft::LogId ceiling;
-  bool may_lack_last = false;  // R-123 applies to what follows it.
+  bool may_lack_last = false;  // A write after `ceiling` may have been acknowledged and lost.
 };
 
-// The exact ceiling of a loss that has only a term, if the old log's end can be read now. `loss` is the recorded one,
-// or the one that this start is about to record.
+// If only the term of `loss.ceiling` is known, this tries again to read the old log's end, and returns it on success.
+// `loss` is the recorded loss, or the one that this start is about to record.
 Result<std::optional<FoundEnd>> review_loss(const DataDirectory& directory, const StoredLoss& loss,
                                             const Recovery& recovery);
 
-// For the offline tools: continues the log in `recovery` with the entries that an unfinished repair has set aside, as
-// far as they verify and follow it. A start leaves that to the Raft core, and cannot open the log from this result.
+// Extends the log in `recovery` with entries from the old segments of an unfinished repair, as far as they are valid
+// and continue it. Only offline tools may use this, because the result cannot be passed to Wal::open(). A start leaves
+// these entries to the Raft core.
 Result<void> add_salvaged_entries(const DataDirectory& directory, Recovery& recovery);
 
-// Whether a start would now find more than `last`, or the end of the old log. Ask before a loss is made final.
+// Whether a start would now recover more: entries after `last`, a snapshot that was set aside, or the old log's exact
+// end. Call it before a loss is made final.
 Result<bool> would_find_more(const DataDirectory& directory, Recovery recovery, raft::LogId last);
 
 }  // namespace quorate::storage

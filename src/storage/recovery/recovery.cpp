@@ -25,10 +25,11 @@ bool Recovery::may_start() const {
 
 namespace {
 
-// A snapshot of another cluster is not this server's state, however whole it is. Nor is one of a data directory
-// that this server had before: who begins alone begins a cluster. One of the same cluster is, whichever incarnation it
-// names: who joins anew under an old id is sent the state of a time at which the one before was still a member, perhaps
-// the only one.
+// Refuses a snapshot of another cluster, even if it is intact. That includes one from an earlier data directory
+// of a standalone server, because each such directory is a new cluster.
+//
+// The incarnation is not compared. A server that rejoins under its old id may be sent a snapshot in which its previous
+// incarnation is still a member, or even the only one.
 Result<void> refuse_foreign(const DataDirectory& directory, const SnapshotFile& file,
                             const formats::SnapshotHeader& header) {
   const Identity& identity = directory.identity();
@@ -44,8 +45,8 @@ Result<void> refuse_foreign(const DataDirectory& directory, const SnapshotFile& 
                   identity.cluster_low));
 }
 
-// A snapshot that a start does not need is still one that it may need later, and one that the log is released by: only
-// its damage is not looked for now.
+// Checks the version and the cluster of an older snapshot, but does not look for damage. This start does not load the
+// file, but a later one may, and log segments are released on the assumption that it is usable.
 Result<void> look_at_spare(DataDirectory& directory, const SnapshotFile& file) {
   const auto header = read_snapshot_header(directory, file);
   if (!header) {
@@ -55,7 +56,7 @@ Result<void> look_at_spare(DataDirectory& directory, const SnapshotFile& file) {
   return refuse_foreign(directory, file, *header);
 }
 
-// The streams of this very directory tell how often it was started when the snapshot was taken.
+// Returns this directory's start counter as of the snapshot, which is part of the ids of its write streams.
 std::uint64_t starts_in(const formats::SnapshotHeader& header, const Identity& identity) {
   std::uint64_t starts = 0;
   for (const formats::StreamPosition& position : header.streams) {
@@ -70,7 +71,8 @@ bool is_salvaged(const DataDirectory& directory, const SnapshotFile& file) {
   return file.path.starts_with(directory.salvaged_snapshot_directory() + "/");
 }
 
-// what an unfinished repair has set aside counts again if it verifies, unless its loss was accepted.
+// Lists the snapshots that an unfinished repair has moved to the folder `salvage`. They are tried again, unless an
+// operator has accepted a loss.
 Result<std::vector<SnapshotFile>> list_revivable(DataDirectory& directory) {
   if (!directory.loss()) {
     return std::vector<SnapshotFile>{};
@@ -82,7 +84,7 @@ Result<std::vector<SnapshotFile>> list_revivable(DataDirectory& directory) {
   return *accepted == 0 ? list_salvaged_snapshots(directory) : std::vector<SnapshotFile>{};
 }
 
-// All that could be loaded, newest first; of the same index the installed one stands before the finished one.
+// Lists all candidate snapshots, newest first. At the same index, an .install file comes before a .snapshot file.
 Result<std::vector<SnapshotFile>> list_loadable(DataDirectory& directory) {
   const auto installs = list_installs(directory);
   const auto finished = list_snapshots(directory);
@@ -102,7 +104,7 @@ Result<std::vector<SnapshotFile>> list_loadable(DataDirectory& directory) {
   return all;
 }
 
-// Notes why a snapshot has not loaded. An error if no other one may be tried.
+// Notes why a snapshot has not loaded. Returns an error if recovery must stop instead of trying an older one.
 Result<void> pass_over(const DataDirectory& directory, const SnapshotFile& file, const Error& error,
                        Recovery& recovery) {
   if (is_environmental(error)) {
@@ -115,7 +117,8 @@ Result<void> pass_over(const DataDirectory& directory, const SnapshotFile& file,
   recovery.has_unreadable = recovery.has_unreadable || is_unreadable(error);
   if (!is_salvaged(directory, file)) {
     const auto cause = is_unreadable(error) ? Fault::Cause::snapshot_unreadable : Fault::Cause::snapshot_corrupt;
-    // A needed snapshot usually shows as a gap before the log. A restored directory has no log yet.
+    // Usually the log reader detects that a needed snapshot is lost, by the gap before the log. A restored directory
+    // has no log yet, so there the bad snapshot itself must stop the start.
     const bool is_needed = directory.newest_segment() == 0 && !recovery.snapshot;
     recovery.damage.push_back({.kind = Damage::Kind::bad_snapshot,
                                .fault = {.cause = cause, .detail = error.message},
@@ -126,7 +129,7 @@ Result<void> pass_over(const DataDirectory& directory, const SnapshotFile& file,
   return {};
 }
 
-// Newest valid snapshot; if damaged or not readable, the older one.
+// Loads the newest snapshot, and falls back to older ones if it is damaged or unreadable.
 Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFile>& files,
                          const formats::SnapshotSink& sink, const Executor& executor, const RecoverOptions& options,
                          Recovery& recovery) {
@@ -191,7 +194,8 @@ bool is_installing(const DataDirectory& directory, const SnapshotFile& file) {
   return file.path == install_path(directory, file.index);
 }
 
-// Where the state will stand if the newest snapshot loads. Nothing: its beginning tells already that it will not.
+// Returns the last entry of the newest snapshot, reading only the beginning of its file. Returns nothing if there is no
+// snapshot, or if that read fails.
 std::optional<SnapshotPoint> expected_point(DataDirectory& directory, const std::vector<SnapshotFile>& files) {
   if (files.empty()) {
     return std::nullopt;
@@ -214,8 +218,8 @@ SnapshotPoint point_of(const DataDirectory& directory, const Recovery& recovery)
   return point;
 }
 
-// The snapshot into `sink`, and the log behind it. With an executor the log is read beside the snapshot, as if that
-// loaded; if another one did, or none, it is read again.
+// Loads a snapshot into `sink`, and reads the log after it. With an executor both run in parallel, on the assumption
+// that the newest snapshot will load. If it does not, the log is read again.
 Result<LogContents> read_both(DataDirectory& directory, const formats::SnapshotSink& sink, const Executor& executor,
                               const RecoverOptions& options, Recovery& recovery) {
   const auto files = list_loadable(directory);
@@ -238,7 +242,7 @@ Result<LogContents> read_both(DataDirectory& directory, const formats::SnapshotS
   if (log && point == *expected) {
     return std::move(*log);
   }
-  log.reset();  // One log in memory at a time.
+  log.reset();  // Frees the first result before the log is read again.
   return read_log(directory, point, options);
 }
 

@@ -51,8 +51,8 @@ Result<std::vector<OldSegment>> list_old_segments(const DataDirectory& directory
   return segments;
 }
 
-// Without its header, only the mark and the first record can name a segment's generation. At any later block a
-// client's value could pose as a record.
+// If a segment's header is damaged, its generation is taken from the mark or the first record. Later blocks cannot be
+// trusted, because they may hold a client's value that imitates a record.
 std::optional<std::uint64_t> Salvage::find_generation(SegmentReader& segment, std::uint64_t sequence) {
   const Result<formats::SegmentHeader> header =
       formats::decode_segment_header(segment.view(0, formats::log_block_bytes));
@@ -71,7 +71,7 @@ std::optional<std::uint64_t> Salvage::find_generation(SegmentReader& segment, st
   }
   const ByteView first = segment.view(formats::log_block_bytes, formats::log_block_bytes);
   const std::uint64_t claimed = first.size() < formats::log_block_bytes ? 0 : formats::peek_generation(first);
-  end_.is_whole = false;  // That record may have been meant for another file.
+  end_.is_whole = false;  // The first record may be a misdirected write that was meant for another file.
   return segment.record(formats::log_block_bytes, claimed) ? std::optional(claimed) : std::nullopt;
 }
 
@@ -114,7 +114,8 @@ void Salvage::read_records(SegmentReader& segment, std::uint64_t sequence, std::
     const std::string block = segment.written(marked - formats::log_block_bytes, formats::log_block_bytes);
     end_.has_zeroed_mark = block.find_first_not_of('\0') == std::string::npos;
   }
-  // Without the header, only a block behind the last record shows that the file was not cut short.
+  // Without a header, the file's original length is unknown. Only a further block after the last record then shows that
+  // no records were truncated.
   const bool knows_length = header && header->sequence == sequence;
   end_.is_whole =
       end_.is_whole && (knows_length || std::max(marked, end_.offset) + formats::log_block_bytes <= segment.bytes());
@@ -151,7 +152,8 @@ void Salvage::take(const formats::DecodedRecord& record) {
   commit_ = std::max(commit_, record.header.commit_hint);
 }
 
-// `follows` counts only if it is the position before the batch.
+// Adds a batch to the current run, or begins a new run. `follows` is ignored unless it is the entry just before the
+// batch.
 void Salvage::add(std::vector<raft::Entry>& batch, std::optional<raft::LogId> follows) {
   const auto first = std::ranges::upper_bound(batch, after_, {}, &raft::Entry::index);
   if (first != batch.begin()) {
@@ -160,7 +162,7 @@ void Salvage::add(std::vector<raft::Entry>& batch, std::optional<raft::LogId> fo
   const bool replaces_all = !entries_.empty() && batch.front().index <= entries_.front().index;
   const bool keeps_previous = replaces_all && batch.front().index == entries_.front().index;
   while (!entries_.empty() && entries_.back().index >= batch.front().index) {
-    entries_.pop_back();
+    entries_.pop_back();  // A batch replaces all entries from its first index on.
   }
   if (first == batch.end()) {
     return;
@@ -177,7 +179,8 @@ void Salvage::add(std::vector<raft::Entry>& batch, std::optional<raft::LogId> fo
   std::move(first, batch.end(), std::back_inserter(entries_));
 }
 
-// A commit hint speaks of the log as it was when its record was written, so it says nothing of earlier runs.
+// Each run has its own commit index. A later commit hint does not apply to it, because records that are missing in
+// between may have replaced its entries.
 void Salvage::close_run() {
   if (!entries_.empty()) {
     runs_.push_back({.previous_term = previous_term_, .entries = std::exchange(entries_, {}), .commit = commit_});

@@ -1,7 +1,7 @@
 #pragma once
 
-// What is left of a damaged log: the entries of all records that verify, wherever they stand, and how far the log went
-// . Private to this module.
+// Salvage collects the entries of all valid records in a damaged log, including those after the damage, and finds how
+// far the log went.
 
 #include <cstdint>
 #include <optional>
@@ -14,30 +14,31 @@
 
 namespace quorate::storage {
 
-// Reads segments in the order of their numbers. An entry is the same in every log that holds its term and index, so a
-// record may come from any segment of this server, and no order can make a run wrong.
+// Call read() for the segments in ascending order. The result consists of runs of consecutive entries. A term and an
+// index identify an entry in any log, so the runs are correct whichever of this server's segments they come from.
 class Salvage {
  public:
   // The end of the segment that was read last.
   struct End {
-    bool is_whole = false;            // Its generation is known, and the file is as long as it was made.
-    std::uint64_t offset = 0;         // Behind the last valid record.
-    std::optional<raft::LogId> last;  // The log's last entry there, if the records tell.
-    Remains remains{};                // What follows that record, or the mark if that is later.
-    bool has_zeroed_mark = false;     // The last block that the mark covers is unwritten.
+    bool is_whole = false;            // The segment's generation is known, and its file has not been truncated.
+    std::uint64_t offset = 0;         // The offset after the last valid record.
+    std::optional<raft::LogId> last;  // The log's last entry at `offset`, if the records show it.
+    Remains remains{};                // The bytes at `offset`, or at LogMark::end if that is later.
+    bool has_zeroed_mark = false;     // The block before LogMark::end looks unwritten, although it was flushed.
   };
 
   // Entries up to `after` are not kept.
   Salvage(const DataDirectory& directory, std::optional<LogMark> mark, Index after)
       : directory_(directory), mark_(mark), after_(after) {}
 
-  // A file that is missing counts as empty, and so does one in `salvage` that the device cannot open. Other errors are
-  // returned, except for those of single blocks.
+  // Reads one segment, and skips its unreadable blocks. A missing file counts as empty, and so does a file in `salvage`
+  // that the device fails to open. All other errors are returned.
   Result<void> read(const std::string& folder, std::uint64_t sequence);
-  // Whether a record or a segment has not continued the one before it. A segment that restarts the log need not.
+  // Whether records or segments are missing among those read. A segment that restarts the log does not count as a hole.
   [[nodiscard]] bool has_hole() const { return has_hole_; }
   [[nodiscard]] const End& end() const { return end_; }
-  [[nodiscard]] const raft::HardState& hard_state() const { return hard_state_; }  // The newest that any record has.
+  // The newest term and vote in the segments that were read.
+  [[nodiscard]] const raft::HardState& hard_state() const { return hard_state_; }
   [[nodiscard]] std::vector<raft::SalvagedRun> take_runs();
 
  private:
@@ -55,7 +56,7 @@ class Salvage {
   std::vector<raft::Entry> entries_;
   std::optional<Term> previous_term_;
   Index commit_{};
-  std::uint64_t chain_ = 0;  // The checksum of the record before.
+  std::uint64_t chain_ = 0;  // The checksum of the previous record.
   raft::HardState hard_state_;
   End end_;
   bool has_hole_ = false;
@@ -69,8 +70,8 @@ struct OldSegment {
   std::uint64_t sequence = 0;
   std::string folder;
 };
-// The segments before the cut of this loss, ascending, whether or not they have been moved to `salvage` yet. Those of
-// an earlier loss that was accepted are left out.
+// Lists the segments before `loss.first_segment` in ascending order, whether or not they have been moved to `salvage`
+// yet. Segments of an earlier, accepted loss are left out.
 [[nodiscard]] Result<std::vector<OldSegment>> list_old_segments(const DataDirectory& directory, const StoredLoss& loss);
 
 }  // namespace quorate::storage

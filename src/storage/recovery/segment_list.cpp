@@ -75,8 +75,8 @@ Result<void> SegmentList::add(const DataDirectory& directory, std::uint64_t sequ
   return {};
 }
 
-// During an install, the segment with the snapshot's last entry is preferred. Only that entry shows whether the log has
-// the snapshot's history, unless the log has already been restarted.
+// During an install, reading begins at the segment with the snapshot's last entry, because only that entry shows
+// whether the log agrees with the snapshot. This is unnecessary if the install has already restarted the log.
 std::optional<std::size_t> SegmentList::first_needed(const SnapshotPoint& snapshot) const {
   std::optional<std::size_t> start;
   for (std::size_t i = files_.size(); i > 0; --i) {

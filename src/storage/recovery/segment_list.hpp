@@ -39,7 +39,7 @@ struct SnapshotPoint {
 
 class SegmentList {
  public:
-  // Errors: those of opening a file, and unsupported for the header of a newer version.
+  // It fails if a file cannot be opened, and with ErrorCode::unsupported if a newer version wrote a header.
   static Result<SegmentList> read(const DataDirectory& directory);
 
   [[nodiscard]] const std::vector<SegmentFile>& files() const { return files_; }

@@ -12,10 +12,11 @@ namespace {
 
 struct SegmentStart {
   formats::SegmentHeader header;
-  Index copied{};  // The last entry that the start which began it has kept.
+  Index copied{};  // The last entry that was kept by the start that created this segment.
 };
 
-// A start's copies are the records that have no link.
+// Reads a segment's header and the records that a start has copied into it. Copied records are recognized by having no
+// formats::record_link().
 Result<SegmentStart> read_segment_start(const DataDirectory& directory, const OldSegment& segment) {
   auto reader = SegmentReader::open(directory.disk(), segment.folder + "/" + segment_name(segment.sequence),
                                     formats::log_block_bytes);
@@ -39,8 +40,10 @@ Result<SegmentStart> read_segment_start(const DataDirectory& directory, const Ol
   return reader->access() ? Result<SegmentStart>(start) : std::unexpected(reader->access().error());
 }
 
-// A cut makes the folder `salvage` in both directories. If the log's is much younger, the first cut after this segment
-// was begun did not see its volume. In a copy, a file is younger than its folder, so that shows nothing.
+// Whether the log was cut while this segment's volume was not mounted. A cut creates the folder `salvage` in both
+// dataDir and dataLogDir. If the one in dataLogDir is much newer, the first cut did not see this volume.
+//
+// The segment must be older than that cut. This also rules out a copied directory, whose creation times mean nothing.
 bool was_cut_elsewhere(const DataDirectory& directory, const OldSegment& segment, const SegmentStart& start) {
   constexpr std::uint64_t ms_ns = 1'000'000;
   constexpr std::uint64_t restart_ns_min = 1000 * ms_ns;
@@ -51,8 +54,9 @@ bool was_cut_elsewhere(const DataDirectory& directory, const OldSegment& segment
          first_cut + restart_ns_min < disk.birth_of(directory.salvage_directory());
 }
 
-// Whether the missing segments after this one were written to the mount point, and served no leader. A start that had
-// seen this segment would have shortened it, and a running server would have filled it.
+// Whether the segments after this one are missing only because they were written while the volume was not mounted, and
+// hold nothing from a later leader. Much unused space in this segment is a sign of that: a start that saw the file
+// would have truncated it, and a running server would have filled it before it began the next one.
 bool was_mounted_late(const DataDirectory& directory, const OldSegment& segment, const SegmentStart& start,
                       const Salvage& salvage, const Recovery& recovery) {
   constexpr std::uint64_t ample_bytes = 8U << 20;
@@ -62,14 +66,15 @@ bool was_mounted_late(const DataDirectory& directory, const OldSegment& segment,
   const bool was_open = salvage.end().offset + std::min(bytes / 2, ample_bytes) <= bytes &&
                         recovery.log.recovered.snapshot <= salvage.end().last;
   const Term term = salvage.hard_state().term;
-  const raft::HardState& now = recovery.log.recovered.hard_state;  // A former leader has left its term.
+  // The term may be higher by one without an election, because a former leader moves on to the next term.
+  const raft::HardState& now = recovery.log.recovered.hard_state;
   return directory.paths().log != directory.paths().data &&
          (was_left_in_place || was_open || was_cut_elsewhere(directory, segment, start)) &&
          recovery.log.mark->last.term <= term &&
          (now.term == term || now == raft::HardState{.term = next(term), .vote = NodeId{}});
 }
 
-// A file that is missing or damaged is an error here.
+// Does the work of review_unmarked_loss(), but returns an error for a missing or damaged file.
 Result<std::optional<FoundEnd>> find_unmarked_end(const DataDirectory& directory, std::span<const OldSegment> segments,
                                                   const Recovery& recovery) {
   Salvage salvage(directory, std::nullopt, raft::unknown_index);
@@ -91,7 +96,8 @@ Result<std::optional<FoundEnd>> find_unmarked_end(const DataDirectory& directory
     if (following && following->header.chain != 0) {
       continue;
     }
-    // A log has ended here. Each start that met the fault has begun another one.
+    // This is the last segment of one log. There can be several logs, because each start that met the fault began a new
+    // one.
     const Salvage::End& end = salvage.end();
     const bool is_empty = start->header.chain == 0 && end.offset == formats::log_block_bytes;
     const bool is_newest = segment.sequence == directory.newest_segment();

@@ -1,7 +1,8 @@
 #pragma once
 
-// Reviews a loss that release 0.3.0 has recorded. That release did not keep the old log's mark, so a log whose end was
-// blanked or deleted verifies too. The files must therefore also show that the start which cut them had not seen them.
+// Reviews a loss that release 0.3.0 has recorded. That release did not keep the old log's mark, and without it a log
+// looks intact even if its end was zeroed or deleted. The old segments are therefore trusted only if there is evidence
+// that the start which recorded the loss could not read them.
 
 #include <span>
 
@@ -9,7 +10,7 @@
 
 namespace quorate::storage {
 
-// As review_loss(), for the loss that `directory` has recorded.
+// Works like review_loss(), for the loss that is recorded in `directory`.
 Result<std::optional<FoundEnd>> review_unmarked_loss(const DataDirectory& directory,
                                                      std::span<const OldSegment> segments, const Recovery& recovery);
 

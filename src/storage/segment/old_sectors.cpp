@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t fingerprint_bytes = 4;
 constexpr std::size_t table_bytes_a_block = formats::log_block_bytes / sector_bytes * fingerprint_bytes;
-// Its length is odd, so the size of a file shows whether it has a table.
+// This trailer has an odd length, so the size of a file shows whether it has a table.
 constexpr std::string_view table_end = "QUOROLD\x01\n";
 constexpr std::uint64_t piece_bytes = 1U << 20;
 
@@ -60,7 +60,7 @@ Result<bool> record_old_sectors(File& file, std::uint64_t bytes) {
   }
   std::string table = fingerprints_of(piece);
   if (blank_old_sectors(file, 0, piece) && piece.find_first_not_of('\0') == std::string::npos) {
-    const Result<void> synced = file.sync();  // Whoever wrote it may have been killed before its sync.
+    const Result<void> synced = file.sync();  // An earlier process may have been killed before it synced the file.
     return synced ? Result<bool>(true) : std::unexpected(synced.error());
   }
   for (std::uint64_t offset = piece_bytes; offset < bytes; offset += piece_bytes) {

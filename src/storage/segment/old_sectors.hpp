@@ -16,17 +16,17 @@ namespace quorate::storage {
 
 inline constexpr std::size_t sector_bytes = 512;  // The unit that a disk writes as a whole or not at all.
 
-// Returns how many bytes of a segment's or a spare's file come before the table. That is all of them if it has none.
+// Returns the size of a segment or spare file without its table, given the size of the whole file.
 [[nodiscard]] std::uint64_t bytes_before_table(std::uint64_t file_bytes);
 
-// Makes the table describe the first `bytes` of the file as they are now, durably, unless it already does or they are
-// blank. Returns false if the file cannot be read or the disk has no space for the table; then it must be zeroed.
+// Durably writes the table for the first `bytes` of the file, unless the table is up to date or those bytes are zeros.
+// Returns false if the file cannot be read or the table does not fit on the disk. The caller must then zero the file.
 [[nodiscard]] Result<bool> record_old_sectors(File& file, std::uint64_t bytes);
 
 // Overwrites with zeros each sector of `contents` that has not changed since the table was written. `contents` is a
 // copy of the file from `offset`, a multiple of sector_bytes. Without a readable table it changes nothing.
 [[nodiscard]] Result<void> blank_old_sectors(File& file, std::uint64_t offset, std::span<char> contents);
-// The same, with the part of the table that begins at the first sector of `contents`.
+// Does the same with a table in memory. `table` begins with the fingerprint of the first sector of `contents`.
 void blank_old_sectors(ByteView table, std::span<char> contents);
 
 }  // namespace quorate::storage

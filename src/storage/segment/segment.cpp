@@ -13,7 +13,7 @@ namespace quorate::storage {
 namespace {
 
 constexpr std::array<char, 64U << 10> zeros{};
-// A long run of dirty pages would stall whoever syncs next, so they go out as they come.
+// Zeros are synced after this many bytes, because a large backlog of dirty pages would stall other syncs.
 constexpr std::size_t zeros_unsynced_max = 1U << 20;
 
 Result<void> write_zeros(File& file, std::uint64_t from, std::uint64_t bytes) {
@@ -30,14 +30,15 @@ Result<void> write_zeros(File& file, std::uint64_t from, std::uint64_t bytes) {
       if (auto synced = file.sync(); !synced) {
         return synced;
       }
-      file.forget_contents();  // The next zeros reuse these pages. Fresh ones cost much more, above all in a virtual
-                               // machine.
+      // This lets the kernel reuse these pages for the next zeros. Fresh pages cost much more, especially in a virtual
+      // machine.
+      file.forget_contents();
     }
   }
   return file.sync();
 }
 
-// Gives the spare, whose content has just been synced, the segment's name, and records it in the identity file.
+// Renames a spare that has just been synced to the segment's name, and records the segment in the identity file.
 Result<void> name_segment(DataDirectory& directory, const Spare& spare, const NewSegment& segment) {
   Disk& disk = directory.disk();
   const auto report_sync = [&segment] {
@@ -83,28 +84,28 @@ Result<void> prewrite(DataDirectory& directory, const std::string& path, std::ui
   Disk& disk = directory.disk();
   const std::string temporary = path + ".tmp";
   if (disk.exists(temporary).value_or(false)) {
-    (void)disk.remove(temporary);  // A failed attempt could not remove it. If it stays, the next call says so.
+    (void)disk.remove(temporary);  // An earlier attempt left this file. If it stays, open() reports the error.
   }
   auto file = disk.open(temporary, Disk::Open::create_new);
   if (!file) {
     return std::unexpected(file.error());
   }
   auto made = write_zeros(**file, 0, bytes);
-  // Zeros that were written in one go lie in memory in large pieces, and Linux counts, and looks through, a whole one
-  // for each block of the log that is written into it.
+  // Linux caches large writes in large folios. If they stayed cached, each small write to the log would have to account
+  // for and scan a whole folio.
   (*file)->forget_contents();
   file->reset();
   if (made) {
     made = disk.rename(temporary, path);
   }
   if (!made) {
-    // Whatever took the space must not stay; that the removal fails too would add nothing to the message.
+    // Frees the space of the partial file. If that fails too, only the first error is reported.
     (void)disk.remove(temporary);
     return made;
   }
   made = disk.sync_directory(directory.log_directory());
   if (!made && is_environmental(made.error())) {
-    (void)disk.remove(path);  // The next attempt makes another one.
+    (void)disk.remove(path);  // The next attempt creates a new file.
   }
   return made;
 }
@@ -140,7 +141,7 @@ Result<void> clear_spare(DataDirectory& directory, const Spare& spare) {
   }
   std::string beginning(std::min<std::uint64_t>(spare.bytes, zeros_unsynced_max), '\0');
   const bool is_blank = (*file)->read(0, beginning) && beginning.find_first_not_of('\0') == std::string::npos;
-  // Without its table, an interrupted attempt does not pass for a recycled spare.
+  // The table of old sectors is cut off first, so that a half-cleared file cannot be mistaken for a recycled one.
   Result<void> done = (*file)->size().value_or(0) > spare.bytes ? (*file)->truncate(spare.bytes) : Result<void>{};
   if (!is_blank) {
     done = done ? write_zeros(**file, beginning.size(), spare.bytes - beginning.size()) : done;
@@ -165,7 +166,7 @@ Result<void> recycle_spare(DataDirectory& directory, const Spare& spare) {
 
 void SegmentWriter::lay(std::string& buffer, ByteView payload, std::optional<raft::LogId> follows) {
   const std::uint64_t length = formats::record_bytes(payload.size());
-  ensure(length <= room(), "the caller rolls over to a new segment when the room is short");
+  ensure(length <= room(), "the record fits into the open segment");
   const formats::RecordHeader header{
       .payload_bytes = static_cast<std::uint32_t>(payload.size()),
       .position = offset,
@@ -189,8 +190,8 @@ void SegmentWriter::mark_synced() {
 
 Result<SegmentWriter> begin_segment(DataDirectory& directory, const Spare& spare, const NewSegment& segment,
                                     const SegmentWriter& previous) {
-  ensure(segment.sequence <= UINT32_MAX, "2^32 segments are more than any disk holds");
-  ensure(directory.has_begun_start(), "a start is counted before it writes (R-715)");
+  ensure(segment.sequence <= UINT32_MAX, "a segment's number fits into 32 bits");
+  ensure(directory.has_begun_start(), "the start counter is raised before the log is written (R-715)");
   Disk& disk = directory.disk();
   auto file = disk.open(spare.path, Disk::Open::existing);
   if (!file) {
@@ -229,12 +230,13 @@ Result<SegmentWriter> begin_segment(DataDirectory& directory, const Spare& spare
     writer.lay(buffer, payload);
   }
   if (!segment.payloads.empty()) {
-    // All of it is durable before the file gets its name, so an empty record may already vouch for the copies:
-    // damage to them is never taken for a torn write.
+    // An empty record marks the copied records as durable, so damage to them is never taken for a torn write.
+    // It can be written before the sync, because the file becomes a segment only afterwards.
     writer.mark_synced();
     writer.lay(buffer, {});
   } else {
-    // A start that was cut short may have laid the log's next record there, in a segment that never got its name.
+    // Clears the first record's block. An interrupted start may have left a record there that seems to continue the
+    // log.
     buffer.append(formats::log_block_bytes, '\0');
   }
   if (auto written = writer.file->write(0, buffer); !written) {

@@ -42,7 +42,7 @@ std::string SegmentReader::written(std::uint64_t offset, std::size_t bytes) {
   return contents;
 }
 
-// Behind what the buffer holds, up to `end`.
+// Extends the buffer up to the file offset `end`.
 void SegmentReader::read_on(std::uint64_t end) {
   const std::size_t kept = buffer_.size();
   const std::size_t wanted = end - buffer_start_;

@@ -1,7 +1,7 @@
 #pragma once
 
-// One segment's file, read forward a record at a time: for a start that reads the log back, and for followers that lag.
-// Private to this room.
+// SegmentReader reads the records of one segment file through a buffer, for recovery, for scrubbing and for lagging
+// followers. It is private to the storage module.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,26 +21,26 @@ namespace quorate::storage {
 
 class SegmentReader {
  public:
-  // Reads `chunk_bytes` at once while no record is known to be longer: little enough to be met in the processor's
-  // caches again when it is checked and copied.
+  // Each read fetches `chunk_bytes`, or more for a longer record. Keep it small enough that the data is still in the
+  // CPU cache when it is checked and copied.
   static Result<SegmentReader> open(Disk& disk, std::string path, std::size_t chunk_bytes, bool is_uncached = false);
 
-  // What stands at `offset`, `bytes` of it at least; fewer at the end of the file. Valid until the next call.
-  // A block that the disk does not give back is damage like any other (F-304), and reads as bytes of 0xFF.
+  // Returns at least `bytes` bytes from `offset` on, or fewer at the end of the file. The view is valid until the next
+  // call. An unreadable block is filled with 0xFF, so it looks like any other damage (F-304).
   ByteView view(std::uint64_t offset, std::size_t bytes);
-  // A copy of exactly that part, in which the sectors that a recycled segment has kept from its last use are zeros.
+  // Returns a copy of the given range, with zeros in the sectors that have not changed since the segment was recycled.
   std::string written(std::uint64_t offset, std::size_t bytes);
-  // The record at `offset`; nullopt: none that checks under `generation` and knows its place. Valid until the next
-  // call.
+  // Returns the record at `offset`, which is valid until the next call. Returns nothing if its checksum, its generation
+  // or its stored position is wrong.
   std::optional<formats::DecodedRecord> record(std::uint64_t offset, std::uint64_t generation);
 
   [[nodiscard]] const std::string& path() const { return path_; }
-  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Without a table of old sectors.
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // The file's size, without the table of old sectors.
   // The error of the first block that could not be read; empty if there was none.
   [[nodiscard]] const std::string& read_error() const { return read_error_; }
-  // An error if the environment has refused a read. Nothing may then be concluded from what was read.
+  // Holds an error if a read has failed for an environmental reason. The returned bytes then prove nothing.
   [[nodiscard]] const Result<void>& access() const { return access_; }
-  // Whether the file still has its name.
+  // Whether path() still refers to the open file.
   [[nodiscard]] bool is_in_place() const { return file_->is_at(path_).value_or(true); }
 
  private:

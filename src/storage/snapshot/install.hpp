@@ -1,7 +1,7 @@
 #pragma once
 
-// The names of a snapshot while it is installed. Private to this room.
-//   <index>.install: whole and durable; the log behind it may not have begun yet. Only recovery reads it.
+// The file names of a snapshot during and after its installation. A file <index>.install is complete and
+// durable, but the log may not have been restarted after it yet. Only recovery reads such a file.
 
 #include <string>
 #include <vector>
@@ -15,9 +15,9 @@ namespace quorate::storage {
 
 [[nodiscard]] std::string snapshot_path(const DataDirectory& directory, Index index);
 [[nodiscard]] std::string install_path(const DataDirectory& directory, Index index);
-// The files whose installation was cut short, newest first.
+// Lists the snapshots whose installation was interrupted, newest first.
 Result<std::vector<SnapshotFile>> list_installs(DataDirectory& directory);
-// The log behind it has begun: it gets a snapshot's name, durably. Errors are final.
+// Durably renames <index>.install to <index>.snapshot. Call it once the log has been restarted. Errors are fatal.
 Result<void> finish_install(DataDirectory& directory, Index index);
 
 }  // namespace quorate::storage

@@ -16,9 +16,9 @@ namespace {
 constexpr std::size_t name_digits = 20;
 constexpr std::string_view snapshot_suffix = ".snapshot";
 constexpr std::string_view install_suffix = ".install";
-// How much of a file is read at once and decompressed side by side.
+// A wave is a group of blocks that are read at once and decompressed in parallel. This is its size in the file.
 constexpr std::size_t wave_bytes = 4U << 20;
-// Of a wave, decompressed: two of them are in memory beside the state, however well its data compresses.
+// The limit on a wave's decompressed size. It bounds the memory for loading, which holds two waves at a time.
 constexpr std::size_t wave_raw_bytes = 16U << 20;
 constexpr std::size_t read_bytes_min = 64U << 10;
 
@@ -34,12 +34,12 @@ std::unexpected<Error> damaged(const SnapshotFile& file, std::uint64_t offset, c
   return failure(error.code, fmt::format("{} at offset {}: {}", file.path, offset, error.message));
 }
 
-// Reads a snapshot from front to back, a wave of whole blocks at a time; every block's checksum and the digest of all
-// are checked on the way.
+// Reads a snapshot from front to back in waves, which are groups of whole blocks. It verifies each block's checksum,
+// and finally the digest of the whole file.
 class SnapshotReader {
  public:
   static Result<SnapshotReader> open(DataDirectory& directory, const SnapshotFile& file, bool is_uncached = false);
-  // Does not compare the header's index with that of `file`.
+  // Unlike open(), this does not compare the index in the header with `file.index`.
   static Result<SnapshotReader> open_any(const formats::ContentFormat& format, Result<std::unique_ptr<File>> handle,
                                          const SnapshotFile& file, bool is_uncached = false);
 
@@ -47,24 +47,24 @@ class SnapshotReader {
   [[nodiscard]] const formats::SnapshotHeader& header() const { return header_; }
   struct Wave {
     std::string bytes;
-    std::vector<formats::BlockFrame> blocks;  // Views into bytes.
-    std::uint64_t offset = 0;                 // Of the first one.
+    std::vector<formats::BlockFrame> blocks;  // Views into `bytes`.
+    std::uint64_t offset = 0;                 // The file offset of the first block.
   };
-  // An empty wave: all was read and everything agrees with the footer.
+  // Returns an empty wave once all blocks have been read and match the footer.
   Result<Wave> next_wave();
   // Goes back to the first wave.
   Result<void> rewind() {
     blocks_ = 0;
     return read_header();
   }
-  [[nodiscard]] std::uint64_t offset() const { return offset_; }  // All blocks before it have verified.
-  // What the items' consumer counted must agree as well.
+  [[nodiscard]] std::uint64_t offset() const { return offset_; }  // All blocks before this offset have been verified.
+  // The number of items according to the footer. The caller compares it with its own count.
   [[nodiscard]] std::uint64_t items() const { return footer_.items; }
 
-  // Empty in a version without attachments.
+  // Returns nothing if the file's format version has no attachments.
   [[nodiscard]] const std::optional<std::vector<formats::Attachment>>& attachments() const { return attachments_; }
   [[nodiscard]] std::vector<formats::AttachedFile> attached_files() const;
-  // After the last wave: see AttachmentCheck::step().
+  // Checks the next piece of the attachments, like AttachmentCheck::step(). Call it after the last wave.
   Result<std::uint64_t> check_attachments(bool reads_contents = true);
 
  private:
@@ -78,7 +78,7 @@ class SnapshotReader {
   DataDirectory* directory_ = nullptr;  // Null for a backup.
   AttachmentKeeper::Hold hold_;
   std::optional<std::vector<formats::Attachment>> attachments_;
-  std::string list_;  // Their bytes in the file.
+  std::string list_;  // The encoded list of attachments.
   std::optional<AttachmentCheck> check_;
   SnapshotFile file_;
   std::unique_ptr<File> handle_;
@@ -86,10 +86,10 @@ class SnapshotReader {
   formats::SnapshotHeader header_;
   formats::SnapshotFooter footer_;
   std::uint64_t offset_ = 0;
-  std::uint64_t end_ = 0;  // Of the blocks with items.
+  std::uint64_t end_ = 0;  // The file offset at which the blocks of items end.
   std::uint64_t digest_ = 0;
   std::uint64_t blocks_ = 0;
-  std::size_t read_bytes_ = wave_bytes;  // About as much as a wave takes.
+  std::size_t read_bytes_ = wave_bytes;  // The size of the next read, which adapts to the size of the last wave.
 };
 
 Result<SnapshotReader> SnapshotReader::open(DataDirectory& directory, const SnapshotFile& file, bool is_uncached) {
@@ -226,7 +226,7 @@ std::vector<formats::AttachedFile> SnapshotReader::attached_files() const {
 
 Result<std::uint64_t> SnapshotReader::check_attachments(bool reads_contents) {
   if (attachments_ && !check_) {
-    ensure(directory_ != nullptr, "no application with attachments has backups");
+    ensure(directory_ != nullptr, "a snapshot with attachments is in a data directory");
     check_.emplace(*directory_, file_.index, *attachments_, reads_contents);
   }
   return check_ ? check_->step() : 0;
@@ -269,7 +269,7 @@ Result<SnapshotReader::Wave> SnapshotReader::next_wave() {
     }
     const auto length = formats::peek_block_bytes(rest);
     if (length && *length > rest.size() && *length <= end_ - offset_) {
-      break;  // It belongs to the next wave.
+      break;  // This block was read only in part, so it goes into the next wave.
     }
     const auto block = formats::peek_block(rest);
     if (!block) {
@@ -314,7 +314,7 @@ Result<void> deliver_all(SnapshotReader& reader, const SnapshotFile& file, const
   OpenWave open;
   Result<SnapshotReader::Wave> coming = reader.next_wave();
   while (coming && !(coming->blocks.empty() && open.blocks.empty())) {
-    // At the same time one wave is delivered, by one task, the next one is decompressed and the one after it is read.
+    // Three stages run in parallel: one task delivers a wave, others decompress the next wave, and one reads a third.
     const SnapshotReader::Wave wave = std::move(*coming);
     OpenWave opening{std::vector<Result<std::string>>(wave.blocks.size()), wave.offset};
     Result<void> delivered;
@@ -345,7 +345,7 @@ Result<void> deliver_all(SnapshotReader& reader, const SnapshotFile& file, const
   return {};
 }
 
-// The empty blocks let the sink end a long check.
+// The sink gets an empty block after each piece, so that it can interrupt a long check by returning an error.
 Result<void> verify_attachments(SnapshotReader& reader, const formats::SnapshotSink& sink) {
   for (;;) {
     const Result<std::uint64_t> bytes = reader.check_attachments();
@@ -407,8 +407,8 @@ Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, const std
       continue;
     }
     const std::string path = fmt::format("{}/{}", folder, name);
-    // One that cannot even be opened is listed too: what is wrong with it is for its reader to say, who then takes an
-    // older one.
+    // A file that cannot be opened is listed too. The code that loads it reports the error, and tries an older
+    // snapshot.
     const auto handle = directory.disk().open(path, Disk::Open::existing);
     const auto bytes = handle ? (*handle)->size() : std::uint64_t{0};
     files.push_back(SnapshotFile{.path = path, .index = *index, .bytes = bytes.value_or(0)});
@@ -493,7 +493,7 @@ Result<formats::SnapshotHeader> read_snapshot_header(DataDirectory& directory, c
 bool is_foreign(const formats::SnapshotHeader& header, const Identity& identity) {
   const bool names_cluster = header.cluster_high != 0 || header.cluster_low != 0;
   const bool has_cluster = identity.cluster_high != 0 || identity.cluster_low != 0;
-  // Whose identity was lost knows the first half (DataDirectory::open_nameless).
+  // If the identity file was lost, only the high half of the cluster id is known (DataDirectory::infer_identity()).
   const bool is_other_half = identity.cluster_low != 0 && header.cluster_low != identity.cluster_low;
   return names_cluster && has_cluster && (header.cluster_high != identity.cluster_high || is_other_half);
 }

@@ -21,7 +21,8 @@ void SnapshotKeeper::distrust(Index index) {
   known_[index] = Trust::bad;
 }
 
-// All that can be checked without building the state: blocks that check may still hold what does not decode.
+// Checks a snapshot as far as possible without building the state. It also decodes the items, because a block with a
+// valid checksum may still have invalid contents.
 SnapshotKeeper::Trust SnapshotKeeper::judge(const SnapshotFile& file) {
   Trust& trust = known_[file.index];
   if (trust != Trust::unknown) {
@@ -33,7 +34,7 @@ SnapshotKeeper::Trust SnapshotKeeper::judge(const SnapshotFile& file) {
   } else if (is_damage(loaded.error()) && !is_unreadable(loaded.error())) {
     trust = Trust::bad;
   }
-  return trust;  // Unknown: it could not be read now.
+  return trust;  // It stays unknown if the file could not be read this time.
 }
 
 Result<void> SnapshotKeeper::remove(const SnapshotFile& file) {
@@ -45,7 +46,7 @@ Result<void> SnapshotKeeper::remove(const SnapshotFile& file) {
 }
 
 Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
-  ensure(retain > 0, "without a snapshot the log could never be cut");
+  ensure(retain > 0, "a purge retains at least one snapshot");
   const auto files = list_snapshots(*directory_);
   if (!files) {
     return std::unexpected(files.error());
@@ -60,7 +61,7 @@ Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
       continue;
     }
     if (retain == 1 && known_[file.index] == Trust::good) {
-      known_[file.index] = Trust::unknown;  // Alone it is one bad sector away from none.
+      known_[file.index] = Trust::unknown;  // This will be the only snapshot, so it is read again first.
     }
     const Trust trust = judge(file);
     if (trust == Trust::good) {
@@ -69,11 +70,11 @@ Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
       bad.push_back(file);
     }
   }
-  // After a restart nobody would remember that it did not load.
+  // Bad snapshots are removed once there are two good ones, because a restart would forget that they did not load.
   if (verified.size() >= 2) {
     surplus.insert(surplus.end(), bad.begin(), bad.end());
   }
-  // An installation that was cut short and then overtaken.
+  // The file of an interrupted install is obsolete once a verified snapshot is at least as new.
   const auto installs = list_installs(*directory_);
   if (!installs) {
     return std::unexpected(installs.error());
@@ -97,7 +98,7 @@ Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
   Result<void> done =
       surplus.empty() ? Result<void>() : directory_->disk().sync_directory(directory_->snapshot_directory());
   if (done = done ? directory_->attachments().sweep(*directory_) : done; !done) {
-    // Somebody may have removed the directory. The disk is not to blame then, and the next snapshot makes it again.
+    // A deleted snapshot directory is not a disk failure, and the next snapshot creates it again.
     failed_sync_ = failed_sync_ || (done.error().code != ErrorCode::not_found && !is_environmental(done.error()));
     return std::unexpected(done.error());
   }

@@ -15,22 +15,22 @@ namespace {
 constexpr std::size_t open_files_max = 2;
 constexpr std::string_view preamble_mark{"QUORATT\0", 8};
 constexpr std::size_t preamble_bytes = preamble_mark.size() + sizeof(std::uint64_t);
-// The file grows, so its pages go out as they come: one sync of hundreds of megabytes would stall the log's.
+// The file is synced after this many bytes, because one sync of hundreds of megabytes would stall the log's syncs.
 constexpr std::uint64_t unsynced_bytes_max = 4U << 20;
 
 bool is_same(const raft::SnapshotId& a, const raft::SnapshotId& b) {
-  return a.point == b.point && a.configuration == b.configuration;  // Whichever leader sends it.
+  return a.point == b.point && a.configuration == b.configuration;  // The sender's term does not matter.
 }
 
 }  // namespace
 
-// Stores the attachments of a snapshot that is arriving. Each has verified and is durable before it gets its name.
+// Stores the attachments of an incoming snapshot. Each is verified and synced before it gets its final name.
 class AttachmentIntake {
  public:
   AttachmentIntake(DataDirectory& directory, Index snapshot, std::vector<formats::Attachment> list)
       : directory_(directory), snapshot_(snapshot), list_(std::move(list)) {}
 
-  // Takes the next bytes, of which there are no more than the list says.
+  // Stores the next bytes of the transfer. In total, they must not exceed the sizes in the list.
   Result<void> add(ByteView bytes) {
     Result<void> done;
     while (done && position_ < list_.size()) {
@@ -55,7 +55,7 @@ class AttachmentIntake {
         attachment_path(directory_, {.snapshot = snapshot_, .position = position_, .checksum = listed.checksum});
     const std::string temporary = path + ".tmp";
     if (!file_) {
-      (void)disk.remove(temporary);  // An earlier attempt may have failed to.
+      (void)disk.remove(temporary);  // An earlier attempt may have left this file.
       Result<std::unique_ptr<File>> created = disk.open(temporary, Disk::Open::create_new);
       if (!created) {
         return std::unexpected(created.error());
@@ -83,7 +83,7 @@ class AttachmentIntake {
   DataDirectory& directory_;
   Index snapshot_;
   std::vector<formats::Attachment> list_;
-  std::size_t position_ = 0;  // The following are of this attachment.
+  std::size_t position_ = 0;  // The position in `list_` of the current attachment, which the fields below describe.
   std::unique_ptr<File> file_;
   std::uint64_t stored_ = 0;
   std::uint64_t checksum_ = 0;
@@ -133,7 +133,8 @@ Result<SnapshotSender::Open*> SnapshotSender::open_newest(Index below) {
   return nullptr;
 }
 
-// There may be more of them than a process can have open, so they are held by name.
+// A snapshot may have more attachments than a process can keep open. So a Hold protects them, and each is opened when
+// it is read.
 Result<void> SnapshotSender::add_attachments(Open& open, const SnapshotFile& file) {
   open.hold = directory_->attachments().hold(file.index);
   const auto list = read_attachments(*directory_, file);
@@ -167,7 +168,7 @@ Result<SnapshotSender::Open*> SnapshotSender::find(const raft::SnapshotRead& wan
 
 Result<std::optional<raft::SnapshotChunk>> SnapshotSender::read(const raft::SnapshotRead& wanted,
                                                                 std::size_t bytes_max) {
-  ensure(bytes_max > 0, "a part has bytes");
+  ensure(bytes_max > 0, "a chunk has at least one byte");
   bool has_retried = false;
   for (Index below{UINT64_MAX};;) {
     const auto found = find(wanted, below);
@@ -187,7 +188,8 @@ Result<std::optional<raft::SnapshotChunk>> SnapshotSender::read(const raft::Snap
     if (is_damage(verified.error())) {
       damaged_.insert(open.id.point.index);
     }
-    // A newer file may have appeared since the transfer began.
+    // The next attempt takes an older snapshot. But a transfer that was under way first looks at all files once more,
+    // because a newer one may have appeared.
     below = goes_on && !std::exchange(has_retried, true) ? below : open.id.point.index;
     open_.pop_back();
   }
@@ -207,7 +209,7 @@ Result<void> SnapshotSender::verify_up_to(Open& open, std::uint64_t end) {
   return {};
 }
 
-// A part ends where its file does.
+// Reads one chunk. A chunk never spans two files.
 Result<raft::SnapshotChunk> SnapshotSender::read_part(const Open& open, std::uint64_t offset, std::size_t bytes_max) {
   raft::SnapshotChunk chunk{.term = {}, .id = open.id, .offset = offset, .total = open.bytes, .bytes = {}};
   if (offset < open.preamble.size()) {
@@ -252,7 +254,7 @@ void SnapshotReceiver::discard() {
   stored_ = 0;
   total_ = 0;
   if (std::exchange(is_staged_, false)) {
-    // If this fails, the next start removes it, or the next transfer.
+    // If this fails, the next start or the next transfer removes the file.
     (void)directory_->disk().remove(path());
     directory_->attachments().give_up(*directory_, index, hold_);
   }
@@ -330,7 +332,7 @@ Result<void> SnapshotReceiver::begin_attachments() {
 
 Result<std::uint64_t> SnapshotReceiver::write(const raft::SnapshotWrite& part) {
   ensure(part.bytes.size() <= part.total && part.offset <= part.total - part.bytes.size(),
-         "the core lets no part through that lies outside the whole");
+         "a chunk lies within the snapshot's total size");
   Result<void> done;
   if (part.offset == 0) {
     done = begin(part);
@@ -374,7 +376,7 @@ Result<formats::SnapshotHeader> SnapshotReceiver::check(const raft::SnapshotId& 
     return failure(ErrorCode::invalid, "the snapshot belongs to another cluster");
   }
   Result<void> synced = file_->sync();
-  // The attachments' names are durable before the snapshot gets its own.
+  // The attachments' names must be durable before the snapshot is renamed.
   synced = synced && intake_ ? directory_->disk().sync_directory(directory_->snapshot_directory()) : synced;
   if (!synced) {
     return failure(ErrorCode::io, synced.error().message);

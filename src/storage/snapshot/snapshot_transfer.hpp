@@ -1,9 +1,10 @@
 #pragma once
 
-// Snapshots on their way between servers: parts of a file that is read, and the file that parts are put
-// together in. Each object belongs to one thread, a background one: its calls wait for the disk.
+// Transfers snapshots between servers. SnapshotSender reads a snapshot in chunks, and SnapshotReceiver
+// assembles the chunks into a file. Their calls block on the disk, so each object belongs to one
+// background thread.
 //
-// A snapshot with attachments travels as one run of bytes: a preamble with the length of the snapshot's file, that
+// A snapshot with attachments is sent as one stream of bytes: a preamble with the length of the snapshot file, that
 // file, and then the attachments in the order of their list.
 
 #include <cstddef>
@@ -23,21 +24,21 @@
 
 namespace quorate::storage {
 
-// Reads parts of snapshots. The files it is asked about stay open, so that a purge takes their names and not what a
-// transfer still needs; those of the two newest transfers, as many as a leader has under way.
+// Reads chunks of snapshots. It keeps the two most recently used files open, because a leader runs at most two
+// transfers. A transfer can therefore go on after a purge has deleted its file.
 //
-// No byte is sent before it has verified, because a follower could only refuse a damaged file again and again. The file
-// is verified as it is sent, so that the first part does not wait for the last one.
+// Every byte is verified before it is sent, because a follower could only reject a damaged file again and again. The
+// verification proceeds with the transfer, so the first chunk does not wait for the whole file.
 class SnapshotSender {
  public:
   // Keeps a reference to `directory`.
   explicit SnapshotSender(DataDirectory& directory) : directory_(&directory) {}
 
-  // The part that was asked for, `bytes_max` long at most. Of another snapshot from its beginning on if the one under
-  // way is not known here any more, or turns out to be damaged. nullopt: there is none that checks. Term and sender's
-  // term are the core's to fill in. Errors: io, corrupt (what was whole when it was opened is so no more).
+  // Returns the requested chunk, with at most `bytes_max` bytes. If the requested snapshot is no longer open or turns
+  // out to be damaged, it returns the first chunk of another one. Returns nothing if there is no valid snapshot. The
+  // Raft core fills in `term` and `id.sender_term`. Errors: io, and corrupt if a file has shrunk since it was opened.
   Result<std::optional<raft::SnapshotChunk>> read(const raft::SnapshotRead& wanted, std::size_t bytes_max);
-  // Leadership is over: the files are closed.
+  // Closes all files. Call it when this server is no longer the leader.
   void close() {
     open_.clear();
     damaged_.clear();
@@ -46,13 +47,14 @@ class SnapshotSender {
  private:
   struct Open {
     raft::SnapshotId id;
-    std::uint64_t bytes = 0;  // Of all that is sent.
+    std::uint64_t bytes = 0;  // The size of the whole transfer, including the preamble and the attachments.
     std::string preamble = {};
     std::unique_ptr<File> file;
     std::uint64_t file_end = 0;
-    std::map<std::uint64_t, std::string> attachments = {};  // The paths of those that are not empty, by their ends.
+    // The paths of the nonempty attachments, keyed by the offset at which each ends in the transfer.
+    std::map<std::uint64_t, std::string> attachments = {};
     AttachmentKeeper::Hold hold = nullptr;
-    SnapshotScan scan;  // Empty once the whole file has verified.
+    SnapshotScan scan;  // It is empty once the whole snapshot has been verified.
     std::uint64_t verified = 0;
   };
   Result<Open*> find(const raft::SnapshotRead& wanted, Index below);
@@ -62,14 +64,14 @@ class SnapshotSender {
   Result<raft::SnapshotChunk> read_part(const Open& open, std::uint64_t offset, std::size_t bytes_max);
 
   DataDirectory* directory_;
-  std::vector<Open> open_;  // The one used last at the end.
+  std::vector<Open> open_;  // The most recently used file comes last.
   std::set<Index> damaged_;
 };
 
 class AttachmentIntake;
 
-// Puts the parts of one snapshot at a time together, in a file that is no snapshot yet: a start removes it. Memory is
-// bounded by a part.
+// Assembles the chunks of one snapshot at a time in a temporary file, which a start removes. It holds only one chunk in
+// memory.
 class SnapshotReceiver {
  public:
   // Keeps a reference to `directory`.
@@ -78,20 +80,24 @@ class SnapshotReceiver {
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
   ~SnapshotReceiver();
 
-  // Adds a part; one at offset 0 begins anew. Returns up to where the file is there now. Errors, after which nothing is
-  // staged: invalid (it does not continue what is staged), no_space; any other one is final.
+  // Stores a chunk, and returns the number of bytes received so far. A chunk at offset 0 begins a new transfer.
+  //
+  // Every error discards the transfer. Errors: invalid if the chunk does not follow the previous one, and no_space. Any
+  // other error is fatal.
   Result<std::uint64_t> write(const raft::SnapshotWrite& part);
 
-  // Checks the whole file: every block, the digest, that it is the snapshot that was announced, and of this cluster;
-  // delivers its items to `sink` (an empty one: nobody wants them), and makes its content durable. Errors, after
-  // which nothing is staged: corrupt, invalid, unsupported (a newer version wrote it); io is final.
+  // Verifies the received file, delivers its items to `sink`, which may be empty, and syncs the file. It checks every
+  // block and the digest, and that the snapshot matches `id` and belongs to this cluster.
+  //
+  // Every error discards the transfer. Errors: corrupt; invalid; unsupported if a newer version wrote the snapshot; io,
+  // which is fatal.
   Result<formats::SnapshotHeader> verify(const raft::SnapshotId& id, const formats::SnapshotSink& sink,
                                          const Executor& executor);
-  // For Wal::take_install(), after verify(). The file is the log's from then on.
+  // Returns the path of the verified file, for Wal::take_install(). The log owns the file from then on.
   [[nodiscard]] std::string take_staged();
-  // The log had no space for it: it is removed.
+  // Takes the file back and removes it. Call this if the install has failed for lack of space.
   void take_back();
-  // Removes what is staged.
+  // Abandons the transfer, and removes its files.
   void discard();
 
  private:
@@ -104,12 +110,14 @@ class SnapshotReceiver {
 
   DataDirectory* directory_;
   raft::SnapshotId id_;
-  std::unique_ptr<File> file_;    // Open while parts are added.
-  bool is_staged_ = false;        // The file exists.
-  std::uint64_t file_start_ = 0;  // In the bytes that are sent, as is the next one.
+  std::unique_ptr<File> file_;  // It is open while chunks arrive.
+  bool is_staged_ = false;      // The temporary file exists, and this object owns it.
+  // The offsets at which the snapshot file starts and ends within the transfer.
+  std::uint64_t file_start_ = 0;
   std::uint64_t file_end_ = 0;
   std::unique_ptr<AttachmentIntake> intake_;
-  AttachmentKeeper::Hold hold_;  // It lasts until discard(), because the log renames the file on another thread.
+  // Protects the attachments until discard(), because the log renames the snapshot on another thread.
+  AttachmentKeeper::Hold hold_;
   std::uint64_t total_ = 0;
   std::uint64_t stored_ = 0;
   std::uint64_t unsynced_ = 0;

@@ -16,10 +16,10 @@ namespace quorate::storage {
 namespace {
 
 constexpr std::size_t buffer_bytes = 8U << 20;
-// The file grows, so its pages go out as they come: one sync of hundreds of megabytes would stall the log's.
+// The file is synced after this many bytes, because one sync of hundreds of megabytes would stall the log's syncs.
 constexpr std::uint64_t unsynced_bytes_max = 4U << 20;
 
-// By somebody who tidied up beside the server: the disk is not to blame.
+// Whether another program has deleted the file. That is not a disk failure.
 bool was_removed(const Error& error) {
   return error.code == ErrorCode::not_found;
 }
@@ -29,10 +29,11 @@ std::unexpected<Error> removed(const std::string& path) {
 
 }  // namespace
 
-// Gives the application's files their names in one snapshot. A file is durable before it gets such a name.
+// Attaches the application's files to one snapshot, by creating hard links. Each file is synced before it is
+// linked.
 //
-// A file that a snapshot has already is not read. It keeps the checksum in its name there, so that damage which it has
-// suffered since is not taken for its contents.
+// A file that is already attached to a snapshot is not read again. Its checksum is taken from the existing link's name,
+// because a new checksum would hide any damage that has occurred since.
 class AttachmentLinker {
  public:
   AttachmentLinker(DataDirectory& directory, Index snapshot, formats::AttachedFiles attached)
@@ -84,7 +85,8 @@ class AttachmentLinker {
     return {};
   }
 
-  // The name exists if a snapshot with this index is being replaced. Its file may be the damaged one.
+  // Links the next file. The link's name may already exist if a snapshot with the same index is being rewritten. If it
+  // refers to another file, it is replaced, because that file may be damaged.
   Result<void> link(std::uint64_t bytes, std::uint64_t checksum) {
     Disk& disk = directory_.disk();
     const formats::AttachedFile& file = attached_.files[list_.size()];
@@ -121,22 +123,22 @@ struct SnapshotWriter::State {
   bool has_list = false;
   bool is_log_synced = true;
 
-  // The loop's.
+  // These fields belong to the event loop.
   std::string block;
   std::uint64_t items = 0;
 
-  // Both sides'. The one lock of this room: blocks of 256 KiB cross it, a few hundred a second at most.
+  // Both threads use these fields, under the mutex. At most a few hundred blocks of 256 KiB pass through per second.
   mutable std::mutex mutex;
   std::deque<std::string> blocks;
   std::size_t queued_bytes = 0;
   bool ended = false;
 
-  // The worker's. The loop sets the first before `ended`.
+  // These fields belong to the worker thread, except that the event loop sets `linker` before it sets `ended`.
   std::optional<AttachmentLinker> linker;
   AttachmentKeeper::Hold hold;
   std::unique_ptr<File> file;
-  bool is_left_behind = false;  // Something of it stands on the disk and is not a snapshot yet.
-  std::string header;           // Until it is written.
+  bool is_left_behind = false;  // The temporary file exists, and has not been renamed yet.
+  std::string header;           // The encoded header, which is cleared once it has been written.
   std::string encoded;
   formats::SnapshotFooter footer;
   std::uint64_t offset = 0;
@@ -158,7 +160,7 @@ struct SnapshotWriter::State {
   void discard();
 };
 
-// Space that a failed attempt took is wanted elsewhere.
+// Removes the files of an unfinished snapshot, to free their space.
 void SnapshotWriter::State::discard() {
   file.reset();
   if (is_left_behind) {
@@ -183,23 +185,23 @@ Result<void> SnapshotWriter::State::append(ByteView bytes) {
 }
 
 Result<void> SnapshotWriter::State::begin() {
-  ensure(!header.empty(), "after an error there is no more work");
+  ensure(!header.empty(), "work() is not called after an error");
   Disk& disk = directory->disk();
-  // In another place than the log's it could go missing unnoticed. A snapshot beside it would let go of the log that
-  // the moved one needs.
+  // If dataLogDir is separate, the log's flushes do not notice that dataDir was moved. A snapshot written at the old
+  // path would then release segments that the moved directory still needs.
   if (auto held = directory->still_holds(directory->identity_path()); !held) {
     return held;
   }
   if (auto placed = directory->check_in_place(); !placed) {
     return placed;
   }
-  // An attempt of this very process that failed may have left its file; if it cannot go, the next one cannot be made.
+  // A failed attempt may have left its file. If the removal fails, open() reports the error.
   if (const auto left = disk.exists(temporary); left && *left) {
     (void)disk.remove(temporary);
   }
   auto created = disk.open(temporary, Disk::Open::create_new);
   if (!created && was_removed(created.error())) {
-    // Its directory: now this snapshot is needed more than any other.
+    // The snapshot directory was deleted with all older snapshots, so this one is urgently needed.
     if (auto made = disk.make_directory(directory->snapshot_directory()); !made) {
       return made;
     }
@@ -224,7 +226,7 @@ Result<void> SnapshotWriter::State::write_block(ByteView raw) {
   return append(encoded);
 }
 
-// The attachments' names are durable before the snapshot gets its own.
+// Writes the list of attachments, and makes their names durable before the snapshot is renamed.
 Result<void> SnapshotWriter::State::write_list() {
   encoded.clear();
   formats::encode_attachments(encoded, linker->list());
@@ -234,7 +236,8 @@ Result<void> SnapshotWriter::State::write_list() {
   return written ? directory->disk().sync_directory(directory->snapshot_directory()) : written;
 }
 
-// Each step is durable before the next, and only after the last one may anything rely on the file.
+// Writes the footer, syncs the file, renames it and syncs the directory. Only then may anything rely on the snapshot
+//
 Result<void> SnapshotWriter::State::finish() {
   if (auto listed = linker ? write_list() : Result<void>(); !listed) {
     return listed;
@@ -252,7 +255,8 @@ Result<void> SnapshotWriter::State::finish() {
   }
   file.reset();
   if (!is_log_synced) {
-    // After a power failure a log that ends before the snapshot has a gap, and stops the start.
+    // Otherwise a power failure could leave a log that ends before the snapshot, which a start treats as damage
+    //
     if (auto synced = sync_newest_segment(*directory); !synced) {
       return synced;
     }
@@ -263,9 +267,10 @@ Result<void> SnapshotWriter::State::finish() {
   }
   is_left_behind = false;
   if (auto synced = directory->disk().sync_directory(directory->snapshot_directory()); !synced) {
-    // Its name may never reach the disk, so nobody may find the file and let go of the log for its sake; if the
-    // name is on the disk after all, the file behind it is whole.
-    // But the log may have been released for the one that it has replaced.
+    // The rename may not be durable. Remove the file, or the log could be purged because of it. If the file
+    // reappears after a crash, it is complete and does no harm.
+    //
+    // A file that has replaced another snapshot must stay, because the log may already have been purged for that one.
     if (!replaces_one && directory->disk().remove(path) && is_environmental(synced.error())) {
       return synced;
     }
@@ -320,7 +325,7 @@ SnapshotWriter::~SnapshotWriter() {
 
 void SnapshotWriter::add(ByteView item) {
   State& state = *state_;
-  ensure(!state.ended, "nothing is added behind the end");
+  ensure(!state.ended, "no item is added after end()");
   if (state.block.capacity() == 0) {
     state.block.reserve(formats::snapshot_block_bytes + 4096);
   }
@@ -334,7 +339,7 @@ void SnapshotWriter::add(ByteView item) {
 void SnapshotWriter::end(formats::AttachedFiles attached) {
   State& state = *state_;
   ensure(!state.ended, "a snapshot ends once");
-  ensure(state.has_list || attached.files.empty(), "the header announces attachments");
+  ensure(state.has_list || attached.files.empty(), "files are attached only if the header's version allows it");
   if (state.has_list) {
     state.linker.emplace(*state.directory, state.index, std::move(attached));
   }
@@ -381,7 +386,7 @@ Result<bool> SnapshotWriter::work() {
   if (!more) {
     state.discard();
   }
-  // Counted until it is written: the bound is on memory, and this block is still in it.
+  // The block is counted until it has been written, because it takes memory until then.
   const std::scoped_lock lock(state.mutex);
   state.queued_bytes -= block.size();
   return more;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Snapshot files: written beside service, verified, kept in twos.
+// Lists, loads, verifies, writes and purges snapshot files. Snapshots are written while the server runs, and normally
+// at least two are kept.
 
 #include <algorithm>
 #include <cstddef>
@@ -25,78 +26,84 @@ namespace quorate::storage {
 struct SnapshotFile {
   std::string path;
   Index index{};
-  std::uint64_t bytes = 0;  // 0 if the file does not say.
+  std::uint64_t bytes = 0;  // The file's size, or 0 if it cannot be determined.
 
   friend bool operator==(const SnapshotFile&, const SnapshotFile&) = default;
 };
 
-// The files that bear a snapshot's name, newest first. Whether they are whole is for load or verify to say.
+// Lists the snapshot files, newest first. It does not check their contents.
 Result<std::vector<SnapshotFile>> list_snapshots(DataDirectory& directory);
-// The same for those that a start has moved to the folder `salvage`.
+// Lists the snapshots that a start has moved to the folder `salvage`, newest first.
 Result<std::vector<SnapshotFile>> list_salvaged_snapshots(DataDirectory& directory);
 [[nodiscard]] std::uint64_t bytes_of(const std::vector<SnapshotFile>& snapshots);
 
-// Reads the whole file and its attachments, and delivers its blocks; an error (corrupt: a block, the footer, the
-// digest, or the sink's own) may come after some of them. Blocks are decompressed beside the delivery of those before
-// them.
+// Verifies the whole file and its attachments, and delivers its blocks to `sink`. Later blocks are decompressed while
+// earlier ones are delivered. It fails if a block, the footer or the digest is corrupt, or if the sink fails. The sink
+// may already have received blocks by then.
 Result<formats::SnapshotHeader> load_snapshot(DataDirectory& directory, const SnapshotFile& file,
                                               const formats::SnapshotSink& sink, const Executor& executor);
 
-// The same for a backup, which is a snapshot file outside any data directory, under any name.
+// Works like load_snapshot() for a backup, which is a snapshot file with any name outside a data directory.
 Result<formats::SnapshotHeader> load_backup(const formats::ContentFormat& format, const std::string& path,
                                             const formats::SnapshotSink& sink, const Executor& executor);
 
-// The list of a snapshot that has one; nothing else of the file is verified.
+// Returns the snapshot's list of attachments, or nothing if its version has none. It does not verify the blocks.
 Result<std::optional<std::vector<formats::Attachment>>> read_attachments(DataDirectory& directory,
                                                                          const SnapshotFile& file);
 
-// Header and footer alone.
+// Returns the header. It verifies the header and the footer, but not the blocks.
 Result<formats::SnapshotHeader> read_snapshot_header(DataDirectory& directory, const SnapshotFile& file);
 
-// A snapshot or a directory that names no cluster yet is nobody's.
+// Whether the snapshot belongs to another cluster than the directory. Returns false if either has no cluster id
+// yet.
 [[nodiscard]] bool is_foreign(const formats::SnapshotHeader& header, const Identity& identity);
 
-// What the log behind a snapshot is judged by, from the file's first bytes; nothing behind them is looked at.
+// The facts about a snapshot that are needed to check the log after it. They are read from the beginning of the file,
+// without loading the rest.
 struct SnapshotBeginning {
   formats::SnapshotHeader header;
-  WallTime time{};  // The log's time at its point.
+  WallTime time{};  // The log's time at the snapshot's last entry.
 };
 Result<SnapshotBeginning> read_snapshot_beginning(DataDirectory& directory, const SnapshotFile& file);
 
-// The same checks without decompression: that all bytes are what was written.
+// Verifies all checksums of the snapshot and its attachments, without decompressing the blocks.
 Result<formats::SnapshotHeader> verify_snapshot(DataDirectory& directory, const SnapshotFile& file);
 
-// The checks of verify_snapshot() in steps of a few MiB. Each call returns how many more bytes have verified, and 0
-// once the whole snapshot has. `is_scrubbing`: it reads past the page cache, and leaves the contents of the attachments
-// to AttachmentScan.
+// Makes the checks of verify_snapshot() in steps of a few MiB. Each call returns the number of bytes that it has
+// verified, or 0 at the end. With `is_scrubbing`, the scan bypasses the page cache, and leaves the contents of the
+// attachments to AttachmentScan.
 using SnapshotScan = std::move_only_function<Result<std::uint64_t>()>;
 [[nodiscard]] Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file, bool is_scrubbing);
 
-// Takes items on the loop, compresses and writes blocks wherever the shell runs the jobs. Over 8 MiB is_full() asks the
-// loop to let the jobs catch up (design chapter 7); over 64 MiB, is_overfull(), it has to wait for them.
+// Writes one snapshot. The event loop adds items to a buffer, and work() compresses and writes them on any thread. At 8
+// MiB of buffered data, is_full() asks the loop to slow down (design chapter 7). At 64 MiB, is_overfull() tells it to
+// wait.
 class SnapshotWriter {
  public:
-  // Keeps a reference to `directory`, of which it touches nothing yet. `is_log_synced`: what the snapshot holds is
-  // durable in the log as well, or there is none; otherwise (forceSync=no) this is seen to before the snapshot counts.
+  // Keeps a reference to `directory`, and touches no file yet. Pass false for `is_log_synced` if the log may have
+  // unsynced entries that the snapshot covers (forceSync=no). The writer then syncs the log before it renames the file.
   SnapshotWriter(DataDirectory& directory, const formats::SnapshotHeader& header, bool is_log_synced = true);
   ~SnapshotWriter();  // Removes the file of an unfinished snapshot.
   SnapshotWriter(const SnapshotWriter&) = delete;
   SnapshotWriter& operator=(const SnapshotWriter&) = delete;
 
   void add(ByteView item);
-  // No more items. Only a header of formats::snapshot_version_with_attachments allows files.
+  // Call this after the last item. Files can be attached only if the header has the version
+  // formats::snapshot_version_with_attachments.
   void end(formats::AttachedFiles attached = {});
 
   [[nodiscard]] bool is_full() const;
   [[nodiscard]] bool is_overfull() const;
-  // For the walk over the state: the other half of the buffer is for what changes, and so cannot wait.
+  // Whether the buffer is less than half full, so that the walk over the state may add items. The other half is
+  // reserved for items that are about to be modified, and so must be added at once.
   [[nodiscard]] bool has_room() const;
   [[nodiscard]] bool has_work() const;
-  // One block, one piece of an attachment, or the finish (footer, sync, rename, sync of the directory). Called by one
-  // thread at a time, which may be another than the one that adds. False when everything is on disk under its name.
-  // After an error the snapshot is lost, nothing of it is left on the disk, and the writer is to be destroyed. After an
-  // error of the environment or refused, which means that no file could be made, the server goes on; any other
-  // error is a failed write or sync, and final.
+  // Does one step: it writes a block, processes a piece of an attachment, or finishes the file. Returns false once the
+  // snapshot is durable under its final name. One thread at a time may call it, while another one adds items.
+  //
+  // After an error, the unfinished files are removed, and the writer must be destroyed. The server can go on after an
+  // environmental error, and after ErrorCode::refused, which means that a file could not be created or was
+  // deleted. Any other error is a failed write or sync, which is fatal.
   Result<bool> work();
 
  private:
@@ -104,37 +111,40 @@ class SnapshotWriter {
   std::unique_ptr<State> state_;
 };
 
-// What a purge did.
+// The result of SnapshotKeeper::purge().
 struct Purged {
-  Index release{};          // What Wal::release() may take.
-  std::uint64_t bytes = 0;  // Of the snapshots that are left.
-  std::vector<Error>
-      failures;  // One for each file that could not be removed; it stays, and the next purge tries again.
+  Index release{};          // The index to pass to Wal::release().
+  std::uint64_t bytes = 0;  // The total size of the remaining snapshots.
+  // One error for each file that could not be removed. The next purge tries again.
+  std::vector<Error> failures;
 };
 
-// Which snapshots are known to be whole, so that purging reads each file once.
+// Purges old snapshots. It remembers which files it has verified, so that it need not read them again.
 class SnapshotKeeper {
  public:
   explicit SnapshotKeeper(DataDirectory& directory) : directory_(&directory) {}
 
-  // This process wrote it or loaded it.
+  // Marks a snapshot as valid, because this process has written or loaded it.
   void trust(Index index);
-  // A snapshot was installed: the log begins behind it, so older ones lead nowhere and go once it is verified (R-603,
-  // K-83).
+  // Notes that the log has restarted after an installed snapshot. No log continues the older snapshots, so they are
+  // purged once the installed one is verified (R-603, K-83).
   void begin_anew(Index installed) { log_start_ = std::max(log_start_, installed); }
-  // It did not load, whatever its checksums say: it never counts.
+  // Marks a snapshot as bad because it did not load, even if its checksums are valid.
   void distrust(Index index);
 
-  // Removes the file of a damaged snapshot that a newer one has made needless.
+  // Removes the file of a damaged snapshot that a newer one has replaced.
   Result<void> discard(Index index);
 
-  // Keeps the newest `retain` verified snapshots and removes what is older, damaged files among it; fewer verified
-  // ones: nothing goes (K-105), except that a distrusted one goes as soon as there are two. The log is kept back to the
-  // older of the newest two verified snapshots, or whole (0) while there are not two, also when a file could
-  // not be removed. With a `retain` of 1 the newest that can be read again now is enough: for want of space.
-  // Reads files, decompressing those that it does not know: for the background.
+  // Keeps the newest `retain` verified snapshots, and removes all older files, including damaged ones. Only verified
+  // snapshots count toward `retain` (K-105). A bad snapshot of any age is removed once two others are verified.
+  //
+  // Purged::release keeps the log back to the second newest verified snapshot, even if a file could not be removed.
+  // While there are fewer than two, it is 0, which keeps the whole log. A `retain` of 1 is meant for a full
+  // disk: the newest snapshot is then verified again, and the log is released up to it.
+  //
+  // Call this on a background thread, because it reads and decompresses the files that it has not verified yet.
   Result<Purged> purge(std::size_t retain);
-  // A sync failed in purge(): the process stops.
+  // Whether a sync has failed in purge(). The process must then stop.
   [[nodiscard]] bool has_failed_sync() const { return failed_sync_; }
 
  private:
@@ -144,7 +154,7 @@ class SnapshotKeeper {
 
   DataDirectory* directory_;
   std::map<Index, Trust> known_;
-  Index log_start_{};  // Snapshots before it lead nowhere.
+  Index log_start_{};  // The newest installed snapshot. No log continues the older ones.
   bool failed_sync_ = false;
 };
 
