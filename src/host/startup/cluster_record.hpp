@@ -1,6 +1,6 @@
 #pragma once
 
-// Reads which cluster a data directory belongs to, with the server's address from its server line.
+// Reads which cluster a data directory belongs to. The server's own address is taken from its server line.
 
 #include <string>
 

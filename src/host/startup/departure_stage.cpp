@@ -16,7 +16,7 @@ namespace quorate::host {
 
 namespace {
 
-// Durably removes the files of `folder` whose names begin with `prefix`. A data directory's own folders stay.
+// Durably removes the files of `folder` whose names begin with `prefix`. It skips the subfolders `log` and `snapshots`.
 Result<void> remove_files(storage::Disk& disk, const std::string& folder, std::string_view prefix = {}) {
   const Result<bool> exists = disk.exists(folder);
   if (!exists || !*exists) {
@@ -37,7 +37,7 @@ Result<void> remove_files(storage::Disk& disk, const std::string& folder, std::s
   return disk.sync_directory(folder);
 }
 
-// An acceptance names a segment, and the new log numbers its segments from the beginning.
+// The accept-loss files are removed first. They refer to segment numbers, which the new log will use again.
 Result<void> set_aside(storage::DataDirectory& directory, const storage::Identity& fresh) {
   const Result<void> removed = remove_files(directory.disk(), directory.salvage_directory(), "accept-loss-");
   return removed ? directory.begin_anew(fresh) : removed;
@@ -63,7 +63,7 @@ Result<bool> DepartureStage::is_due() {
   if (!directory && directory.error().code != ErrorCode::corrupt) {
     return std::unexpected(directory.error());
   }
-  // The start table has rows of its own for an identity that is missing or damaged.
+  // A missing or damaged identity is left to storage::decide().
   return directory && *directory && (*directory)->identity().incarnation_high == departure_->incarnation &&
          (*directory)->identity().node == options_.node;
 }
@@ -72,8 +72,8 @@ Result<void> DepartureStage::leave(StartEnvironment& environment) {
   return is_staged_ ? install() : review(environment);
 }
 
-// The running member knew only what its start had read. A volume may have arrived since, or a read error passed
-//
+// Reads the directory again before its data is given up. Since the previous start, a volume may have been mounted, or a
+// read error may have gone away.
 Result<void> DepartureStage::review(StartEnvironment& environment) {
   auto directory = storage::DataDirectory::inspect(*options_.format, disk_, options_.paths);
   if (!directory) {
@@ -118,7 +118,8 @@ Result<void> DepartureStage::found(OpenedData opened, StartEnvironment& environm
   if (Result<void> cleared = clear_staging(); !cleared) {
     return cleared;
   }
-  // Members that go on from the same entry hold copies of one backup, and the election chooses one of them.
+  // Members whose logs end with the same entry get the same fingerprint. They count as copies of one backup, and the
+  // election among restored servers chooses one of them.
   const paxos::Backup backup{
       .fingerprint = checksum(fmt::format("{} {}", raw(last.term), raw(last.index)), departure_->cluster.high),
       .source = departure_->cluster};
@@ -135,7 +136,7 @@ Result<void> DepartureStage::found(OpenedData opened, StartEnvironment& environm
   if (written) {
     return {};
   }
-  // The next start decides again, when the other members may have more to offer.
+  // The departure is cancelled. The next start decides again, and by then the other members may have more entries.
   const Result<void> cleared = clear_staging();
   const Result<void> withdrawn = cleared ? remove_departure(disk_, options_.paths.data) : cleared;
   return failure(written.error().code,
@@ -155,7 +156,7 @@ Result<void> DepartureStage::install() {
   if (!*state || !(*state)->restore.backup) {
     return failure(ErrorCode::refused, staging_ + " is not the directory that this server has prepared: move it away");
   }
-  // A crash may have come between the old identity and the new one.
+  // After a crash, the old identity file may be gone and the new one not yet written. open() then creates it.
   const storage::Identity& identity = (*staged)->identity();
   auto directory = storage::DataDirectory::open(*options_.format, disk_, options_.paths, identity);
   if (!directory) {
@@ -192,7 +193,7 @@ Result<void> DepartureStage::move_in(storage::DataDirectory& directory, const st
   return synced ? storage::write_founding(directory, state) : synced;
 }
 
-// The bootstrap record goes first, because it says that the rest is complete.
+// The bootstrap record is removed first, because its presence means that the staged directory is complete.
 Result<void> DepartureStage::clear_staging() {
   const Result<bool> is_staged = disk_.exists(staging_ + "/founding");
   if (!is_staged) {

@@ -1,9 +1,10 @@
 #pragma once
 
-// DepartureStage is the part of a start that carries out a member's decision to leave its cluster after an accepted
-// loss. A member that follows another one sets its data aside. The one whose data goes on first writes a
-// rescued directory into the folder `successor`, and replaces its own only when that is complete. A start after a crash
-// continues where the last one ended.
+// After an accepted loss, the members leave their cluster, and a new one starts from one member's data.
+// DepartureStage carries that out during a start.
+//
+// The chosen member writes a rescued data directory into the folder `successor`, and replaces its own data only when
+// that is complete. The other members set their data aside. After a crash, the next start continues the work.
 
 #include <optional>
 #include <string>
@@ -19,13 +20,16 @@ class DepartureStage {
   DepartureStage(const StartOptions& options, storage::Disk& disk)
       : options_(options), disk_(disk), staging_(options.paths.data + "/successor") {}
 
-  // Reads whether this directory has yet to leave. Call it first. All errors of this class are those of the disk.
+  // Returns whether a departure is recorded and still unfinished. Call it first. The methods of this class return disk
+  // errors.
   Result<bool> is_due();
-  // Takes the next step of a departure that is due, or withdraws it. The directory must not be locked.
+  // Takes the next step of the departure, or cancels it if more data has become readable. The directory must not be
+  // locked.
   Result<void> leave(StartEnvironment& environment);
-  // Whether `opened` is the data from which the successor is to start.
+  // Whether the new cluster is to start from the data in `opened`.
   [[nodiscard]] bool must_found(const OpenedData& opened) const;
-  // Writes the successor's directory, or takes the decision back if the data has changed. The start then begins again.
+  // Writes the new cluster's directory, or cancels the departure if the data has changed. The caller then repeats the
+  // start.
   Result<void> found(OpenedData opened, StartEnvironment& environment);
   // Sets RepairStats::accepted_loss.
   void report(OpenedData& opened, WallTime now) const;
@@ -43,7 +47,7 @@ class DepartureStage {
   storage::Disk& disk_;
   const std::string staging_;
   std::optional<Departure> departure_;
-  bool is_staged_ = false;  // The successor's directory is complete.
+  bool is_staged_ = false;  // The new data directory in the folder `successor` is complete.
 };
 
 }  // namespace quorate::host

@@ -26,7 +26,7 @@ Result<Remedy> mark_diverged(const storage::DataDirectory& directory, const node
   return written ? Result<Remedy>(remedy) : std::unexpected(written.error());
 }
 
-// A clock that was set back does not make a healing recent for longer.
+// The time difference is absolute, so that a clock that was set far back does not keep an old recovery recent.
 std::optional<std::string> find_recent_healing(const storage::DataDirectory& directory, WallTime now) {
   constexpr std::uint64_t day_ms = 24ULL * 60 * 60 * 1000;
   const storage::Note note =

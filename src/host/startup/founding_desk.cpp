@@ -16,8 +16,8 @@ paxos::Incarnation incarnation_of(const storage::Identity& identity) {
   return {.high = identity.incarnation_high, .low = identity.incarnation_low};
 }
 
-// A server that has set data aside must not help to found an empty cluster. One whose first cluster is to start
-// from an import is as one that is not listed, which can only join.
+// A server that has set data aside must not help to bootstrap an empty cluster. Neither must a server that has
+// imported data. The latter leaves itself out of the listed voters, so that it can only join.
 paxos::FoundingConfig founding_config(const PeerOptions& options, const storage::DataDirectory& directory,
                                       bool has_imported, bool is_restored) {
   const storage::Identity& identity = directory.identity();
@@ -26,7 +26,7 @@ paxos::FoundingConfig founding_config(const PeerOptions& options, const storage:
   const bool may_found = !made.has_had_cluster && !has_imported;
   made.self = identity.node;
   made.incarnation = incarnation_of(identity);
-  // A restored snapshot names its cluster already.
+  // A restored directory proposes the cluster id that is already in its snapshot.
   made.fresh_cluster_id.high = is_restored ? identity.cluster_high : options.random();
   made.fresh_cluster_id.low = is_restored ? identity.cluster_low : options.random();
   made.is_told_to_found = may_found && options.cluster.is_told_to_found;
@@ -63,7 +63,8 @@ void FoundingDesk::receive(NodeId from, const paxos::FoundingMessage& message) {
   }
 }
 
-// The member repeats its note every second, so a read that fails is repeated too.
+// Tells a member of the old cluster that this server has left it. A read error is ignored, because that member sends
+// its LossNote again every second.
 void FoundingDesk::announce_departure(NodeId to) {
   const auto departure = read_departure(directory_.disk(), directory_.paths().data).value_or(std::nullopt);
   if (departure && departure->cluster == source_) {

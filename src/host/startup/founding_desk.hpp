@@ -1,8 +1,8 @@
 #pragma once
 
-// This server's part in the founding of its cluster, and what it says to others about it afterwards (design chapter 5,
-// docs/internals/founding.md): drives paxos::Founding over the data directory. Messages are handed in and out, so that
-// it does not matter what carries them.
+// FoundingDesk runs this server's part of the cluster's bootstrap, and afterwards answers other servers' questions
+// about the cluster (design chapter 5, docs/internals/founding.md). It drives paxos::Founding, and stores its state in
+// the data directory. The caller transports the messages.
 
 #include <optional>
 #include <utility>
@@ -20,20 +20,23 @@ namespace quorate::host {
 
 class FoundingDesk {
  public:
-  // `state`: what this directory says. Its start has begun; it outlives the desk.
+  // `state` is the directory's bootstrap record. `directory` must outlive this object, and its begin_start() must have
+  // been called.
   FoundingDesk(const PeerOptions& options, storage::DataDirectory& directory, const paxos::FoundingState& state);
 
-  // Also answers a server that has imported data; see ImportDecision.
+  // Handles a bootstrap message. It also answers a server that has imported data; see ImportDecision.
   void receive(NodeId from, const paxos::FoundingMessage& message);
-  // Moves time on, and writes what has to be durable before it is said. An error is final, but for no_space.
+  // Advances the time, and persists the state that outgoing messages depend on. Every error except no_space is fatal
+  //
   Result<void> turn(MonoTime now);
-  // What may leave now; replaces `into`.
+  // Replaces the contents of `into` with the messages that can be sent now.
   void take_outgoing(std::vector<paxos::FoundingEnvelope>& into);
 
-  // Once it is durable.
+  // Returns this server's cluster, or null until that is decided and durable.
   [[nodiscard]] const paxos::Cluster* cluster() const { return founding_.cluster(); }
   [[nodiscard]] paxos::Report report() const { return founding_.report(); }
-  // Who asks is told whether it belongs to the cluster by `committed`, and whether that has a leader.
+  // These two update the answers to other servers. `committed` decides whether an asking server is a member,
+  // and `is_led` says whether the cluster has a leader.
   void follow(const raft::Configuration& committed);
   void set_led(bool is_led) { founding_.set_led(is_led); }
 

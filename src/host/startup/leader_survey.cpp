@@ -32,7 +32,8 @@ void LeaderSurvey::hear(NodeId from, const paxos::FoundingMessage& message, Mono
   if (answer != nullptr) {
     answered_[from] = now;
   } else if (const auto* const ask = std::get_if<paxos::Ask>(&message.content); ask != nullptr && from < self_) {
-    // Only a server that runs this survey asks in the cluster's name, and answers nothing.
+    // A server that asks with this cluster's id but does not answer is running the same survey. It has a lower id and
+    // goes first, so this server's wait begins again.
     const auto last = answered_.find(from);
     if (ask->cluster && paxos::may_be(cluster_, *ask->cluster) &&
         (last == answered_.end() || after_ms(last->second, election_ms_) < now)) {

@@ -16,12 +16,13 @@ namespace quorate::host {
 
 class LeaderSurvey {
  public:
-  // A server may go on believing in a leader for two after it is gone.
+  // The others must report a leader for this many election timeouts. A server may still report one for two timeouts
+  // after the leader is gone.
   static constexpr std::int64_t election_timeouts = 4;
 
   LeaderSurvey(const ClusterOptions& cluster, const storage::Identity& identity);
 
-  // The questions to send. It is empty while the last ones are young.
+  // Returns the questions to send, or none if it is too early to ask again.
   [[nodiscard]] std::vector<paxos::FoundingEnvelope> ask(MonoTime now);
   void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
   [[nodiscard]] bool is_led() const;
@@ -29,15 +30,15 @@ class LeaderSurvey {
  private:
   NodeId self_;
   std::vector<NodeId> others_;
-  std::map<NodeId, MonoTime> answered_;  // When each of them last did.
+  std::map<NodeId, MonoTime> answered_;  // When each server last answered.
   std::int64_t election_ms_;
   paxos::ClusterId cluster_;
   paxos::Incarnation incarnation_;
   std::uint64_t nonce_ = 0;
   MonoTime ask_again_{};
-  bool is_known_ = false;  // That there is, or was, a leader:
-  MonoTime led_since_{};   // without a gap of an election timeout
-  MonoTime led_last_{};    // until then.
+  bool is_known_ = false;  // Some server has reported a leader.
+  MonoTime led_since_{};   // Since then, reports of a leader have come at most an election timeout apart.
+  MonoTime led_last_{};    // The time of the latest such report.
 };
 
 }  // namespace quorate::host

@@ -180,7 +180,8 @@ Started<void> StartDriver::give_new_identity(const storage::Plan& plan) {
     return failed(given.error());
   }
   log(storage::explain_action(*directory_, inspection_, plan));
-  // Even an empty directory of a removed server is set aside, because the folder `damaged` rules out a bootstrap.
+  // If a removed server's directory has only just been created, it is still set aside in the next step. The folder
+  // `damaged` then keeps the server from bootstrapping a new cluster.
   settings_.is_removed = settings_.is_removed && plan.action == storage::Action::create;
   return adopt(inspect_as(options_, *directory_));
 }
@@ -196,8 +197,8 @@ Started<void> StartDriver::resync(const storage::Plan& plan) {
       return failed(inferred.error());
     }
   }
-  // A read error may pass, or a volume may be mounted, during the wait. A dry run builds no state and so misses
-  // some damage, which is why its result afterwards counts only if it sees the damage now.
+  // The damage may disappear during the wait, if a read error ends or a volume is mounted. A dry run checks for
+  // that afterwards. But it builds no state and so misses some damage, so it is trusted only if it sees the damage now.
   const bool has_diverged = plan.reason == storage::Reason::diverged;
   const auto is_visible = [this] { return dry_run(options_, disk_, {.ignores_departure = true}).resyncs(); };
   const bool was_visible = !has_diverged && is_visible();
@@ -277,7 +278,8 @@ void StartDriver::log(const std::vector<storage::Notice>& notices) const {
 }  // namespace
 
 Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk, StartEnvironment& environment) {
-  // After an accepted loss, the opened data may only be the source of a new cluster. The start then begins again.
+  // After an accepted loss, the data may have been opened only to write a new cluster's directory. The start is then
+  // repeated with that directory.
   for (DepartureStage departure(options, disk);;) {
     const Result<bool> is_leaving = departure.is_due();
     if (!is_leaving) {

@@ -3,8 +3,8 @@
 // Opens a data directory by following the start table (storage/recovery/decide.hpp). The server, the library and the
 // simulator run this code, each with its own StartEnvironment.
 //
-// A start never hides damage that may have cost acknowledged writes, and it writes nothing before
-// it knows that this version may continue the data.
+// A start never hides damage that may have destroyed acknowledged writes. It writes nothing until it
+// knows that this version supports the data's format.
 
 #include <cstdint>
 
@@ -14,16 +14,16 @@
 
 namespace quorate::host {
 
-// Opens or creates the directory, reads snapshot and log back, and continues the log. A member of a cluster whose data
-// is damaged goes on with what is intact, and leaves the rest to the core's repair. If it cannot, or has
-// diverged, it sets its data aside and begins anew, provided that the others have a leader.
+// Opens or creates the directory, loads the snapshot and the log, and opens the log for writing. A cluster member with
+// damaged data keeps the intact part, and the Raft core fetches the rest. If that is impossible, or the member
+// has diverged, it sets its data aside and starts empty, provided that the other servers have a leader.
 [[nodiscard]] Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk,
                                             StartEnvironment& environment);
 
-// In a cluster the time counts the starts: a data directory that was put in the place of a newer one (a machine's image
-// from yesterday) must not use a counter again with which it has written before.
+// Returns the lower bound for the start counter: the wall time in a cluster, and 0 for a standalone server. This keeps
+// a directory that was rolled back, for example to yesterday's machine image, from reusing a counter.
 [[nodiscard]] std::uint64_t clock_for_starts(const ClusterOptions& cluster, WallTime now);
-// What a node of `cluster` goes on with. Takes the log out of `recovery`.
+// Returns the stored state from which a node of `cluster` starts. It moves the log out of `recovery`.
 [[nodiscard]] node::StoredLog stored_log(const storage::DataDirectory& directory, const paxos::Cluster& cluster,
                                          storage::Recovery& recovery);
 

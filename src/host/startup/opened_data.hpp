@@ -10,12 +10,13 @@
 
 namespace quorate::host {
 
-// All that a StorageService and a Node need. The application's state went where StartEnvironment::recover() put it.
+// The result of a start, from which a StorageService and a Node are built. The application's state is not included,
+// because StartEnvironment::recover() keeps it.
 struct OpenedData {
   std::unique_ptr<storage::DataDirectory> directory;
   std::unique_ptr<storage::Wal> wal;
   node::StoredLog stored;
-  paxos::Cluster cluster;  // That this server belongs to.
+  paxos::Cluster cluster;  // The cluster that this server belongs to.
   StartFindings findings;
   bool is_sole_voter = false;
 };

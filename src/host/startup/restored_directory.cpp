@@ -14,7 +14,7 @@ namespace quorate::host {
 
 namespace {
 
-// Without a bootstrap record, the directory is the only initial member of the cluster that its identity names.
+// Removes the bootstrap record, which makes this server the only initial member of the cluster in its identity file.
 Result<void> keep_backup(const Logger& logger, const storage::DataDirectory& directory) {
   const storage::Identity& identity = directory.identity();
   logger.info(
@@ -24,7 +24,7 @@ Result<void> keep_backup(const Logger& logger, const storage::DataDirectory& dir
   return removed ? directory.disk().sync_directory(directory.paths().data) : removed;
 }
 
-// The record loses its backup last, so that a crash repeats the steps before.
+// The bootstrap record is rewritten last, so that the next start repeats these steps after a crash.
 Result<void> give_up_backup(const Logger& logger, storage::DataDirectory& directory, const paxos::Cluster& cluster,
                             const paxos::Backup& backup) {
   if (paxos::is_restored_from(cluster.id, backup)) {
@@ -71,7 +71,7 @@ raft::LogId last_of(const raft::Recovered& log) {
   return log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
 }
 
-// The entry's time tells clones apart.
+// The fingerprint includes the last entry's time, because clones of a cluster can reach the same term and index.
 paxos::Backup identify_backup(const raft::Recovered& log, const formats::SnapshotHeader& header) {
   const raft::LogId last = last_of(log);
   const WallTime time = log.entries.empty() ? log.time : log.entries.back().time;

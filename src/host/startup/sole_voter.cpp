@@ -12,7 +12,7 @@ namespace quorate::host {
 
 namespace {
 
-// It holds the ids of the voters that --found did not wait for.
+// This file holds the ids of the voters that --found did not wait for.
 constexpr const char* found_without_name = "found-without";
 
 }  // namespace

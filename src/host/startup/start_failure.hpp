@@ -7,18 +7,18 @@
 
 namespace quorate::host {
 
-// Why a start has ended without a server.
+// The reason why a start has failed.
 struct StartFailure {
   enum class Kind : std::uint8_t {
-    stopped,       // On request.
-    new_lines,     // It waited for listed servers, and the server lines have changed.
+    stopped,       // A shutdown was requested.
+    new_lines,     // The server lines changed while the start waited for other servers.
     unusable,      // The directory is unwritable, locked, or not meant for this server and these settings.
     damaged,       // Acknowledged writes may be missing.
     newer_format,  // A newer version wrote the data.
-    diverged,      // The state is not that of the cluster.
+    diverged,      // The server's state differs from the cluster's.
   };
   Kind kind{};
-  std::string message;  // For the operator.
+  std::string message;  // The explanation for the operator.
 };
 
 inline std::unexpected<StartFailure> start_failure(StartFailure::Kind kind, std::string message) {

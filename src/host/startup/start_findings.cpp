@@ -41,7 +41,7 @@ void mend_founding(const Logger& logger, const storage::DataDirectory& directory
   }
 }
 
-// A damaged file that the start did not need is left to the scrubber, which counts it when it replaces it.
+// Damage in files that the start did not need is not counted here. The scrubber counts it when it replaces them.
 StartFindings find_at_start(storage::DataDirectory& directory, const storage::Recovery& recovery, WallTime now) {
   StartFindings findings{.snapshots = known_snapshots(directory, recovery), .repairs = {}};
   if (const std::optional<std::string> reason = find_recent_healing(directory, now)) {

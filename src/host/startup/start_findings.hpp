@@ -1,6 +1,6 @@
 #pragma once
 
-// Collects what the running server has to know of its start: the snapshots, and the damage for the metrics.
+// Collects the results of a start that the running server needs: the known snapshots, and the damage for the metrics.
 
 #include "host/common/logger.hpp"
 #include "host/disk/storage_options.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a start is told, and what it asks of its surroundings.
+// The options of a start, and the interface through which it reaches the clock, the application and the other servers.
 
 #include <optional>
 #include <string>
@@ -20,27 +20,28 @@ struct StartOptions {
   storage::Paths paths = {};
   storage::WalConfig wal = {};
   NodeId node{};
-  bool is_node_free = false;  // The directory's id counts, if it has another one.
+  bool is_node_free = false;  // If the directory has another server id than `node`, that id is used.
   ClusterOptions cluster = {};
   bool reconfig_enabled = false;
-  bool begins_anew = false;         // The cluster has removed this directory, and wants another in its place.
-  std::string verify_command = {};  // How the operator learns what damage has cost.
+  bool begins_anew = false;         // The cluster has removed this directory, so the server must rejoin empty.
+  std::string verify_command = {};  // The command that messages recommend for a report on damage.
   Logger logger = {};
   storage::NeedsSnapshot needs_snapshot = nullptr;
   bool is_library = false;
 };
 
-// A server waits in the calls that ask the other servers. The simulator answers them at once, or fails the start as
-// stopped and repeats it when it has the answer.
+// In a real server, the methods that ask other servers block. The simulator cannot block, so it either answers at once,
+// or fails the start as `stopped` and repeats it when it has the answer.
 class StartEnvironment {
  public:
   virtual ~StartEnvironment() = default;
 
   [[nodiscard]] virtual WallTime wall_time() const = 0;
-  // For a new directory, with a new incarnation. It names a new cluster if the server runs alone, and otherwise none.
+  // Returns the identity for a new directory, with a new incarnation. A standalone server also gets a new cluster id.
+  // For other servers the cluster id is 0.
   [[nodiscard]] virtual storage::Identity fresh_identity() = 0;
   // Calls storage::recover() with the application's sink. It may be called again, for the directory that replaces a
-  // damaged one. Empty: a stop was asked for meanwhile.
+  // damaged one. Returns nothing if a shutdown was requested meanwhile.
   virtual std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) = 0;
   // Reports each plan before it is carried out, so that the simulator can compare it with a dry run.
   virtual void note_plan(const storage::Plan& /*plan*/) {}
@@ -49,13 +50,13 @@ class StartEnvironment {
   virtual Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster,
                               const node::WriteFirstSnapshot& write) = 0;
 
-  // Joins or founds a cluster, and records that durably in the directory.
+  // Joins or bootstraps a cluster, and records that durably in the directory.
   virtual Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
                                                const paxos::FoundingState& state) = 0;
-  // For a sole voter that lists others: waits while one of them belongs to another cluster (F-704). Returns whether
-  // one belongs to this cluster.
+  // Waits as long as any listed server belongs to another cluster (F-704). Returns whether any of them belongs to
+  // `cluster`. It is called for a sole voter that lists other servers.
   virtual Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) = 0;
-  // Runs a LeaderSurvey until it succeeds, or its patience ends unless `is_endless`, and returns its result.
+  // Runs a LeaderSurvey, and returns true once it succeeds. Returns false after a timeout, unless `is_endless` is set.
   virtual Started<bool> await_leader(const storage::Identity& identity, bool is_endless) = 0;
 };
 

@@ -15,28 +15,29 @@ namespace quorate::host {
 [[nodiscard]] storage::StartSettings settings_of(const StartOptions& options, bool is_leaving);
 Result<storage::Inspection> inspect_as(const StartOptions& options, storage::DataDirectory& directory);
 
-// The failure with which a plan to refuse or to resync ends a start.
+// Returns the failure to report for a plan whose action is `refuse` or `resync`.
 [[nodiscard]] StartFailure failure_of(const StartOptions& options, const storage::DataDirectory& directory,
                                       const storage::Inspection& inspection, const storage::Plan& plan,
                                       bool is_dry_run);
-// The failure with which an error of the storage ends a start.
+// Converts a storage error to a StartFailure.
 [[nodiscard]] StartFailure start_failure_of(const Error& error);
 
 struct DryRunOptions {
   bool reads_log = true;            // Reading the snapshots and the log is reliable only while no server writes them.
   formats::SnapshotSink sink = {};  // An empty sink checks a snapshot without building a state.
   Executor executor = {};
-  bool ignores_departure = false;  // The start that asks has already dealt with an accepted loss.
+  bool ignores_departure = false;  // Skips the check for an accepted loss, which the calling start has already handled.
 };
 
 struct Forecast {
   std::optional<storage::Plan> plan{};    // It is empty if an error has ended the inspection.
-  std::optional<StartFailure> failure{};  // That error, or the reason for refusing or resyncing.
+  std::optional<StartFailure> failure{};  // The inspection's error, or the reason for refusing or resyncing.
 
   [[nodiscard]] bool resyncs() const { return plan && plan->action == storage::Action::resync; }
 };
 
-// Follows the table as far as this directory alone decides what open_data() does. It takes no lock and changes nothing.
+// Predicts what open_data() would do, as far as that does not depend on other servers. It takes no lock and changes
+// nothing.
 [[nodiscard]] Forecast dry_run(const StartOptions& options, storage::Disk& disk, const DryRunOptions& how = {});
 
 }  // namespace quorate::host

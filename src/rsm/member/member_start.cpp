@@ -26,7 +26,8 @@ Result<std::vector<net::Listener>> open_port(const Settings& settings) {
     if (listener) {
       listeners.push_back(std::move(*listener));
     } else if (trouble = listener.error().message; listener.error().code == ErrorCode::busy) {
-      listeners.clear();  // Other errors may only mean that the machine has no IPv6.
+      // A port that is in use fails the start. Other errors may only mean that the machine has no IPv6.
+      listeners.clear();
       break;
     }
   }
@@ -65,7 +66,8 @@ class MemberStart final : public host::PeerStart {
                                const node::WriteFirstSnapshot& write) override {
     return write_first_state(host_, *opened_.state, std::move(stored), cluster, write);
   }
-  // A wait that may still end with the error `damaged` must not let Member::open() return early.
+  // `on_waiting` lets Member::open() return early. It is disabled for a wait that may still end with the error
+  // `damaged`.
   host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override {
     const std::function<void()> on_waiting = hooks().on_waiting;
     if (!is_endless) {

@@ -1,6 +1,7 @@
 #pragma once
 
-// One start of a member: its port, the application's claim on the directory, and the host's recovery.
+// Starts a member: it opens the peer port, checks that the directory belongs to this application, and recovers the
+// data.
 
 #include <memory>
 #include <vector>
@@ -18,9 +19,9 @@ struct OpenedMember {
   std::unique_ptr<LoadedState> state;
 };
 
-// It waits for the other members where the directory belongs to no group yet, or has to be replaced. `hooks` keep the
-// caller informed meanwhile, and may stop it, which is the error `refused`. WaitHooks::on_waiting is not called while
-// a wait may still end with `damaged`.
+// Opens the member's port and data. It waits for the other members if the directory belongs to no group yet, or has to
+// be replaced. `hooks` report such a wait to the caller, and can cancel it, which gives the error `refused`.
+// WaitHooks::on_waiting is not called during a wait that may still end with the error `damaged`.
 [[nodiscard]] Result<OpenedMember> open_member(const Settings& settings, MachineHost& host, storage::Disk& disk,
                                                const host::WaitHooks& hooks);
 

@@ -22,7 +22,7 @@ namespace quorate::rsm {
 
 namespace {
 
-// The state's own files are in the new directory, because the old disk may be full or read-only.
+// The state machine keeps its working files in the new directory, because the old disk may be full or read-only.
 quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& maker, storage::DataDirectory& directory,
                                        const std::string& path) {
   ThreadedHost host(maker, path, [] {});
@@ -65,7 +65,7 @@ quorate::Result<storage::DataDirectory> inspect_survivor(const Settings& setting
   }
   quorate::Result<storage::DataDirectory> directory = storage::DataDirectory::inspect(content_format, disk, paths);
   if (!directory && directory.error().code == ErrorCode::corrupt) {
-    // Its identity is lost, and the log tells enough of it for a new group.
+    // The identity file is lost. The identity that can be inferred from the log is enough for a rescue.
     return storage::DataDirectory::open_nameless(content_format, disk, paths, NodeId{});
   }
   return directory;
@@ -77,7 +77,8 @@ std::unexpected<Error> rescue_error(const quorate::Error& why) {
 
 }  // namespace
 
-// Programs fence with Command::index, so the index itself jumps.
+// The new group's log index jumps past all that may have been lost, because programs use Command::index as a fencing
+// token.
 quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, node::StoredLog stored,
                                         const node::NewCluster& cluster, const node::WriteFirstSnapshot& write) {
   node::hand_to_rescuer(stored.log, stored.header);

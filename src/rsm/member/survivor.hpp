@@ -1,6 +1,6 @@
 #pragma once
 
-// How one member's data becomes the start of a new group, in a rescue and after an accepted loss.
+// Turns one member's data into the initial state of a new group, in a rescue or after an accepted loss.
 
 #include <filesystem>
 
@@ -14,7 +14,7 @@ namespace quorate::rsm {
 quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, node::StoredLog stored,
                                         const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
 
-// Member::rescue().
+// Implements Member::rescue().
 Result<Rescued> rescue_directory(const Settings& settings, const Maker& maker, const std::filesystem::path& to);
 
 }  // namespace quorate::rsm

@@ -21,7 +21,8 @@ namespace quorate::server {
 
 namespace {
 
-// A waiting server has already fetched what the running ones have, so its log ends where the cluster's will.
+// `kept` is this server's last entry. The new cluster's log ends there too, because a waiting server has already
+// fetched all entries that its running peers have.
 std::string describe_acceptance(NodeId self, Index kept, Index ceiling, const std::vector<NodeId>& voters) {
   std::string text = fmt::format("server {} waits, because damage may have cost it acknowledged entries\n", raw(self));
   text +=
@@ -57,7 +58,8 @@ std::vector<raft::StoredConfiguration> kept_configurations(const raft::Recovered
   return kept;
 }
 
-// Returns the listed voters. If the server has not recorded them, those of the log stand in.
+// Fails if accepting the loss could leave two clusters. Otherwise it returns the voters of the server lines or, if the
+// server has not recorded those, the voters in its log.
 Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
   const Result<raft::Loss> loss = storage::read_loss(directory, recovery);
   const auto recorded = host::read_repair_peers(directory.disk(), directory.paths().data);
@@ -84,7 +86,8 @@ Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory
   return peers.voters;
 }
 
-// What was set aside is never used after an acceptance, so the diagnosis is checked once more before it.
+// Fails if the missing data has become readable again. After the loss is accepted, that data would never be used
+//
 Result<void> refuse_if_readable(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
   const Result<bool> has_more = storage::would_find_more(directory, recovery, host::last_of(recovery.log.recovered));
   if (!has_more) {
@@ -98,7 +101,7 @@ Result<void> refuse_if_readable(const storage::DataDirectory& directory, const s
   return {};
 }
 
-// Reasons to look again before the loss is accepted.
+// Returns the warnings that the operator should consider before accepting the loss.
 std::string describe_doubts(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
   std::string text;
   if (recovery.has_unreadable) {

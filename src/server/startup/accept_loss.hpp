@@ -5,9 +5,9 @@
 
 namespace quorate::server {
 
-// `quorate repair --accept-loss`: lets a member whose log is incomplete go on without the missing entries. It
-// only leaves the decision in the directory, so the server may be running. With `act` false it only returns the plan.
-// Errors: those of reading; refused if no loss is recorded, or if going on could leave two clusters.
+// `quorate repair --accept-loss` lets a member whose log is incomplete go on without the missing entries. It
+// only records the decision in a file, so the server may be running. If `act` is false, it only returns the plan.
+// Errors: read errors; refused if no loss is recorded, or if going on could leave two clusters.
 Result<storage::RepairReport> accept_loss(storage::Disk& disk, const storage::Paths& paths, bool act);
 
 }  // namespace quorate::server

@@ -37,7 +37,7 @@ void Doorkeeper::accept_visitors(std::vector<net::Listener>& listeners, bool is_
   const bool may_be_tls = is_secure || is_unified_;
   for (net::Listener& listener : listeners) {
     if (!is_open_) {
-      (void)listener.listen(backlog);  // If that is impossible, the start says so when it opens the port for good.
+      (void)listener.listen(backlog);  // An error is reported later, when the server opens the port for clients.
     }
     net::Listener::Accepted accepted;
     while (visitors_.size() < visitors_max && listener.accept(accepted) == net::Listener::Outcome::accepted) {
@@ -68,7 +68,9 @@ bool Doorkeeper::stays(Visitor& visitor, MonoTime now) const {
       return done.has_value() && now < visitor.leaves;
     }
   }
-  std::array<char, 64> bytes{};  // What stays unread, as the end of `echo ruok`'s line, would cost the answer.
+  // This also takes the bytes after the word, such as the newline of `echo ruok`. Closing a socket with unread data
+  // resets the connection, which could lose the answer.
+  std::array<char, 64> bytes{};
   const net::Transfer got = visitor.stream.read(bytes);
   visitor.said.append(bytes.data(), got.bytes);
   if (visitor.said.size() < word_bytes) {
@@ -89,7 +91,8 @@ bool Doorkeeper::stays(Visitor& visitor, MonoTime now) const {
 
 host::WaitHooks wait_hooks(Signals* signals, Doorkeeper* door) {
   host::WaitHooks hooks;
-  // The other servers may be started only after `systemctl start` returns.
+  // Readiness is reported before the wait, because a script may start the other servers only after `systemctl start`
+  // returns.
   hooks.on_waiting = [] { notify_service_manager("READY=1"); };
   if (signals != nullptr) {
     hooks.stop_descriptor = signals->number();

@@ -1,8 +1,8 @@
 #pragma once
 
-// The clients' port while a server looks for its cluster: it answers four-letter words, above all `ruok`. Whoever
-// starts servers one after the other may wait for that before the next one, and a cluster is founded only when all are
-// there. Everybody else is closed at once, and finds another server.
+// Doorkeeper answers four-letter words on the client port while the server is still looking for its cluster. A script
+// may wait for `ruok` before it starts the next server, and the bootstrap needs all servers, so silence would deadlock.
+// All other connections are closed at once, so that their clients try another server.
 
 #include <functional>
 #include <string>
@@ -22,13 +22,13 @@ namespace quorate::server {
 
 class Doorkeeper {
  public:
-  // `clients` and the listeners of `secure` are bound. Both outlive this.
+  // `clients` and the listeners of `secure` must be bound, and must outlive this object.
   Doorkeeper(const Config& config, std::vector<net::Listener>& clients, SecurePort& secure);
-  // Several times a second, from the first time on that a server has to wait for others.
+  // Accepts and answers connections. Call it several times a second, once the start has to wait for other servers.
   void attend(MonoTime now);
   // `observer` is called by each attend(), and so learns that the server is waiting.
   void on_attend(std::function<void()> observer) { observer_ = std::move(observer); }
-  // From now on `clid` is answered, so that quorate status sees a server that waits beside another cluster.
+  // Enables the word `clid`. `quorate status` uses it to detect that this server is in another cluster than its peers.
   void set_cluster_id(std::string id) { cluster_id_ = std::move(id); }
 
  private:
@@ -37,10 +37,10 @@ class Doorkeeper {
     std::string said;
     MonoTime leaves{};
     bool may_be_plaintext = true;
-    bool may_be_tls = false;  // Until its first byte has come.
+    bool may_be_tls = false;  // It is cleared once the first byte has shown whether the client uses TLS.
   };
   void accept_visitors(std::vector<net::Listener>& listeners, bool is_secure, MonoTime now);
-  // False: it has been answered, or has gone.
+  // Serves one connection. Returns false if it should be closed, because it was answered, has ended or has timed out.
   [[nodiscard]] bool stays(Visitor& visitor, MonoTime now) const;
 
   std::vector<net::Listener>& clients_;
@@ -53,7 +53,7 @@ class Doorkeeper {
   std::vector<Visitor> visitors_;
 };
 
-// What a server does while its start waits for the others. `signals` and `door` may be null.
+// Returns the hooks that run while a start waits for other servers. `signals` and `door` may be null.
 [[nodiscard]] host::WaitHooks wait_hooks(Signals* signals, Doorkeeper* door);
 
 }  // namespace quorate::server

@@ -35,7 +35,7 @@ Result<void> refuse_to_export(const storage::DataDirectory& directory, const sto
   return {};
 }
 
-// The file gets its name only when it is whole.
+// The file is written under a temporary name, and renamed when it is complete.
 Result<void> write_zookeeper_snapshot(storage::Disk& disk, const std::string& to, const std::string& name,
                                       const std::vector<tree::SnapshotItem>& items) {
   const std::string unfinished = to + "/export.tmp";

@@ -1,6 +1,6 @@
 #pragma once
 
-// `quorate export`: a stopped server's state as a data directory on which ZooKeeper starts.
+// `quorate export` converts a stopped server's state to a data directory for ZooKeeper.
 
 #include <string>
 
@@ -10,8 +10,9 @@
 
 namespace quorate::server {
 
-// Applies the whole log of `from`, which is only read, and writes one snapshot into `to`/version-2. Returns a summary
-// of several lines. Errors: refused if that exists or there is no data; corrupt; those of DataDirectory::inspect().
+// Replays the whole log of `from` without changing it, and writes one snapshot into `to`/version-2. Returns a summary
+// of several lines. Errors: refused if version-2 is not empty or there is no data; corrupt; any error of
+// DataDirectory::inspect().
 Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Paths& from, const std::string& to);
 
 }  // namespace quorate::server

@@ -29,7 +29,7 @@ namespace {
 
 constexpr const char* staging_name = "/import-staging";
 constexpr const char* forming_name = "import-forming";
-// The imported state is that after entry 1 of term 1.
+// The imported snapshot is placed at entry 1 of term 1.
 constexpr raft::LogId imported_point{.term = Term{1}, .index = Index{1}};
 constexpr const char* imported_snapshot = "/snapshots/00000000000000000001.snapshot";
 
@@ -48,7 +48,8 @@ std::vector<NodeId> voter_ids(const Config& config) {
   return voters;
 }
 
-// Provisioning tools create an empty version-2. One that cannot be listed may hold anything.
+// An empty version-2 does not count, because provisioning tools create one. A directory that cannot be listed is
+// assumed to hold data.
 bool holds_zookeepers_data(storage::Disk& disk, const std::string& directory) {
   if (!disk.exists(directory).value_or(true)) {
     return false;
@@ -67,7 +68,8 @@ bool has_no_quorate_data(const Config& config, storage::Disk& disk) {
   return !has_identity(config, disk) && !disk.exists(config.data_directory + "/" + migrate::record_name).value_or(true);
 }
 
-// ZooKeeper 3.4 keeps everything in its log until the first snapshot, so dataDir may show only that ZooKeeper has run.
+// Returns an error if ZooKeeper has run here, but neither snapshots nor logs are found. ZooKeeper 3.4 keeps all data in
+// its log until the first snapshot, so the data may be in another dataLogDir.
 std::optional<Error> refuse_missing_logs(const Config& config, storage::Disk& disk) {
   const std::string data = config.data_directory + "/version-2";
   const std::string log = config.log_directory + "/version-2";
@@ -83,12 +85,12 @@ std::optional<Error> refuse_missing_logs(const Config& config, storage::Disk& di
                   data, log)};
 }
 
-// ZooKeeper's files lie directly in a configured directory if the setting names version-2 instead of its parent.
+// Returns an error if dataDir or dataLogDir names ZooKeeper's version-2 directory instead of its parent.
 std::optional<Error> refuse_version_directory(const Config& config, storage::Disk& disk) {
   for (const std::string* directory : {&config.data_directory, &config.log_directory}) {
     const auto is_zookeepers = [directory](const std::string& name) {
       const std::string zxid = name.substr(name.find('.') + 1);
-      // Elsewhere, log.1 may be a rotated text log.
+      // Outside version-2, a file such as log.1 may be a rotated text log.
       return (name.starts_with("snapshot.") || (name.starts_with("log.") && directory->contains("version-2"))) &&
              !zxid.empty() && zxid.find_first_not_of("0123456789abcdef") == std::string::npos;
     };
@@ -126,7 +128,7 @@ Result<void> move_if_present(storage::Disk& disk, const std::string& directory, 
   return done ? disk.sync_directory(directory) : done;
 }
 
-// The identity goes first: without it, no server starts on what a crash leaves behind.
+// The identity file is moved first, so that no server can start from half-moved data after a crash.
 Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, const ImportOptions& options) {
   const storage::Paths paths = paths_of(config);
   std::string aside = "/replaced-1";
@@ -146,8 +148,8 @@ Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, c
   return {};
 }
 
-// The log's time never goes back, so one member's clock must not set it. A cluster begins at ZooKeeper's last
-// change, and moves on when a majority of its clocks can be read.
+// Returns the log's initial time. That time never goes back, so one member's wrong clock must not set it. A
+// cluster therefore begins at the time of ZooKeeper's last change, and advances once it can read a majority's clocks.
 WallTime time_of_import(const Config& config, const migrate::Loaded& loaded) {
   if (config.cluster.is_alone()) {
     return net::wall_now();
@@ -255,7 +257,7 @@ class Importer {
     return loaded ? write() : loaded;
   }
 
-  // Whether importing again would give the same.
+  // Whether a new import would give the same result as `former`.
   [[nodiscard]] bool is_current(const migrate::ImportRecord& former) const {
     return former.source == source_.fingerprint && former.copy.voters == voter_ids(config_) &&
            former.copy.server == config_.node &&
@@ -391,7 +393,7 @@ std::optional<Error> refuse_import_state(const Config& config, storage::Disk& di
     return refusal ? refusal : refuse_missing_logs(config, disk);
   }
   if (!disk.exists(config.data_directory + "/" + migrate::record_name).value_or(false)) {
-    return std::nullopt;  // Opening the directory reports what keeps it from being read.
+    return std::nullopt;  // If the directory is unreadable, opening it reports that later.
   }
   const auto record = migrate::read_record(disk, config.data_directory);
   if (!record) {
@@ -425,7 +427,7 @@ Result<storage::DataDirectory> open_for_import(const Config& config, storage::Di
   return directory;
 }
 
-// The snapshot leaves the staging directory last, so a crash repeats the steps before.
+// The snapshot is moved out of the staging directory last, so that the next start repeats these steps after a crash.
 Result<void> conclude_import(storage::DataDirectory& directory, const migrate::ImportRecord& record) {
   storage::Disk& disk = directory.disk();
   const std::string& data = directory.paths().data;

@@ -1,9 +1,10 @@
 #pragma once
 
-// Imports ZooKeeper's data into the data directory that holds it (docs/internals/import.md).
+// Converts ZooKeeper's data to Quorate's format, within the same data directory (docs/internals/import.md).
 //
-// The converted snapshot is written to a staging directory, and the file `imported` then makes the import count. The
-// snapshot stays there until it is known whether the cluster starts from it; a standalone server knows that at once.
+// The converted snapshot is written to a staging directory, and writing the file `imported` then commits the import.
+// The snapshot stays staged until the servers have agreed whose data the cluster starts from. A standalone server uses
+// it at once.
 
 #include <cstdint>
 #include <functional>
@@ -25,17 +26,17 @@ struct ImportOptions {
   bool ignores_digest = false;
   bool trusts_logs = false;          // Logs that may be incomplete are taken as they are.
   bool trusts_server_lines = false;  // The voters that /zookeeper/config names are ignored.
-  bool trusts_ensemble = false;      // The data is not compared with the other servers' for signs of another ensemble.
+  bool trusts_ensemble = false;      // Skips the check that all servers' data comes from the same ensemble.
   std::function<void(const std::string&)> progress;
   std::function<void(const std::string&)> warn;
 };
 
-// Returns a summary of several lines. It can be repeated after any failure or crash. Errors: corrupt for damage in
-// ZooKeeper's files; refused if the directory holds other Quorate data; not_found if there is nothing to import; busy;
-// io.
+// Runs the import, and returns a summary of several lines. It can be repeated after any failure or crash. Errors:
+// corrupt for damage in ZooKeeper's files; refused if the directory holds other Quorate data; not_found if there is
+// nothing to import; busy; io.
 Result<std::string> import_zookeeper_data(const Config& config, storage::Disk& disk, const ImportOptions& options);
 
-// Why a server must not start in this directory, as far as ZooKeeper's data and the import are concerned.
+// Returns an error if ZooKeeper's files or the state of an import forbid a start in this directory.
 [[nodiscard]] std::optional<Error> refuse_import_state(const Config& config, storage::Disk& disk);
 
 // Whether the directory holds ZooKeeper's data and none of Quorate's.
@@ -43,19 +44,19 @@ Result<std::string> import_zookeeper_data(const Config& config, storage::Disk& d
 // Whether an imported snapshot is still in the staging directory.
 Result<bool> is_import_staged(const Config& config, storage::Disk& disk);
 
-// Opens or creates the data directory of a staged import, and begins a start in it.
+// Opens or creates the data directory of a staged import, and calls begin_start() on it.
 Result<storage::DataDirectory> open_for_import(const Config& config, storage::Disk& disk,
                                                const migrate::ImportRecord& record);
-// Carries out the durable decision in `record`: the staged snapshot becomes the first one of a cluster with this server
-// as its only voter, or it is discarded.
+// Carries out the durable decision in `record`. If this server's data was chosen, the staged snapshot starts a cluster
+// with this server as its only voter. Otherwise the snapshot is discarded.
 Result<void> conclude_import(storage::DataDirectory& directory, const migrate::ImportRecord& record);
 
-// Whether the cluster starts from this directory's import and still waits for the other listed voters
-// (node::Node::is_forming()). If it no longer does, that is recorded. `is_sole_voter`: by the newest
+// Whether the cluster has started from this directory's import, and still waits for the other listed voters
+// (node::Node::is_forming()). If the wait is over, it calls end_forming(). `is_sole_voter` refers to the newest
 // configuration in the log.
 [[nodiscard]] bool goes_on_forming(const Config& config, const storage::DataDirectory& directory, bool is_sole_voter);
-// Records that the wait is over, so that it does not begin again if the cluster later shrinks to this server. A failure
-// is logged, and the next start tries again.
+// Records that the wait for the other voters is over, so that it does not begin again if the cluster later shrinks to
+// this server. A failure is logged, and the next start tries again.
 void end_forming(const storage::DataDirectory& directory);
 
 }  // namespace quorate::server

@@ -41,7 +41,7 @@ ZnodeCensus count_znodes(const migrate::DataTree& data) {
 
 void warn_of_settings(const Config& config, const migrate::DataTree& data, const ZnodeCensus& census,
                       std::vector<std::string>& warnings) {
-  // ZooKeeper takes these two from the JVM's options, so zoo.cfg often lacks them.
+  // ZooKeeper reads jute.maxbuffer and extendedTypesEnabled from the JVM's options, so zoo.cfg often lacks them.
   if (census.largest > config.frame_bytes_max) {
     warnings.push_back(
         fmt::format("the largest znode has {} bytes, more than jute.maxbuffer allows clients to write "

@@ -1,6 +1,6 @@
 #pragma once
 
-// What an import tells the operator.
+// The summary and the warnings that an import prints for the operator.
 
 #include <string>
 #include <vector>
@@ -13,13 +13,13 @@
 namespace quorate::server {
 
 struct ImportReport {
-  std::string summary;                // Whole lines.
-  std::vector<std::string> warnings;  // The reader's, and where the configuration does not fit the data.
+  std::string summary;                // Several lines, each of which ends with a newline.
+  std::vector<std::string> warnings;  // Problems in ZooKeeper's files, and settings that do not fit the data.
 };
 [[nodiscard]] ImportReport report_import(const Config& config, const migrate::Source& source,
                                          const migrate::Loaded& loaded, const migrate::Copy& copy);
 
-// One line.
+// Returns one line that tells the operator what to do after the import.
 [[nodiscard]] std::string describe_next_step(const migrate::Copy& copy);
 
 }  // namespace quorate::server

@@ -49,8 +49,11 @@ class VerdictLines {
     }
     said_ = verdict.reason;
     repeat_ = after_ms(now, reminder_ms);
-    verdict.kind == migrate::Verdict::Kind::refuse ? log_error("import refused: " + said_)
-                                                   : log_info("import: " + said_);
+    if (verdict.kind == migrate::Verdict::Kind::refuse) {
+      log_error("import refused: " + said_);
+    } else {
+      log_info("import: " + said_);
+    }
   }
 
  private:
@@ -58,7 +61,8 @@ class VerdictLines {
   MonoTime repeat_{};
 };
 
-// Returns when `record` holds the decision, durably.
+// Agrees with the other servers whose data the cluster starts from. Returns once the decision is in `record` and on
+// disk.
 Started<void> agree_on_origin(const Config& config, storage::DataDirectory& directory, migrate::ImportRecord& record,
                               host::FoundingLane& lane) {
   std::vector<NodeId> peers;

@@ -14,13 +14,14 @@
 
 namespace quorate::server {
 
-// Imports if importZooKeeperData asks for it, and then agrees with the other servers on the copy that the cluster
-// starts from. Afterwards the directory is that of the cluster's only voter, or an empty one that joins. Does nothing
-// in any other directory. The other arguments are those of find_cluster().
+// Runs the import if importZooKeeperData asks for it, and then agrees with the other servers whose data the cluster
+// starts from. Afterwards this server is either the cluster's only voter, or empty and ready to join. It does nothing
+// if no import is pending. See open_data() for the last three arguments.
 Started<void> finish_import(const Config& config, storage::Disk& disk, std::vector<net::Listener>& listeners,
                             Signals* signals, Doorkeeper* door);
 
-// Whether the directory's cluster started from this very directory's import, which is in no log.
+// Whether the cluster has started from this directory's import. The imported data is then only in snapshots, and cannot
+// be rebuilt from the log.
 [[nodiscard]] bool is_import_origin(const storage::DataDirectory& directory);
 
 }  // namespace quorate::server

@@ -45,7 +45,7 @@ Result<history::NetChanges> read_journal_range(journal::Journal& journal, const 
   return changes;
 }
 
-// Those of the backup, and the later ones that are stored with the journal.
+// Returns the backup's clock corrections, followed by the later ones up to `zxid` that are stored with the journal.
 Result<tree::TimeCorrections> corrections_up_to(std::int64_t zxid, storage::Disk& disk,
                                                 const journal::JournalConfig& journal, const tree::Tree& backup) {
   const Result<tree::TimeCorrections> stored = journal::read_corrections(disk, journal);

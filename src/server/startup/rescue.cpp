@@ -34,12 +34,12 @@ std::string describe_time(WallTime time) {
                      parts.tm_hour, parts.tm_min, parts.tm_sec);
 }
 
-// The end of what can be used, which carrying it out takes away.
+// Describes the end of the usable log for the report. It is saved beforehand, because replaying consumes the log.
 struct End {
   Zxid zxid_base{};
   raft::LogId last;
-  Index acknowledged{};  // Up to here it is known: the log says so.
-  std::string damage;    // What follows it here.
+  Index acknowledged{};  // The entries up to this index are known to be committed.
+  std::string damage;    // The report's phrase about damaged entries after `last`, or empty if there are none.
 };
 
 End end_of(const storage::Inspection& inspection) {
@@ -81,7 +81,7 @@ std::string describe_next(const std::string& to, NodeId node) {
       raw(node), to);
 }
 
-// What a new data directory is made from.
+// The inputs for writing a new data directory.
 struct Origin {
   replica::Survivor& survivor;
   paxos::Backup backup;
@@ -105,8 +105,8 @@ Result<void> write_directory(storage::Disk& disk, const std::string& to, const O
   return host::write_new_directory(disk, to, [&](const std::string& path) { return write_state(disk, path, origin); });
 }
 
-// An existing directory may be a mount point, which a rename cannot replace. The identity is moved into it last,
-// because a server refuses data without one.
+// Moves the new files one by one into the existing directory `to`. It may be a mount point, which a rename cannot
+// replace. The identity file is moved last, so that a server refuses the directory until it is complete.
 Result<void> fill_directory(storage::Disk& disk, const std::string& to, const Origin& origin) {
   const std::string unfinished = to + "/restore.unfinished";
   if (Result<void> written = write_state(disk, unfinished, origin); !written) {
@@ -123,7 +123,7 @@ Result<void> fill_directory(storage::Disk& disk, const std::string& to, const Or
       return moved;
     }
   }
-  (void)::rmdir(unfinished.c_str());  // If it stays, it is empty and harmless.
+  (void)::rmdir(unfinished.c_str());  // A failure only leaves a harmless empty directory.
   return {};
 }
 
@@ -141,7 +141,7 @@ Result<void> refuse_unless_empty(storage::Disk& disk, const std::string& to) {
   return {};
 }
 
-// Nothing usable, or a log that lies elsewhere and would be given up unawares.
+// Fails if there is no usable data, or if the log may be in a dataLogDir that the operator has forgotten to pass.
 Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const storage::Inspection& inspection) {
   const storage::Recovery& recovery = inspection.recovery;
   if (storage::lacks_whole_log(directory, recovery) && directory.paths().log == directory.paths().data) {
@@ -156,7 +156,8 @@ Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const sto
   return {};
 }
 
-// Of a server whose identity is lost: the members know it by its incarnation. Whoever ran alone is the first.
+// Returns the server's id. If the identity file is lost, it looks up the incarnation among the members. If that fails
+// too, it assumes a standalone server, whose id is 1.
 NodeId number_of(const storage::Identity& identity, const storage::Recovery& recovery) {
   const std::vector<raft::Member>& members = recovery.log.recovered.configuration.members;
   const auto self = std::ranges::find(members, identity.incarnation_high, &raft::Member::incarnation_high);
@@ -175,7 +176,7 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   }
   auto directory = storage::DataDirectory::inspect(wire::content_format, disk, from);
   if (!directory && directory.error().code == ErrorCode::corrupt) {
-    // Its identity is lost, and the log tells enough of it for a new cluster.
+    // The identity file is lost. The identity that can be inferred from the log is enough for a rescue.
     directory = storage::DataDirectory::open_nameless(wire::content_format, disk, from, NodeId{});
   }
   if (!directory) {
@@ -264,7 +265,11 @@ Result<BackupFacts> check_backup(const std::string& file, const std::function<vo
 
 Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node,
                             const std::optional<PointInTime>& point, const RestoreProgress& progress) {
-  const auto begin_step = [&progress](std::string_view step) { progress.on_step ? progress.on_step(step) : void(); };
+  const auto begin_step = [&progress](std::string_view step) {
+    if (progress.on_step) {
+      progress.on_step(step);
+    }
+  };
   while (to.size() > 1 && to.ends_with('/')) {
     to.pop_back();
   }
@@ -287,7 +292,7 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
     if (!reached) {
       return std::unexpected(reached.error());
     }
-    // Two points of one backup are different states.
+    // Restores of one backup to different points must get different fingerprints.
     backup.fingerprint = checksum(fmt::format("{} {}", *reached, raw(restored->header.zxid_base)), backup.fingerprint);
     state = fmt::format("zxid 0x{:x}, reached with the journal from the backup's {}", *reached, state);
   }

@@ -39,7 +39,8 @@ namespace quorate::server {
 
 namespace {
 
-// Directories in which no server starts, whatever its own data there is like.
+// Returns an error if a directory is missing and must not be created, belongs to `quorate up`, or fails the checks for
+// an import.
 std::optional<Error> refuse_place(const Config& config, storage::Disk& disk) {
   if (!config.create_directories) {
     for (const std::string* path : {&config.data_directory, &config.log_directory}) {
@@ -63,7 +64,7 @@ std::uint64_t microseconds(MonoTime from, MonoTime to) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, elapsed_us(from, to)));
 }
 
-// Null where the system has no thread left for it.
+// Returns the thread that prefaults memory, or null if it could not be created.
 Worker* page_worker() {
   static const std::unique_ptr<Worker> worker = []() -> std::unique_ptr<Worker> {
     try {
@@ -75,8 +76,8 @@ Worker* page_worker() {
   return worker.get();
 }
 
-// A refusal costs speed, nothing else. Clearing a huge page takes up to a millisecond: on a thread of its own, so that
-// the loop does not stand still for it. By then the memory may be somebody else's already, to whom it does no harm.
+// Asks for huge pages, and prefaults them. A failure only costs speed. Clearing a huge page takes up to a millisecond,
+// so a worker thread does it instead of the event loop. It is harmless if the memory has been reused by then.
 void prepare_memory(void* start, std::size_t bytes) {
   (void)::madvise(start, bytes, MADV_HUGEPAGE);
   if (Worker* worker = page_worker()) {
@@ -84,7 +85,8 @@ void prepare_memory(void* start, std::size_t bytes) {
   }
 }
 
-// The kernel would otherwise fill the holes again, to make a huge page of the chunk.
+// Returns the whole pages in the range to the kernel. Huge pages are turned off for the chunk first, or the kernel
+// would fill the holes again to form one.
 void discard_memory(void* start, std::size_t bytes) {
   constexpr std::size_t chunk_bytes = tree::BlockStore::chunk_bytes;
   static const auto page_bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
@@ -134,7 +136,8 @@ StartFailure with_exit_code(host::StartFailure failure) {
   fail("every failure has a kind");
 }
 
-// It precedes the import, which would otherwise write to such a directory.
+// Returns the failure if the server must not use the directory at all. This runs before the import, which would
+// otherwise write to it.
 std::optional<StartFailure> refuse_directory(const Config& config, storage::Disk& disk) {
   const host::Forecast forecast = host::dry_run(start_options(config), disk, {.reads_log = false});
   if (forecast.plan && forecast.plan->reason == storage::Reason::kept_out) {
@@ -144,7 +147,7 @@ std::optional<StartFailure> refuse_directory(const Config& config, storage::Disk
   return refusal ? std::optional(with_exit_code(host::start_failure_of(*refusal))) : std::nullopt;
 }
 
-// The surroundings of a real server's start: it loads the tree, and asks the others over the peer port.
+// The StartEnvironment of a real server. It loads the tree, and asks the other servers over the peer port.
 class ServerStart final : public host::PeerStart {
  public:
   ServerStart(const Config& config, std::vector<net::Listener>& peers, Signals* signals, Doorkeeper* door)
@@ -152,7 +155,7 @@ class ServerStart final : public host::PeerStart {
 
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     began_ = snapshot_read_ = net::monotonic_now();
-    // Once a process, which may hold several servers, each started on a thread of its own.
+    // The static makes this run only once, even if several servers start on different threads of one process.
     [[maybe_unused]] static const bool advised = (tree::set_memory_advice(prepare_memory, discard_memory), true);
     StopWatch stop(signals_);
     Result<storage::Recovery> recovery =
@@ -171,11 +174,11 @@ class ServerStart final : public host::PeerStart {
     return PeerStart::avoid_second_cluster(directory, cluster);
   }
   host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override {
-    tree_.reset();  // It is of no use any more, and may be large.
+    tree_.reset();  // The loaded tree will not be used, and may be large.
     return PeerStart::await_leader(identity, is_endless);
   }
 
-  // Adds the tree and the figures to what the host has opened.
+  // Adds the tree and the start's measurements to the result of host::open_data().
   OpenedData complete(const Config& config, host::OpenedData data) {
     const MonoTime now = net::monotonic_now();
     StartFigures figures{.snapshot_us = std::nullopt,
@@ -206,7 +209,7 @@ class ServerStart final : public host::PeerStart {
   Signals* signals_;
   Doorkeeper* door_;
   std::optional<tree::Tree> tree_;
-  MonoTime began_{};  // Of the reading.
+  MonoTime began_{};  // When loading began.
   MonoTime snapshot_read_{};
 };
 

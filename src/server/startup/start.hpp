@@ -1,7 +1,7 @@
 #pragma once
 
-// What a start does before there is a server: finishes an import, and has the host open the data directory
-// (host/startup/open_data.hpp), with the tree as its state and the peer port as its way to the other servers.
+// The first part of a server's start. It finishes any import, and then opens the data directory with host::open_data().
+// That loads the snapshot into a tree, and reaches the other servers through the peer port.
 
 #include <expected>
 #include <memory>
@@ -44,11 +44,11 @@ class [[nodiscard]] Started : public std::expected<T, StartFailure> {
   using std::expected<T, StartFailure>::expected;
 };
 
-// What the start cost; nothing where it did not take place. The log's part includes carrying its entries out.
+// Measurements of a start. A field is empty if its step did not take place. `log_us` includes applying the entries.
 struct StartFigures {
   std::optional<std::uint64_t> snapshot_us;
   std::optional<std::uint64_t> log_us;
-  std::optional<std::uint64_t> entries;  // Of the log.
+  std::optional<std::uint64_t> entries;  // The number of log entries after the snapshot.
   std::optional<std::uint64_t> whole_us;
 };
 
@@ -56,23 +56,23 @@ struct OpenedData {
   std::unique_ptr<storage::DataDirectory> directory;
   std::unique_ptr<storage::Wal> wal;
   replica::Restored restored;
-  paxos::Cluster cluster;  // That this server belongs to.
+  paxos::Cluster cluster;  // The cluster that this server belongs to.
   host::StartFindings findings;
-  StartFigures figures;  // Until the log was read.
+  StartFigures figures;  // They do not yet include the time for applying the log.
 };
 
 struct StartForecast {
   std::optional<StartFailure> failure;
-  bool resyncs = false;  // The start gets past the failure if the other servers have a leader.
+  bool resyncs = false;  // The server resyncs instead of failing, if the other servers have a leader.
 };
 
 // Predicts open_data(), without taking a lock or changing anything. With `reads_log` it also reads the snapshot and the
 // log, which is reliable only while no server writes them.
 [[nodiscard]] StartForecast dry_run(const Config& config, storage::Disk& disk, bool reads_log);
 
-// A server that is to be one of several, and belongs to no cluster yet, finds one first, over `peers`, where the others
-// connect. With `signals`, a stop that is asked for meanwhile, or while snapshot or log are read, ends it: a failure
-// with ExitCode::stopped. `door` is kept while others are waited for.
+// Opens the data directory, and loads its state. A server that has server lines but no cluster yet first joins or
+// bootstraps one, using `peers`, the listeners of its peer port. `door` answers four-letter words while it waits. If
+// `signals` reports a shutdown during a wait or while the data is loaded, the start fails with ExitCode::stopped.
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,
                               Signals* signals = nullptr, Doorkeeper* door = nullptr);
 

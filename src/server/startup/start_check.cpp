@@ -48,7 +48,7 @@ class StartChecker {
     check_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
   }
 
-  // A start creates what is missing, so the nearest existing ancestor decides.
+  // A start creates missing directories, so this checks the nearest ancestor that exists.
   void check_directory(const char* setting, const std::string& directory) {
     std::error_code error;
     std::filesystem::path path = std::filesystem::absolute(directory, error);
@@ -66,7 +66,7 @@ class StartChecker {
     }
   }
 
-  // The lock is released at once: held during the check, it would keep a server from starting.
+  // The lock is released at once, because holding it during the check would keep a server from starting.
   bool is_locked() {
     const std::string path = config_.data_directory + "/quorate.lock";
     if (!disk_.exists(path).value_or(false)) {
@@ -106,7 +106,7 @@ class StartChecker {
   }
 
   void check_ports() {
-    // In a migration, the client ports may be ZooKeeper's until the switch.
+    // During a live migration, ZooKeeper may still be using the client ports.
     if (config_.has_plain_port && !config_.migration) {
       check_port("clientPort", config_.listen_host, config_.port);
     }

@@ -1,6 +1,6 @@
 #pragma once
 
-// What `quorate check-config` finds out beyond the configuration itself: whether a start would succeed on this machine.
+// The part of `quorate check-config` that checks whether a start would succeed on this machine.
 
 #include <vector>
 
@@ -10,12 +10,13 @@
 namespace quorate::server {
 
 struct StartCheck {
-  ExitCode code = ExitCode::stopped;  // With which `serve` would exit; stopped if it would start.
-  // An error for that exit code, and warnings for what depends on the user or the moment: permissions and ports.
+  ExitCode code = ExitCode::stopped;  // The exit code that `serve` would fail with, or `stopped` if it would start.
+  // The error that explains `code`, and any warnings. Permissions and ports give only warnings, because the server may
+  // run later or as another user.
   std::vector<Finding> findings;
 };
 
-// For a usable configuration. Changes nothing, looks up no host name, and may run while the server does.
+// `config` must be valid. The check changes nothing, looks up no host name, and may run while the server does.
 [[nodiscard]] StartCheck check_start(const Config& config);
 
 // Replaces the defaults that depend on this machine's memory and processors with their values.

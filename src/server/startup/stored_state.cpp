@@ -57,7 +57,7 @@ Result<storage::Recovery> read_state(storage::DataDirectory& directory, StopWatc
   Result<storage::Recovery> recovery = storage::recover(
       directory, sink, run_in_parallel, storage::RecoverOptions{.should_stop = [&stop] { return stop.look(); }});
   if (recovery && !recovery->header) {
-    tree = tree::Tree(0);  // The log's first entry brings the secret.
+    tree = tree::Tree(0);  // The log's first entry sets the tree's hash secret.
   }
   return recovery;
 }

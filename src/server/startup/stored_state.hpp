@@ -1,6 +1,6 @@
 #pragma once
 
-// Reads a data directory back into a tree and a log, as a start and `quorate rescue` need it.
+// Loads a data directory into a tree and a log, for a start and for offline commands such as `quorate rescue`.
 
 #include <atomic>
 #include <cstdint>
@@ -17,14 +17,15 @@
 
 namespace quorate::server {
 
-// Looks for a stop once in a few thousand items, of which there may be millions: a look is a system call. A file's
-// items come one at a time, but from any thread, and the log's reader looks at the same time.
+// StopWatch watches for a shutdown request while the data is loaded. Each check is a system call, so it checks only
+// once in a few thousand snapshot items. is_asked_for() may be called by one thread at a time, while the log's reader
+// calls look() on another.
 class StopWatch {
  public:
   explicit StopWatch(Signals* signals);
-  // Of an item of a snapshot.
+  // Returns whether a shutdown was requested. Call it for each item of a snapshot.
   bool is_asked_for() { return ++items_ % 4096 == 0 ? look() : asked_.load(); }
-  // Says now and then that it still goes on.
+  // Checks for a shutdown request now. Every few seconds, it also logs that loading is still in progress.
   bool look();
   [[nodiscard]] bool was_asked_for() const { return asked_; }
 
@@ -36,11 +37,12 @@ class StopWatch {
   std::atomic<MonoTime> next_line_;
 };
 
-// One directory that the configuration spells in two ways would be locked twice, and the second lock refused.
+// Returns dataDir and dataLogDir, with the same spelling if they are the same directory. Otherwise it would be locked
+// twice, and the second lock would fail.
 [[nodiscard]] storage::Paths paths_of(const Config& config);
 
-// The newest usable snapshot into `tree`, and the log behind it. `snapshot_read`: when the snapshot was through, if
-// there is one. An error with `stop` asked for is that stop.
+// Loads the newest usable snapshot into `tree`, and reads the log after it. If there is a snapshot, `snapshot_read` is
+// set to the time at which it finished loading. If `stop.was_asked_for()`, an error only reports that interruption.
 Result<storage::Recovery> read_state(storage::DataDirectory& directory, StopWatch& stop, tree::Tree& tree,
                                      MonoTime& snapshot_read);
 

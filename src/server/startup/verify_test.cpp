@@ -1,4 +1,4 @@
-// What `quorate verify` and `quorate backup` accept, a start and a restore load.
+// Tests that `quorate verify` and `quorate backup` accept only snapshots that a start or a restore can load.
 
 #include "storage/damage/verify.hpp"
 
@@ -17,7 +17,8 @@
 namespace quorate::server {
 namespace {
 
-// All of its checksums are right. `is_wrong`: a znode has changed behind the digest's back.
+// Writes a snapshot whose checksums are all valid. With `is_wrong`, a znode is altered so that the tree's digest does
+// not match.
 std::string write_empty_tree(storage::DataDirectory& directory, Index index, bool is_wrong) {
   tree::Tree tree(1);
   formats::SnapshotHeader header{.point = {.term = Term{1}, .index = index}, .feature_level = 1};
