@@ -191,28 +191,34 @@ Started<void> StartDriver::resync(const storage::Plan& plan) {
   if (resynced_for_) {
     return std::unexpected(reason);  // A second resync would replace the data that the first one has set aside.
   }
+  // The damage may disappear during the wait, if a read error ends or a volume is mounted, so a dry run has to
+  // confirm it afterwards. The exception is a snapshot that only the application rejects, which no dry run notices.
+  const auto look_again = [this] { return dry_run(options_, disk_, {.ignores_departure = true}); };
+  const bool has_corrupt_snapshot = std::ranges::any_of(inspection_.recovery.damage, [](const storage::Damage& damage) {
+    return damage.fault.cause == storage::Fault::Cause::snapshot_corrupt;
+  });
+  const bool must_confirm = !has_corrupt_snapshot || look_again().resyncs();
   inspection_.recovery = {};  // The entries may take much memory.
   if (inspection_.findings.directory == storage::DirectoryState::no_identity) {
     if (const Result<void> inferred = directory_->infer_identity(options_.node); !inferred) {
       return failed(inferred.error());
     }
   }
-  // The damage may disappear during the wait, if a read error ends or a volume is mounted. A dry run checks for
-  // that afterwards. But it builds no state and so misses some damage, so it is trusted only if it sees the damage now.
-  const bool has_diverged = plan.reason == storage::Reason::diverged;
-  const auto is_visible = [this] { return dry_run(options_, disk_, {.ignores_departure = true}).resyncs(); };
-  const bool was_visible = !has_diverged && is_visible();
   options_.logger.error(reason.message);
   options_.logger.warning("checking whether the other servers have a leader from which this server can resync");
-  const Started<bool> has_leader = environment_.await_leader(directory_->identity(), has_diverged);
+  const Started<bool> has_leader =
+      environment_.await_leader(directory_->identity(), /*is_endless=*/plan.reason == storage::Reason::diverged);
   if (!has_leader) {
     return std::unexpected(has_leader.error());
   }
   if (!*has_leader) {
     return start_failure(reason.kind, storage::explain_no_leader(options_.verify_command));
   }
-  if (was_visible && !is_visible()) {
-    return start_failure(StartFailure::Kind::unusable, storage::explain_passed_fault(*directory_));
+  if (must_confirm) {
+    if (const Forecast now = look_again(); !now.resyncs()) {
+      return now.plan ? start_failure(StartFailure::Kind::unusable, storage::explain_passed_fault(*directory_))
+                      : std::unexpected(*now.failure);
+    }
   }
   resynced_for_ = reason;
   return give_new_identity(plan);

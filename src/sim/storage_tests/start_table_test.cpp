@@ -1,8 +1,10 @@
 // Each row of the start table, as an operator sees it: a directory is written and damaged, a server starts from
 // it, and the test looks at the result and the files. Every start is also compared with its dry run.
 
+#include <functional>
 #include <gtest/gtest.h>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -82,9 +84,29 @@ class StartTable : public ::testing::Test {
     disk.restart();
     return storage::DataDirectory::inspect(register_format, disk, machine_paths).value();
   }
+  Error repair_error() {
+    const auto report = storage::repair(register_format, disk, machine_paths, {}, /*act=*/true);
+    return report ? Error{ErrorCode::refused, "it was repaired"} : report.error();
+  }
   void damage_second_entry() { disk.corrupt(first_segment, 2 * formats::log_block_bytes + 80, 1); }
   void restore() {
     ASSERT_TRUE(restore_backup(register_format, disk, {.cluster_high = 5, .node = NodeId{1}, .incarnation_high = 1}));
+  }
+
+  // Crashes the start after each of its disk operations in turn, and calls `check` on what is left.
+  void after_each_crash(const std::function<void()>& check) {
+    disk.restart();
+    const Disk original = disk;
+    bool has_crashed = true;
+    for (std::uint64_t operation = 1; has_crashed; ++operation) {
+      SCOPED_TRACE(operation);
+      disk = original;
+      disk.crash_at(operation, /*takes_effect=*/true);
+      seen = peers;
+      (void)host::open_data(options, disk, seen);
+      has_crashed = disk.has_crashed();
+      check();
+    }
   }
 
   void expect_refusal(host::StartFailure::Kind kind, const std::string& phrase) {
@@ -141,6 +163,8 @@ TEST_F(StartTable, a_diverged_server_stays_out) {  // R-907
 TEST_F(StartTable, a_diverged_server_heals_only_with_peers) {
   live(3);
   disk.plant("data/diverged", "a reason\nresync 1\n");
+  EXPECT_TRUE(storage::verify(register_format, disk, machine_paths, {}).value().has_diverged);
+  EXPECT_TRUE(repair_error().message.contains("has diverged"));
   list(0);
   expect_refusal(diverged, "has diverged");
   list(1);
@@ -199,6 +223,7 @@ TEST_F(StartTable, the_bootstrap_record_of_another_cluster_needs_peers) {
   ASSERT_TRUE(storage::write_founding(directory(), {.enrolled = {}, .decree = {}, .cluster = other}));
   const auto report = storage::verify(register_format, disk, machine_paths, {});
   EXPECT_TRUE(!report && report.error().code == ErrorCode::corrupt);
+  EXPECT_EQ(repair_error().code, ErrorCode::corrupt);
   list(0);
   expect_refusal(damaged, "were mixed");
   list(3);
@@ -216,6 +241,7 @@ TEST_F(StartTable, a_restored_directory_waits_for_the_other_listed_voters) {  //
 TEST_F(StartTable, a_restored_directory_is_refused_beside_an_old_log) {
   restore();
   disk.plant(first_segment, "old");
+  EXPECT_EQ(repair_error().code, ErrorCode::invalid);
   expect_refusal(unusable, "from before the restore");
 }
 
@@ -251,6 +277,34 @@ TEST_F(StartTable, a_member_that_may_have_lost_its_vote_resyncs) {  // R-117
   expect_resync(damaged);
 }
 
+TEST_F(StartTable, a_crash_during_that_resync_does_not_bring_the_old_vote_back) {
+  live(3);
+  disk.corrupt(first_segment, 9, 1);
+  disk.cut_off(first_segment, 2 * formats::log_block_bytes);
+  disk.corrupt(identity_file, 30, 1);
+  peers.has_found_leader = true;
+  after_each_crash([this] { EXPECT_FALSE(start()) << "the old incarnation runs again"; });
+}
+
+TEST_F(StartTable, a_crash_during_the_start_does_not_end_the_doubt_about_a_lost_slot) {
+  live(3);
+  disk.corrupt(identity_file, 30, 1);
+  after_each_crash([this] { EXPECT_TRUE(start().value().stored.log.may_lack_last); });
+}
+
+TEST_F(StartTable, data_is_not_set_aside_for_a_read_error_that_has_passed) {
+  live(3);
+  disk.corrupt(identity_file, 30, 1);
+  disk.fail_reads(first_segment, 0);
+  options.logger.sink = [this](host::LogLevel, std::string_view) { disk.mend_sectors(); };
+  peers.has_found_leader = true;
+  {
+    const auto data = host::open_data(options, disk, peers);
+    EXPECT_TRUE(!data && data.error().message.contains("can be read again"));
+  }
+  EXPECT_EQ(start().value().stored.log.entries.size(), 3U);
+}
+
 TEST_F(StartTable, an_import_does_not_start_without_its_snapshot) {
   ASSERT_TRUE(storage::DataDirectory::open(register_format, disk, machine_paths,
                                            {.cluster_high = 5, .node = NodeId{1}, .incarnation_high = 1}));
@@ -266,7 +320,7 @@ TEST_F(StartTable, an_unfinished_repair_goes_on_standalone_only_once_its_loss_is
   expect_repair();
   expect_repair();
   list(0);
-  expect_refusal(damaged, "is damaged");
+  expect_refusal(damaged, "add the server lines");
   const storage::StoredLoss loss = directory().loss().value();
   ASSERT_TRUE(storage::write_acceptance(directory(), loss));
   expect_repair();

@@ -1,7 +1,6 @@
 #include "storage/damage/repair.hpp"
 
 #include <fmt/format.h>
-#include <utility>
 
 #include "storage/damage/verify.hpp"
 #include "storage/log/wal.hpp"
@@ -75,13 +74,12 @@ Result<void> Repair::plan() {
   truncates_ = action == Action::refuse;
   if (action == Action::start) {
     if (snapshots_.empty()) {
-      return failure(ErrorCode::refused, "nothing to repair: a server can start from this directory");
+      const std::string obstacle =
+          explain_reason(directory_, inspection_, plan_before_log(inspection_.findings), {}, /*is_dry_run=*/true);
+      return failure(ErrorCode::refused,
+                     "nothing to repair: " + (obstacle.empty() ? "a server can start from this directory" : obstacle));
     }
   } else {
-    if (inspection_.findings.directory == DirectoryState::bad_record && truncates_) {
-      // The damaged bootstrap record may have named other voters, so truncating is not safe.
-      return failure(ErrorCode::corrupt, inspection_.file_error);
-    }
     if (!truncates_) {
       return failure(
           ErrorCode::refused,
@@ -213,15 +211,7 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
   if (!directory) {
     return std::unexpected(directory.error());
   }
-  const auto inspect = [&]() -> Result<Inspection> {
-    Result<Inspection> small_files = inspect_directory(*directory);
-    if (!small_files) {
-      return small_files;
-    }
-    return inspect_log(*directory, recover_everything(*directory, executor, sink), std::move(*small_files),
-                       needs_snapshot);
-  };
-  const Result<Inspection> before = inspect();
+  const Result<Inspection> before = inspect_everything(*directory, executor, sink, needs_snapshot);
   if (!before) {
     return std::unexpected(before.error());
   }
@@ -242,7 +232,7 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
   if (auto done = repair.act(); !done) {
     return std::unexpected(done.error());
   }
-  const Result<Inspection> after = inspect();
+  const Result<Inspection> after = inspect_everything(*directory, executor, sink, needs_snapshot);
   if (!after) {
     return std::unexpected(after.error());
   }

@@ -49,6 +49,22 @@ Result<Recovery> recover_everything(DataDirectory& directory, const Executor& ex
   return recover(directory, sink, executor, RecoverOptions{.everything = true});
 }
 
+Result<Inspection> inspect_everything(DataDirectory& directory, const Executor& executor,
+                                      const formats::SnapshotSink& sink, NeedsSnapshot needs_snapshot) {
+  Result<Inspection> inspection = inspect_directory(directory);
+  if (!inspection) {
+    return inspection;
+  }
+  // The log of a diverged server is still worth a report, because the other servers may be the wrong ones.
+  Findings files = inspection->findings;
+  files.divergence = Divergence::none;
+  if (const Plan plan = plan_before_log(files); plan.reason != Reason::none) {
+    return failure(plan.reason == Reason::damaged_file ? ErrorCode::corrupt : ErrorCode::invalid,
+                   explain_reason(directory, *inspection, plan, {}, /*is_dry_run=*/true));
+  }
+  return inspect_log(directory, recover_everything(directory, executor, sink), std::move(*inspection), needs_snapshot);
+}
+
 Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
                             const Executor& executor, bool is_verbose, const formats::SnapshotSink& sink,
                             NeedsSnapshot needs_snapshot) {
@@ -59,19 +75,12 @@ Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, co
   if (auto opened = open_ready_files(*directory, disk); !opened) {
     return std::unexpected(opened.error());
   }
-  Result<Inspection> inspection = inspect_directory(*directory);
-  if (inspection && inspection->findings.directory == DirectoryState::bad_record) {
-    return failure(ErrorCode::corrupt, inspection->file_error);
-  }
-  if (inspection) {
-    inspection =
-        inspect_log(*directory, recover_everything(*directory, executor, sink), std::move(*inspection), needs_snapshot);
-  }
+  Result<Inspection> inspection = inspect_everything(*directory, executor, sink, needs_snapshot);
   if (!inspection) {
     return std::unexpected(inspection.error());
   }
   Result<VerifyReport> report = report_on_log(*directory, *inspection, is_verbose);
-  if (const Plan plan = decide(inspection->findings, {}); report && plan.reason == Reason::kept_out) {
+  if (const Plan plan = plan_before_log(inspection->findings); report && plan.reason != Reason::none) {
     report->has_diverged = true;
     report->text += "DIVERGED: " + explain_reason(*directory, *inspection, plan, {}, /*is_dry_run=*/true) + "\n";
   }

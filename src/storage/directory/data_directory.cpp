@@ -164,9 +164,9 @@ Result<void> DataDirectory::infer_identity(NodeId node) {
   return {};
 }
 
-Result<void> DataDirectory::begin_anew(const Identity& fresh) {
+Result<void> DataDirectory::begin_anew(const Identity& fresh, bool drops_mark) {
   ensure(fresh.node == slot_.identity.node, "a directory keeps its server id (R-120)");
-  if (auto moved = move_data_aside(*this); !moved) {
+  if (auto moved = move_data_aside(*this, drops_mark); !moved) {
     return moved;
   }
   identity_file_.reset();
@@ -375,6 +375,8 @@ Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t
   }
   slot_.identity.starts = std::max({slot_.identity.starts + (slot_lost_ ? 2 : 1) + (is_copy_ ? starts_since_copy : 0),
                                     starts_seen + 1, clock + distance});
+  // This write replaces a lost slot, which is the only evidence for this doubt.
+  slot_.is_in_doubt = slot_.is_in_doubt || may_lack_vote();
   has_begun_start_ = true;
   return write_slot();
 }
@@ -434,6 +436,18 @@ Result<void> DataDirectory::record(Change change) {
 
 Result<void> DataDirectory::record_newest_segment(std::uint64_t sequence) {
   return slot_.newest_segment == sequence ? Result<void>{} : record([&] { slot_.newest_segment = sequence; });
+}
+
+Result<void> DataDirectory::record_abandoned(std::uint64_t newest_on_disk, bool drops_mark) {
+  const std::uint64_t missing = std::max(slot_.newest_segment, newest_on_disk + 1);
+  if (!drops_mark) {
+    return record_newest_segment(missing);
+  }
+  return record([&] {
+    slot_.newest_segment = missing;
+    slot_.mark.reset();
+    slot_.loss.reset();
+  });
 }
 
 Result<void> DataDirectory::record_doubt(bool is_in_doubt) {

@@ -82,7 +82,11 @@ class DataDirectory {
   Result<void> trade_backup_for_cluster(std::uint64_t high, std::uint64_t low);
   // Durably moves all data to the folder `damaged`, replacing any earlier data there, so that the server can resync.
   // The directory then gets the identity `fresh`, which must have the same server id.
-  Result<void> begin_anew(const Identity& fresh);
+  // Pass `drops_mark` if the mark may lack the last vote. Moving the files destroys the evidence for that, so a start
+  // after a crash would trust the mark.
+  Result<void> begin_anew(const Identity& fresh, bool drops_mark = false);
+  // Durably records a newest segment that does not exist, so that every later start finds the log damaged.
+  Result<void> record_abandoned(std::uint64_t newest_on_disk, bool drops_mark);
 
   [[nodiscard]] const Identity& identity() const { return slot_.identity; }
   [[nodiscard]] const Paths& paths() const { return paths_; }
@@ -144,6 +148,8 @@ class DataDirectory {
   Result<std::optional<std::string>> scrub_identity();
   // Whether only one of the identity file's two slots was valid at the start. The mark may then be out of date.
   [[nodiscard]] bool has_lost_slot() const { return slot_lost_; }
+  // Whether the lost slot may have held a later vote than the mark. After a clean stop, both slots were equal.
+  [[nodiscard]] bool may_lack_vote() const { return slot_lost_ && slot_.mark && !slot_.mark->is_final; }
 
   // Whether the directory was found to be a copy, such as a restored file backup (F-706). It lacks the votes and
   // entries since it was copied, so the server is in doubt. An image or snapshot of a whole file system is not

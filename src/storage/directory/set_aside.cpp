@@ -97,12 +97,6 @@ Result<void> remove_former_aside(const DataDirectory& directory, const Paths& as
   return disk.sync_directory(aside.data);
 }
 
-// Records a newest segment that does not exist, so that every later start finds the log damaged.
-Result<void> declare_damaged(DataDirectory& directory, const std::vector<std::string>& log_names) {
-  const std::uint64_t newest = newest_segment_in(log_names);
-  return directory.newest_segment() > newest ? Result<void>{} : directory.record_newest_segment(newest + 1);
-}
-
 }  // namespace
 
 Paths set_aside_paths(const Paths& paths) {
@@ -113,7 +107,7 @@ bool has_set_aside(const DataDirectory& directory) {
   return directory.disk().exists(set_aside_paths(directory.paths()).data + "/" + identity_name).value_or(true);
 }
 
-Result<void> move_data_aside(DataDirectory& directory) {
+Result<void> move_data_aside(DataDirectory& directory, bool drops_mark) {
   Disk& disk = directory.disk();
   const Paths aside = set_aside_paths(directory.paths());
   for (const std::string& folder : {directory.log_directory(), directory.snapshot_directory()}) {
@@ -136,7 +130,7 @@ Result<void> move_data_aside(DataDirectory& directory) {
   if (auto removed = remove_former_aside(directory, aside); !removed) {
     return removed;
   }
-  if (auto declared = declare_damaged(directory, *segments); !declared) {
+  if (auto declared = directory.record_abandoned(newest_segment_in(*segments), drops_mark); !declared) {
     return declared;
   }
   const std::vector<Move> moves = {

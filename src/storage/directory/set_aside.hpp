@@ -14,6 +14,6 @@ namespace quorate::storage {
 // Moves the data durably, and replaces any data that was set aside earlier. After a crash at any point of the move, the
 // directory still counts as damaged. To ensure that, the identity file first records a segment that does not exist, and
 // is moved last.
-Result<void> move_data_aside(DataDirectory& directory);
+Result<void> move_data_aside(DataDirectory& directory, bool drops_mark);
 
 }  // namespace quorate::storage

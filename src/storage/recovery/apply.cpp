@@ -197,7 +197,8 @@ Result<void> hand_over_loss(DataDirectory& directory, Recovery& recovery) {
 }  // namespace
 
 Result<void> give_new_identity(DataDirectory& directory, const Plan& plan, const Identity& fresh) {
-  return plan.action == Action::create ? directory.create(fresh) : directory.begin_anew(fresh);
+  return plan.action == Action::create ? directory.create(fresh)
+                                       : directory.begin_anew(fresh, /*drops_mark=*/plan.reason == Reason::damaged_log);
 }
 
 Result<void> begin_writing(DataDirectory& directory, const Inspection& inspection, std::uint64_t clock) {

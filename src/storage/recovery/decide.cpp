@@ -173,6 +173,13 @@ Action action_for_log(const Findings& findings, Role role) {
       .action;
 }
 
+Plan plan_before_log(const Findings& findings) {
+  return look_up({.order = order_of(findings, {}),
+                  .directory = findings.directory,
+                  .log = LogState::unread,
+                  .role = Role::member});
+}
+
 Verdict verdict_on(const Findings& findings) {
   if (action_for_log(findings) != Action::start) {
     return Verdict::stops_start;

@@ -108,6 +108,10 @@ struct Plan {
 // the offline commands, which have no configuration file.
 [[nodiscard]] Action action_for_log(const Findings& findings, Role role = Role::member);
 
+// The counterpart for the other files: the plan of any server, up to the point at which it would read the log. Its
+// reason says why no server would start from this directory, and is Reason::none if one might.
+[[nodiscard]] Plan plan_before_log(const Findings& findings);
+
 enum class Verdict : std::uint8_t {
   sound,           // A server starts from this data. At most its last write is torn.
   damaged_spares,  // A server starts and loses nothing, but a file that it may need later is damaged.

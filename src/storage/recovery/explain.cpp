@@ -92,6 +92,13 @@ std::string explain_damaged(const std::string& path, const Inspection& inspectio
   if (plan.reason == Reason::damaged_file) {
     return inspection.file_error;
   }
+  if (inspection.findings.log == LogState::incomplete) {
+    return fmt::format(
+        "the data in {} is damaged, and its repair needs the other servers, but the configuration is standalone: add "
+        "the server lines of all members. If they are gone for good, restore a backup, or see what would be lost with: "
+        "{}",
+        path, verify_command);
+  }
   if (is_dry_run) {
     return fmt::format("the data in {} is damaged; for details run {}", path, verify_command);
   }
@@ -201,7 +208,10 @@ std::string explain_reason(const DataDirectory& directory, const Inspection& ins
     case Reason::kept_out:
       return explain_kept_out(directory, inspection);
     case Reason::diverged:
-      return "this server's state has diverged from the cluster's";
+      return fmt::format(
+          "this server's state has diverged from the cluster's (details in {}), so it has to resync from the other "
+          "servers",
+          note_path(directory, divergence_file));
     case Reason::damaged_file:
     case Reason::damaged_log:
       return explain_damaged(path, inspection, plan, verify_command, is_dry_run);

@@ -152,6 +152,9 @@ Result<Inspection> inspect_directory(DataDirectory& directory, NodeId node, cons
     const bool is_own = (*marker)->number == directory.identity().incarnation_high;
     findings.divergence = is_own ? Divergence::resync : Divergence::healed;
   }
+  if (!state) {
+    inspection.file_error = state.error().message;
+  }
   findings.directory = state.value_or(DirectoryState::no_identity);
   return inspection;
 }
@@ -180,7 +183,7 @@ Result<Inspection> inspect_log(const DataDirectory& directory, Result<Recovery> 
     return !damage.stops_start && damage.kind != Damage::Kind::torn_tail;
   });
   findings.may_lack_last = log.recovered.may_lack_last;
-  findings.may_lack_vote = directory.has_lost_slot() && log.mark && !log.mark->is_final;
+  findings.may_lack_vote = directory.may_lack_vote();
   return inspection;
 }
 

@@ -52,6 +52,21 @@ std::vector<raft::SalvagedRun> up_to_term(std::vector<raft::SalvagedRun> runs, T
   return runs;
 }
 
+// Whether the server can be sure of its last term and vote. `knows_end` says whether its last entry is known.
+bool knows_vote(const DataDirectory& directory, const LogContents& log, const Salvage& salvage, bool knows_end) {
+  if (log.mark) {
+    // A lost slot may have held a later vote, which only the end of the log would also show.
+    return knows_end || !directory.has_lost_slot();
+  }
+  if (directory.mark()) {
+    return false;  // read_log() has discarded the mark, because the identity file is an outdated copy.
+  }
+  // Without any mark, the log has to end intact: with a valid record that is followed by a blank block.
+  const Salvage::End& end = salvage.end();
+  return end.is_whole && end.offset > formats::log_block_bytes && end.remains == Remains::nothing &&
+         (knows_end || salvage.hard_state().term != Term{});
+}
+
 }  // namespace
 
 Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Recovery& recovery) {
@@ -79,15 +94,7 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
     return std::unexpected(read.error());
   }
   const std::optional<raft::LogId> last = find_last(log.mark, salvage.end(), newest);
-  // If the identity file has no mark, the last vote is known only if the log's end is intact. That takes a valid record
-  // followed by a blank block.
-  const bool knows_vote = log.mark ? last || !directory.has_lost_slot()
-                                   : salvage.end().is_whole && salvage.end().offset > formats::log_block_bytes &&
-                                         salvage.end().remains == Remains::nothing &&
-                                         (last || salvage.hard_state().term != Term{});
-  // If read_log() has discarded the directory's mark, the identity file is an outdated copy, and may lack the last
-  // vote.
-  if (!knows_vote || (directory.mark() && !log.mark)) {
+  if (!knows_vote(directory, log, salvage, last.has_value())) {
     return std::nullopt;
   }
   LogCut cut{.loss = {.first_segment = newest + 1},
