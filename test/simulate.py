@@ -70,6 +70,16 @@ def edges_of_the_seeds(binary):
     run(binary, "--seed", str(GREATEST), "--seconds", "1", expected_code=0)
 
 
+def counts_of_checks(binary):
+    def counts(jobs):
+        output = run(binary, "--seeds", "1..4", "--seconds", "2", "--jobs", jobs, expected_code=0).stdout
+        return re.findall(r"^  ([A-Z]+-\d+) +(\d+) +(\d+)$", output, flags=re.M)
+
+    alone = counts("1")
+    check(any(rule == "R-212" and int(checked) and int(excused) for rule, checked, excused in alone), str(alone))
+    same(counts("2"), alone, "the counts of two jobs")
+
+
 def traces(binary):
     with tempfile.TemporaryDirectory() as folder:
         file = os.path.join(folder, "trace.jsonl")
@@ -204,7 +214,7 @@ def main():
     parser.add_argument("--only", help="cases whose names contain this")
     options = parser.parse_args()
     report = cases.Report(options.only)
-    for case in (wrong_arguments, edges_of_the_seeds, traces, traces_for_a_player, histories, goals, a_death):
+    for case in (wrong_arguments, edges_of_the_seeds, counts_of_checks, traces, traces_for_a_player, histories, goals, a_death):
         report.run(case.__name__.replace("_", " "), case, options.quorate)
     report.run("a failure", a_failure, options.canary)
     report.finish()

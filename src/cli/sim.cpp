@@ -185,7 +185,7 @@ class Command {
     judge_samples();
     clear_progress();
     const double seconds = elapsed_seconds();
-    print(describe(tally_, options_.is_verbose) +
+    print(describe(tally_, options_.is_verbose) + tally_.checks.describe(options_.is_verbose) +
           fmt::format("{:.1f} s, {:.0f} times faster than the wall clock with {} jobs\n", seconds,
                       static_cast<double>(tally_.simulated_us) / 1e6 / std::max(seconds, 1e-9), options_.jobs));
     if (!failures_.empty()) {
@@ -204,6 +204,7 @@ class Command {
   void judge_samples() {
     for (const Sample& sample : samples_) {
       const auto compare = [&](const sim::Report& report) {
+        ++tally_.checks.checked[sim::RuleId("I-501").index()];
         if (report.digest != sample.digest || report.steps != sample.steps) {
           failures_.push_back(RunFailure{
               .seed = sample.seed, .invariant = "I-501", .words = "two runs of this seed differ", .said = {}});

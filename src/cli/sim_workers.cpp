@@ -41,7 +41,10 @@ std::string encode(std::uint64_t seed, const sim::Report& report) {
             {"undecided", report.undecided_histories},
             {"late_leaders", report.late_leaders},
             {"digest", report.digest},
-            {"goals", report.goals}};
+            {"goals", report.goals},
+            {"checked", report.checks.checked},
+            {"excused", report.checks.excused},
+            {"excuses", report.checks.uses}};
   if (report.violation) {
     line["invariant"] = report.violation->invariant;
     line["words"] = report.violation->words;
@@ -64,6 +67,9 @@ sim::Report decode(const json& line) {
   report.late_leaders = line["late_leaders"];
   report.digest = line["digest"];
   report.goals = line["goals"].get<std::map<std::string, std::uint64_t>>();
+  line["checked"].get_to(report.checks.checked);
+  line["excused"].get_to(report.checks.excused);
+  line["excuses"].get_to(report.checks.uses);
   return report;
 }
 

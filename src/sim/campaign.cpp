@@ -9,6 +9,7 @@ namespace quorate::sim {
 
 void Tally::add(const Report& report) {
   ++runs;
+  checks.add(report.checks);
   simulated_us += report.simulated_us;
   steps += report.steps;
   committed += report.committed;

@@ -24,6 +24,7 @@ struct Tally {
   std::uint64_t undecided_histories = 0;
   std::uint64_t late_runs = 0;  // In which the healed cluster had no leader in time (I-401).
   std::map<std::string, std::uint64_t> goals;
+  CheckCounts checks;
 
   void add(const Report& report);
   // Goals that no run reached (I-505).

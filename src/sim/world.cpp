@@ -43,7 +43,8 @@ void judge_loss(const Server* leading, const std::vector<std::unique_ptr<Server>
   constexpr std::uint64_t under_way_max = 100;  // Entries: a second's.
   for (const auto& server : servers) {
     const bool follows = leading != nullptr && server->is_serving() && server->core().leader() == leading->id();
-    if (follows && raw(server->core().commit_index()) + under_way_max < raw(leading->core().commit_index())) {
+    if (follows && judges.checks("R-907") &&
+        raw(server->core().commit_index()) + under_way_max < raw(leading->core().commit_index())) {
       judges.violate("R-907", fmt::format("{} stays behind {}, and says nothing", raft::describe(server->core()),
                                           raft::describe(leading->core())));
     }
@@ -105,6 +106,14 @@ Report World::run() {
   if (nemesis_->has_relapsed()) {
     run_for(elections_max * plan_.knobs.timing.election_us);
     judge_loss(nemesis_->leader(), servers_, judges_);
+    judges_.excuses("I-203", judges_.unless_rolled_back());
+    judges_.excuses("I-204", judges_.unless_rolled_back());
+    judges_.excuses("I-401", judges_.unless_rolled_back());
+    judges_.excuses("I-402", judges_.unless_rolled_back());
+    judges_.excuses("I-403", judges_.unless_rolled_back());
+    judges_.excuses("I-405", judges_.unless_rolled_back());
+    judges_.excuses("CONS-05", judges_.unless_rolled_back());
+    judges_.excuses("CONS-06", judges_.unless_rolled_back());
     return report();
   }
   if (plan_.profile == "episodes") {
@@ -113,16 +122,16 @@ Report World::run() {
   if (!judges_.violation()) {
     heal();
   }
-  if (!judges_.violation() && !is_ended_) {
+  if (!judges_.violation() && !judges_.excuses("I-402", unless("beyond-repair", is_ended_))) {
     judge_answers();
   }
-  if (!judges_.violation() && !is_ended_) {
+  if (!judges_.violation() && !judges_.excuses("I-405", unless("beyond-repair", is_ended_))) {
     judge_quiet();
   }
-  if (!judges_.violation() && !judges_.expects_loss()) {
+  if (!judges_.violation()) {
     workload_->judge();
   }
-  if (plan_.profile == "calm" && plan_.faults.empty() && judges_.leaders() > 1) {
+  if (plan_.profile == "calm" && plan_.faults.empty() && judges_.checks("I-403") && judges_.leaders() > 1) {
     judges_.violate("I-403", "leadership changed hands, and nothing had happened");
   }
   if (!judges_.violation() && !plan_.faults.empty()) {
@@ -134,7 +143,7 @@ Report World::run() {
 // I-403: one bad server or link costs one change of leader at most, however long and often it fails.
 void World::judge_episode() {
   const std::size_t changes = judges_.successions() - successions_;
-  if (changes > 1) {
+  if (judges_.checks("I-403") && changes > 1) {
     judges_.violate("I-403", fmt::format("one bad server or link has cost {} changes of leader", changes));
   }
   successions_ = judges_.successions();
@@ -145,6 +154,7 @@ void World::heal() {
   trace_.event(NodeId{}, "heal");
   leaders_before_healing_ = judges_.leaders();
   nemesis_->heal();
+  judges_.excuses("I-401", unless("faulty-minority", plan_.knobs.outcasts != 0));
   // Pauses that began before may still last; then fifty longest election time-outs (I-401). And whoever was joining
   // when it lost its disk is waited for.
   std::int64_t deadline_us = 100 * plan_.knobs.timing.election_us + 10'000'000;
@@ -173,8 +183,8 @@ void World::heal() {
   Index members_changed{};
   std::uint64_t joiners_seen = 0;
   while (!judges_.violation() && (scheduler_.now() < awake || joiners_seen != joiners() || !has_converged()) &&
-         !nemesis_->is_beyond_repair()) {
-    if (scheduler_.now() >= deadline) {
+         !judges_.excuses("I-401", unless("beyond-repair", nemesis_->is_beyond_repair()))) {
+    if (judges_.checks("I-401", unless("time-to-converge", scheduler_.now() < deadline))) {
       const std::string why = why_not_converged();
       judges_.violate("I-401", "after everything was healed: " + (why.empty() ? "a change of members goes on" : why));
       return;
@@ -211,7 +221,11 @@ std::uint64_t World::joiners() const {
 void World::watch_leadership() {
   const Server* leading = nemesis_->leader();
   const bool is_led = leading != nullptr && !plan_.knobs.is_outcast(leading->id());
-  led_ = is_led || scheduler_.now() <= healed_ || !may_elect() ? scheduler_.now() : led_;
+  const bool is_required = judges_.checks("I-401", unless("delayed-messages", scheduler_.now() <= healed_),
+                                          unless("no-sound-quorum", !is_led && !may_elect()));
+  if (is_led || !is_required) {
+    led_ = scheduler_.now();
+  }
   const std::int64_t waited_us = elapsed_us(led_, scheduler_.now());
   is_led_late_ = is_led_late_ || waited_us > elections_usual * plan_.knobs.timing.election_us;
   if (waited_us > elections_max * plan_.knobs.timing.election_us) {
@@ -265,8 +279,9 @@ void World::watch_catch_up() {
     const bool is_well = leading != nullptr && is_sound(*leading) && is_sound(*server);
     const raft::Member* member = is_well ? raft::find_member(leading->core().configuration(), id) : nullptr;
     CatchUp& known = catch_ups_[raw(id) - 1];
-    if (raw(known.moved) == 0 || member == nullptr || member->incarnation_high != server->incarnation() ||
-        server->core().term() != leading->core().term() ||
+    if (raw(known.moved) == 0 || judges_.excuses("I-404", unless("unsound-server", !is_well)) || member == nullptr ||
+        !judges_.checks("I-404", unless("other-incarnation", member->incarnation_high != server->incarnation()),
+                        unless("later-term", server->core().term() != leading->core().term())) ||
         server->core().applied_index() >= leading->core().commit_index()) {
       known = CatchUp{.moved = scheduler_.now()};
       continue;
@@ -303,7 +318,7 @@ std::vector<std::uint64_t> World::installations() const {
 void World::judge_installations(const std::vector<std::uint64_t>& before) {
   const std::vector<std::uint64_t> now = installations();
   for (std::size_t position = 0; position < now.size(); ++position) {
-    if (now[position] > before[position] + installations_max) {
+    if (judges_.checks("I-404") && now[position] > before[position] + installations_max) {
       judges_.violate("I-404", fmt::format("after everything was healed server {} installed {} snapshots", position + 1,
                                            now[position] - before[position]));
     }
@@ -379,10 +394,11 @@ std::vector<NodeId> World::company() const {
 
 // I-402: who asks now is answered, and soon: a write where somebody leads, a read everywhere.
 void World::judge_answers() {
+  judges_.excuses("I-402", unless("faulty-minority", plan_.knobs.outcasts != 0));
   workload_->ask_all(nemesis_->leader()->id(), company());
   run_for(plan_.knobs.answer_max_us() + workload_->answer_lag_us());
   const std::vector<std::string> open = workload_->unanswered();
-  if (!judges_.violation() && !open.empty()) {
+  if (!judges_.violation() && judges_.checks("I-402") && !open.empty()) {
     judges_.violate("I-402", fmt::format("with everything well nobody answers {}", fmt::join(open, ", ")));
   }
 }
@@ -391,37 +407,47 @@ void World::judge_answers() {
 // session after all, and left long ago.
 void World::judge_quiet() {
   constexpr std::int64_t latecomers_us = 15'000'000;
-  run_while(latecomers_us, [this] { return !workload_->what_waits().empty(); });
+  run_while(latecomers_us,
+            [this] { return judges_.excuses("I-405", unless("late-session", !workload_->what_waits().empty())); });
   // A snapshot that was begun before may walk the tree a single znode at a time.
   constexpr std::int64_t walk_us = 60'000'000;
-  run_while(walk_us, [this] { return nemesis_->leader() != nullptr && !disk_work().empty(); });
+  run_while(walk_us, [this] {
+    return nemesis_->leader() != nullptr && judges_.excuses("I-405", unless("slow-snapshot", !disk_work().empty()));
+  });
   // Who was asked last tells the others, and a heartbeat finds out what was lost.
+  judges_.excuses("I-405", unless("last-answers", true));
   run_for(3 * plan_.knobs.timing.heartbeat_us + plan_.knobs.answer_max_us());
   // A member that has just been admitted repeats the read with which it starts to serve, if the first one was refused.
   const auto is_starting = [](const auto& server) {
     return server->is_serving() && server->core().leader() != NodeId{} && !server->takes_clients();
   };
-  run_while(2 * plan_.knobs.timing.election_us, [&] { return std::ranges::any_of(servers_, is_starting); });
-  if (nemesis_->leader() == nullptr) {
+  run_while(2 * plan_.knobs.timing.election_us,
+            [&] { return judges_.excuses("I-405", unless("new-member", std::ranges::any_of(servers_, is_starting))); });
+  if (judges_.checks("I-403") && nemesis_->leader() == nullptr) {
     judges_.violate("I-403", "with everything well the leader is gone");
     return;
   }
   const Server& leader = *nemesis_->leader();
   const Term term = leader.core().term();
   const Index last = leader.core().log().last().index;
+  judges_.excuses("I-405", unless("faulty-minority", plan_.knobs.outcasts != 0));
   judges_.expect_quiet(company());
   run_for(quiet_us);
   judges_.expect_quiet({});
   // A snapshot that was due and put off for some seconds may have begun meanwhile.
-  run_while(walk_us, [this] { return nemesis_->leader() != nullptr && disk_work().ends_with("writes a snapshot"); });
+  run_while(walk_us, [this] {
+    return nemesis_->leader() != nullptr &&
+           judges_.excuses("I-405", unless("slow-snapshot", disk_work().ends_with("writes a snapshot")));
+  });
   if (judges_.violation()) {
     return;
   }
-  if (!leader.is_serving() || leader.core().term() != term || leader.core().role() != raft::Role::leader) {
+  if (judges_.checks("I-403") &&
+      (!leader.is_serving() || leader.core().term() != term || leader.core().role() != raft::Role::leader)) {
     judges_.violate("I-403", "leadership changed hands without a reason");
-  } else if (leader.core().log().last().index != last) {
+  } else if (judges_.checks("I-405") && leader.core().log().last().index != last) {
     judges_.violate("I-405", "the log grew without a request");
-  } else if (const std::string left = unrest(); !left.empty()) {
+  } else if (const std::string left = unrest(); judges_.checks("I-405") && !left.empty()) {
     judges_.violate("I-405", "nobody asks for anything, and " + left);
   }
 }
@@ -470,7 +496,8 @@ Report World::report() {
                 .undecided_histories = 0,
                 .late_leaders = is_led_late_ ? 1U : 0U,
                 .leaders_before_healing = leaders_before_healing_,
-                .goals = {}};
+                .goals = {},
+                .checks = judges_.counts()};
   workload_->add_to(report);
   const auto count = [&report](const char* goal, std::uint64_t times) { report.goals[goal] += times; };
   std::uint64_t raised_levels = 0;

@@ -90,7 +90,7 @@ class SwitchRun {
     }
     heal();
     run_until(simulation_.now() + seconds(400), [this] { return is_complete(); });  // Snapshots back off for 300 s.
-    if (!is_complete()) {
+    if (cluster().checks("M-604") && !is_complete()) {
       simulation_.violate("M-604", "after healing, the switch does not finish: " + obstacles());
     }
     run_until(simulation_.now() + seconds(1), [] { return false; });  // ZooKeeper gets its chance to come back.
@@ -148,7 +148,7 @@ class SwitchRun {
   // Every sealer reports a server as stopped that goes on running. The link is the only protection then, and it would
   // be none if it broke at that moment, so there are no other faults meanwhile (M-314).
   void deceive_sealers() {
-    is_calm_ = true;
+    is_calm_ = cluster().spares("deceived-sealers", true);
     for (Machine& machine : stage().machines) {
       machine.stop_effect = StopEffect::look_alike;
     }
@@ -204,7 +204,9 @@ class SwitchRun {
     const wire::MigrationPhase phase =
         server != nullptr ? server->replica().migration().phase : wire::MigrationPhase::none;
     // Before the first reset, only the closed client port keeps clients away.
-    if (phase != wire::MigrationPhase::none && server->try_write()) {
+    if (server != nullptr &&
+        cluster().checks("M-602", sim::unless("before-first-copy", phase == wire::MigrationPhase::none)) &&
+        server->try_write()) {
       ++quorate_writes_;
       if (phase != wire::MigrationPhase::done) {
         simulation_.violate("M-602", "Quorate has taken a write before the take-over");
@@ -395,6 +397,7 @@ class SwitchRun {
     }
     result.simulated_us = simulation_.now();
     result.steps = steps_;
+    result.checks = cluster().counts();
     result.committed = cluster().committed().size();
     for (const zab::Transaction& transaction : cluster().committed()) {
       result.digest = checksum(encode(transaction), result.digest);

@@ -68,7 +68,7 @@ void SwitchCluster::check_zookeeper(Id id) {
   const auto& server = static_cast<const zab::Server&>(stage_.world.node(id));
   while (committed_.size() < server.delivered) {
     const zab::Transaction& transaction = committed_.emplace_back(server.history[committed_.size()]);
-    if (has_taken_over() && !std::ranges::binary_search(taken_paths_, path_of(transaction))) {
+    if (has_taken_over() && checks("M-602") && !std::ranges::binary_search(taken_paths_, path_of(transaction))) {
       stage_.world.violate("M-602",
                            fmt::format("ZooKeeper has committed {} after Quorate took over", transaction.zxid.text()));
     }
@@ -78,16 +78,16 @@ void SwitchCluster::check_zookeeper(Id id) {
 void SwitchCluster::check_copy(const replica::Replica& replica) {
   constexpr std::size_t system_znodes = 4;
   const wire::MigrationState& state = replica.migration();
-  if (!state.fault.empty() || !state.verification.difference.empty()) {
+  if (checks("M-603") && (!state.fault.empty() || !state.verification.difference.empty())) {
     stage_.world.violate("M-603", "the copy is wrong: " + state.fault + state.verification.difference);
   }
-  if (state.phase != wire::MigrationPhase::following) {
+  if (excuses("M-603", sim::unless("copy-not-following", state.phase != wire::MigrationPhase::following))) {
     return;
   }
   const std::size_t count = replica.tree().znode_count() - system_znodes;
   const bool is_prefix =
       count == 0 || (count <= committed_.size() && stamp_of(committed_[count - 1]).zxid == state.zxid);
-  if (!is_prefix) {
+  if (checks("M-603") && !is_prefix) {
     stage_.world.violate("M-603", fmt::format("the copy has {} writes up to {}, which ZooKeeper has not committed",
                                               count, hex_id(state.zxid)));
   }
@@ -101,12 +101,12 @@ void SwitchCluster::check_take_over(const replica::Replica& replica) {
   replica.tree().for_each_child("/", [this](std::string_view name) { taken_paths_.push_back(child_path("/", name)); });
   std::ranges::sort(taken_paths_);
   for (const zab::Transaction& transaction : committed_) {
-    if (!std::ranges::binary_search(taken_paths_, path_of(transaction))) {
+    if (checks("M-601") && !std::ranges::binary_search(taken_paths_, path_of(transaction))) {
       stage_.world.violate("M-601", fmt::format("Quorate has taken over without {}, which ZooKeeper had committed",
                                                 transaction.zxid.text()));
     }
   }
-  if (raw(replica.tree().last_zxid()) <= stamp_of(committed_.back()).zxid) {
+  if (checks("M-601") && raw(replica.tree().last_zxid()) <= stamp_of(committed_.back()).zxid) {
     stage_.world.violate("M-601", "Quorate's zxids are not above ZooKeeper's");
   }
 }

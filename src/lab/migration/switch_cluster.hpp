@@ -11,10 +11,11 @@
 #include "lab/framework/protocol.hpp"
 #include "lab/migration/quorate_node.hpp"
 #include "lab/zab/server.hpp"
+#include "sim/checkers/check_counter.hpp"
 
 namespace quorate::lab::migration {
 
-class SwitchCluster final : public Cluster {
+class SwitchCluster final : public Cluster, public sim::CheckCounter {
  public:
   SwitchCluster(World& world, Id voters, Id servers);
 

@@ -39,7 +39,9 @@ class MachineServer final : public sim::Server {
   void take_calls();
   void observe(Index index, const Command* command, const std::string* reply);
   // After the group has lost entries, the log may fork, and nothing can be compared any more.
-  [[nodiscard]] bool is_checked() const { return !around().judges.expects_loss(); }
+  [[nodiscard]] bool is_checked() const {
+    return around().judges.checks("I-301", around().judges.unless_rolled_back());
+  }
 
   LogChecker* checker_ = nullptr;
   std::optional<SimulatedHost> host_;

@@ -41,7 +41,7 @@ void MachineWorkload::call() {
   }
   MachineServer& server = *servers_[prng_.below(servers_.size())];
   const bool is_attractive = server.takes_calls() && (server.takes_clients() || prng_.chance(1, 20));
-  if (!is_attractive || around_.knobs.is_outcast(server.id())) {
+  if (!is_attractive || around_.judges.spares("calls-at-faulty-server", around_.knobs.is_outcast(server.id()))) {
     call_later();
     return;
   }
@@ -59,7 +59,7 @@ void MachineWorkload::write(MachineServer& server, Then then) {
   ++open_calls_;
   auto on_reply = [this, bytes, floor = checker_.newest(), then = std::move(then)](const Result<std::string>& reply) {
     --open_calls_;
-    if (reply && !around_.judges.expects_loss()) {
+    if (reply && around_.judges.checks("I-502", around_.judges.unless_rolled_back())) {
       checker_.answered(bytes, *reply, floor);
     } else if (!reply && reply.error().code == Code::refused) {
       checker_.refused(bytes);
@@ -73,7 +73,7 @@ void MachineWorkload::read(MachineServer& server, Then then) {
   ++open_calls_;
   auto on_read = [this, &server, floor = checker_.newest(), then = std::move(then)](const auto& state) {
     --open_calls_;
-    if (state && !around_.judges.expects_loss()) {
+    if (state && around_.judges.checks("I-502", around_.judges.unless_rolled_back())) {
       checker_.read(server.id(), server.node().applied(), floor);
     }
     then(state.has_value());

@@ -44,7 +44,7 @@ void DecreeJudge::store(NodeId server) {
   if (disk.cluster && disk.restore.backup) {
     restored_.insert(disk.cluster->id);
   }
-  if (disk.cluster && !restored_.contains(disk.cluster->id)) {
+  if (disk.cluster && !excuses("L-105", unless("restored-cluster", restored_.contains(disk.cluster->id)))) {
     judge_chosen(seats_of(*disk.cluster), encode_cluster(*disk.cluster));
   }
   if (disk.enrolled.empty()) {
@@ -76,7 +76,7 @@ void DecreeJudge::send(const Seats& seats, const paxos::Message& message) {
 
 // L-106, R-118: who is in another founding by now, or comes back without its disk, has no voice in this one.
 void DecreeJudge::judge_answer(const std::set<Ballot>& asked, Ballot ballot) {
-  if (!asked.contains(ballot)) {
+  if (checks("L-106") && !asked.contains(ballot)) {
     violate("L-106", fmt::format("ballot {} is answered in a founding in which nobody has asked", name_of(ballot)));
   }
 }
@@ -100,7 +100,7 @@ void DecreeJudge::judge_proposal(const Seats& seats, const paxos::Proposal& prop
   const auto others = static_cast<std::ptrdiff_t>(std::min(majority_of(seats) - 1, before.size()));
   const bool is_safe = std::any_of(before.begin() + others, before.end(),
                                    [&proposal](const auto& newest) { return newest.second == proposal.value; });
-  if (!is_safe) {
+  if (checks("L-104") && !is_safe) {
     violate("L-104", fmt::format("ballot {} proposes a value that no majority has left open to it: {} have promised",
                                  name_of(proposal.ballot), before.size()));
   }
@@ -114,7 +114,8 @@ void DecreeJudge::judge_chosen(const Seats& seats, const Blob& value) {
       votes[ballot] += accepted == value ? 1U : 0U;
     }
   }
-  if (std::ranges::none_of(votes, [&](const auto& each) { return each.second >= majority_of(seats); })) {
+  if (checks("L-105") &&
+      std::ranges::none_of(votes, [&](const auto& each) { return each.second >= majority_of(seats); })) {
     violate("L-105", "a cluster is taken for chosen that no majority has accepted in one ballot");
   }
 }

@@ -13,7 +13,7 @@
 
 namespace quorate::sim {
 
-class DecreeJudge {
+class DecreeJudge : public CheckCounter {
  public:
   // Keeps the reference.
   explicit DecreeJudge(const paxos::FoundingWorld& world) : world_(world) {}

@@ -172,14 +172,15 @@ Report run_founding(const Plan& plan, const Trace::Sink& sink) {
   tale.trace().event(NodeId{}, "heal");
   const bool is_healed = world.violation().empty() && !judge.violation() && world.heal(founding_heal_us);
   tale.tell_reports();
-  if (!world.violation().empty()) {
+  if (judge.checks("R-119") && !world.violation().empty()) {
     report.violation = Violation{.invariant = "R-119", .words = world.violation()};
   } else if (judge.violation()) {
     report.violation = judge.violation();
-  } else if (!is_healed) {
+  } else if (judge.checks("I-401") && !is_healed) {
     report.violation =
         Violation{.invariant = "I-401", .words = "with everybody well there is no cluster\n" + world.describe()};
   }
+  report.checks = judge.counts();
   report.goals = goals_of(world, storm);
   report.goals["founded in the storm"] += is_founded ? 1U : 0U;
   report.simulated_us = raw(world.now());

@@ -20,13 +20,13 @@ bool is_word_of_leader(const raft::Message& message) {
          std::holds_alternative<raft::SnapshotChunk>(message);
 }
 
-// By the entry behind which a leader's word goes on. Not where the core may leave it unread.
+// By the entry behind which a leader's word goes on.
 bool is_contradicted(const raft::Core& core, const raft::Message& message) {
   const auto* append = std::get_if<raft::AppendRequest>(&message);
   const auto* part = std::get_if<raft::SnapshotChunk>(&message);
   const raft::LogId named = append != nullptr ? append->previous : part != nullptr ? part->id.point : raft::LogId{};
   return raft::term_of(message) >= core.term() && named.index <= core.commit_index() &&
-         core.applied_index() == core.commit_index() && !core.is_receiving_snapshot() &&
+
          core.log().known_term(named.index).value_or(named.term) != named.term;
 }
 
@@ -44,7 +44,8 @@ void Conduct::begins(const raft::Core& core, bool may_lack_last) {
                .may_lack_last = may_lack_last,
                .is_in_doubt = may_lack_last && core.is_in_doubt()};
   leader_ = LeaderConduct(*judges_);
-  if (ended_in_doubt_ && !life_.is_in_doubt && core.role() != raft::Role::leader) {
+  if (ended_in_doubt_ && judges_->checks("R-123", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&
+      !life_.is_in_doubt && core.role() != raft::Role::leader) {
     violate(core, "R-123", "has forgotten that it may lack something");
   }
 }
@@ -74,7 +75,9 @@ void Conduct::hears(const raft::Core& core, NodeId from, const raft::Message& me
   now_ = now;
   life_.tick_before_message = life_.tick;
   before_ = look_at(core);
-  is_contradicted_ = is_contradicted(core, message);
+  is_contradicted_ = is_contradicted(core, message) &&
+                     judges_->checks("R-907", unless("unread-append", core.applied_index() != core.commit_index() ||
+                                                                          core.is_receiving_snapshot()));
   leader_.hears(core, from, now);
   const auto* request = std::get_if<raft::VoteRequest>(&message);
   if (request != nullptr && raft::is_voter(core.configuration(), from)) {
@@ -103,7 +106,9 @@ void Conduct::has_heard(const raft::Core& core, bool is_refused) {
 }
 
 void Conduct::has_heard_leader(const raft::Core& core) {
-  if (term_ < core.term() && judges_->durable_term(core.self()) == core.term()) {
+  if (term_ < core.term() &&
+      judges_->checks("R-202", judges_->unless_loss_accepted(),
+                      unless("term-not-durable", judges_->durable_term(core.self()) != core.term()))) {
     life_.debt = Debt{.to = from_, .term = term_};
   }
   // A full disk may have let nothing of it through.
@@ -121,12 +126,16 @@ void Conduct::learns_of_death(const raft::Core& core, NodeId peer) {
 
 // but for what only proposes a term, and for what stickiness ignores.
 void Conduct::judge_term(const raft::Core& core) {
-  if (core.term() >= term_) {
+  if (before_.term >= term_) {
     return;
   }
   const auto* vote = message_ ? std::get_if<raft::VoteReply>(&*message_) : nullptr;
-  const bool is_proposal = vote != nullptr && vote->is_pre && vote->is_granted;
-  if (!is_proposal && (!message_ || !std::holds_alternative<raft::VoteRequest>(*message_))) {
+  const auto* request = message_ ? std::get_if<raft::VoteRequest>(&*message_) : nullptr;
+  const bool is_proposal =
+      (vote != nullptr && vote->is_pre && vote->is_granted) || (request != nullptr && request->is_pre);
+  const bool has_stayed = core.term() < term_;
+  if (!is_proposal && judges_->checks("R-201", unless("ignored-candidate", request != nullptr && has_stayed)) &&
+      has_stayed) {
     violate(core, "R-201",
             fmt::format("stays in its term although server {} speaks in term {}", raw(from_), raw(term_)));
   }
@@ -151,10 +160,13 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
   const raft::HardState& now = core.hard_state();
   const bool is_given = !request.is_pre && now.term == request.term && now.vote == from_;
   if (is_given && (before_.term != now.term || before_.vote != now.vote)) {
-    if (!request.is_transfer && is_patient(core, before_, from_, now_)) {
+    if (judges_->checks("R-210", unless("ordered-campaign", request.is_transfer)) &&
+        is_patient(core, before_, from_, now_)) {
       violate(core, "R-210", fmt::format("votes for server {} although it has a leader", raw(from_)));
     }
-    if (core.repair().is_active() && request.last < judges_->owed(core.self())) {
+    if (core.repair().is_active() &&
+        judges_->checks("R-125", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&
+        request.last < judges_->owed(core.self())) {
       violate(core, "R-125", fmt::format("votes for server {}, whose log may lack what it has lost", raw(from_)));
     }
     if (before_.is_in_doubt && life_.may_lack_last) {
@@ -163,27 +175,27 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
     return;
   }
   const auto* follower = std::get_if<raft::Follower>(&core.role_state());
-  if (!is_given && before_.role == raft::Role::follower && follower != nullptr &&
+  if (!is_given && before_.role == raft::Role::follower && follower != nullptr && judges_->checks("R-203") &&
       follower->deadline != before_.deadline) {
     violate(core, "R-203", fmt::format("waits longer because server {} asked for its vote", raw(from_)));
   }
   // It has just taken the term, so stickiness is no reason, and the vote is free.
-  const bool is_owed = !request.is_pre && before_.term < request.term && now.term == request.term &&
-                       request.last >= core.log().last() && !before_.is_in_doubt;
-  if (is_owed && !is_given) {
+  const bool is_owed =
+      !request.is_pre && before_.term < request.term && now.term == request.term && request.last >= core.log().last();
+  if (is_owed && judges_->checks("R-206", unless("voter-in-doubt", before_.is_in_doubt)) && !is_given) {
     violate(core, "R-206", fmt::format("refuses server {} its vote without a reason", raw(from_)));
   }
 }
 
 void Conduct::judge_vote_in_doubt(const raft::Core& core, const raft::VoteRequest& request) {
   const std::int64_t rounds = elapsed_us(life_.began.value_or(now_), now_) / core.config().timing.election_us;
-  if (rounds < doubt_rounds) {
+  if (judges_->checks("R-123") && rounds < doubt_rounds) {
     violate(core, "R-123", "votes although it may lack something, and others may not");
   }
-  if (rounds < doubt_rounds_max && request.last < life_.longest) {
+  if (rounds < doubt_rounds_max && judges_->checks("R-123") && request.last < life_.longest) {
     violate(core, "R-123", "may lack something, and votes for a shorter log than it was offered");
   }
-  if (raw(request.term) < raw(life_.first_term) + terms_forgotten_max) {
+  if (judges_->checks("R-123") && raw(request.term) < raw(life_.first_term) + terms_forgotten_max) {
     violate(core, "R-123", fmt::format("votes in term {}, and may have forgotten a vote in it", raw(request.term)));
   }
 }
@@ -196,7 +208,7 @@ void Conduct::says(const raft::Core& core, NodeId to, const raft::Message& messa
     life_.debt.reset();
   }
   const auto* vote = std::get_if<raft::VoteReply>(&message);
-  if (vote != nullptr && !life_.askers.contains({to, vote->campaign})) {
+  if (vote != nullptr && judges_->checks("R-210") && !life_.askers.contains({to, vote->campaign})) {
     violate(core, "R-210", fmt::format("answers server {}, which asked for its vote while it had a leader", raw(to)));
   }
 }
@@ -218,19 +230,21 @@ void Conduct::rests(const raft::Core& core, MonoTime now) {
 
 void Conduct::judge_campaign(const raft::Core& core, const raft::Candidate& candidate, MonoTime now) {
   life_.campaign = candidate.campaign;
-  if (!campaigns_.insert(candidate.campaign).second) {
+  if (judges_->checks("R-009") && !campaigns_.insert(candidate.campaign).second) {
     violate(core, "R-009", "numbers a campaign like an earlier one, whose answers may still come");
   }
   const raft::Timing& timing = core.config().timing;
-  if (life_.may_lack_last && core.is_in_doubt() &&
+  if (life_.may_lack_last && core.is_in_doubt() && judges_->checks("R-123") &&
       elapsed_us(life_.began.value_or(now), now) < doubt_rounds * timing.election_us) {
     violate(core, "R-123", "campaigns although it may lack something, and others may not");
   }
-  if (candidate.is_transfer && !life_.is_ordered) {
+  if (candidate.is_transfer && judges_->checks("R-501") && !life_.is_ordered) {
     violate(core, "R-501", "campaigns as if its leader had asked it to");
   }
   const Heard& heard = life_.heard;
-  if (!candidate.is_transfer && raw(heard.leader) != 0 && !heard.is_gone &&
+  if (raw(heard.leader) != 0 &&
+      judges_->checks("R-203", unless("ordered-campaign", candidate.is_transfer),
+                      unless("leader-gone", heard.is_gone)) &&
       elapsed_us(heard.at, now) < timing.election_us) {
     violate(core, "R-203", fmt::format("campaigns {} us after its leader has spoken", elapsed_us(heard.at, now)));
   }
@@ -244,11 +258,11 @@ void Conduct::judge_haste(const raft::Core& core, const raft::Candidate& candida
     return;
   }
   life_.called = core.term();
-  if (candidate.is_transfer) {
+  if (judges_->excuses("R-204", unless("ordered-campaign", candidate.is_transfer))) {
     life_.lost = 0;
     return;
   }
-  if (life_.lost > 0 && life_.tick < life_.patience) {
+  if (life_.lost > 0 && judges_->checks("R-204") && life_.tick < life_.patience) {
     violate(core, "R-204", fmt::format("calls {} elections in a row without patience", life_.lost + 1));
   }
   const raft::Timing& timing = core.config().timing;
@@ -261,7 +275,8 @@ void Conduct::judge_haste(const raft::Core& core, const raft::Candidate& candida
 // Not before it has all that was committed anywhere when it began, and on disk; or leads.
 void Conduct::judge_doubt(const raft::Core& core) {
   const bool is_over = life_.is_in_doubt && !core.is_in_doubt() && core.role() != raft::Role::leader;
-  if (is_over && core.durable_index() < life_.needed) {
+  if (is_over && judges_->checks("R-123", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&
+      core.durable_index() < life_.needed) {
     violate(core, "R-123",
             fmt::format("trusts a log that ends at {}, and {} was committed when it began", raw(core.durable_index()),
                         raw(life_.needed)));

@@ -19,7 +19,7 @@ std::uint64_t key_of(Term term, Index index) {
 }  // namespace
 
 void Judges::violate(std::string invariant, std::string words) {
-  if (!violation_ && ((!has_loss_ && !is_retired_) || invariant == "R-907" || invariant == "R-424")) {
+  if (!violation_) {
     violation_ = Violation{.invariant = std::move(invariant), .words = std::move(words)};
   }
 }
@@ -78,12 +78,12 @@ void Judges::forget_unsaid(NodeId id, Term durable_term) {
   // Only a sole voter can have led such a term. A term that damage has taken from the disk does not count.
   std::erase_if(leaders_, [&](const auto& reign) {
     return reign.second.leader == id && reign.second.incarnation == server.incarnation && reign.first == server.led &&
-           reign.first > std::max(durable_term, server.hard_state.term);
+           excuses("I-101", unless("unsaid-term", reign.first > std::max(durable_term, server.hard_state.term)));
   });
   for (const Write& write : server.writes) {
     Index index = write.first;
     for (const Position& position : write.entries) {
-      if (position.term > durable_term) {
+      if (excuses("I-104", unless("unsaid-term", position.term > durable_term))) {
         known_.erase(key_of(position.term, index));
       }
       index = next(index);
@@ -92,23 +92,23 @@ void Judges::forget_unsaid(NodeId id, Term durable_term) {
 }
 
 bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
-  if (is_retired_) {
+  if (ignores({"I-107", "I-112", "R-124", "R-125"})) {
     return true;
   }
   Server& server = server_of(id);
   LogModel model;
   const Index start = log.snapshot.index;
-  std::optional<Position> position = canon_.at(start);
-  if (!position || position->term != log.snapshot.term) {
+  Position position = position_of_snapshot(server, log.snapshot);
+  if (checks("I-112", unless_rolled_back()) && (start > canon_.last() || committed_id(start) != log.snapshot)) {
     violate("I-112",
             name(id) + " recovers a snapshot at " + raft::describe(log.snapshot) + " that was never committed");
     return false;
   }
-  model.reset(start, *position);
+  model.reset(start, position);
   for (const raft::Entry& entry : log.entries) {
-    position = follow(*position, entry);
-    model.put(entry.index, *position);
-    judge_match(id, entry.index, *position);
+    position = follow(position, entry);
+    model.put(entry.index, position);
+    judge_match(id, entry.index, position);
   }
   // Every write that was reported durable, and any number of those behind it, in order.
   const bool is_older = std::exchange(server.is_older, false);
@@ -124,7 +124,8 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
   if (!is_promised && is_older) {
     server.former = server.durable;
     forget_votes(id, log.hard_state.term);
-  } else if (!is_promised && !knows_loss) {
+  }
+  if (checks("I-107", unless("older-copy", is_older), unless("known-damage", knows_loss)) && !is_promised) {
     violate("I-107",
             fmt::format("{} recovers a log that ends at {}.{} in term {}, voting {}: it had promised {}.{}", name(id),
                         raw(model.back().term), raw(model.last()), raw(log.hard_state.term), raw(log.hard_state.vote),
@@ -166,7 +167,7 @@ bool Judges::is_committed(const LogModel& log, Index index) const {
 
 void Judges::staged(const raft::Core& core, raft::PersistToken token, const std::optional<raft::HardState>& hard_state,
                     std::span<const raft::Entry> entries) {
-  if (is_retired_) {
+  if (ignores({"I-102", "I-103", "I-104", "I-108", "R-403", "R-406"})) {
     return;
   }
   Server& server = server_of(core.self());
@@ -176,13 +177,14 @@ void Judges::staged(const raft::Core& core, raft::PersistToken token, const std:
   }
   if (!entries.empty()) {
     write.first = entries.front().index;
+    if (core.role() == raft::Role::leader && checks("I-103") && write.first <= server.memory.last()) {
+      violate("I-103", name(core.self()) + " changes its own log while it leads");
+    }
     if (write.first <= server.memory.last()) {
       ++truncations_;
-      if (core.role() == raft::Role::leader) {
-        violate("I-103", name(core.self()) + " changes its own log while it leads");
-      }
       // Whether or not it knows: whoever leads has it, so nothing stands in its place (I-104).
-      if (write.first <= server.commit || is_committed(server.memory, write.first)) {
+      if (write.first <= server.commit ||
+          (checks("I-105", unless_rolled_back()) && is_committed(server.memory, write.first))) {
         violate("I-105", fmt::format("{} cuts entry {}, which is committed", name(core.self()), raw(write.first)));
       }
       server.memory.truncate(write.first);
@@ -203,10 +205,10 @@ void Judges::staged(const raft::Core& core, raft::PersistToken token, const std:
 
 void Judges::judge_hard_state(NodeId id, Server& server, const raft::HardState& next) {
   const raft::HardState& known = server.newest;
-  if (next.term < known.term) {
+  if (checks("I-106") && next.term < known.term) {
     violate("I-106", fmt::format("{} goes back from term {} to {}", name(id), raw(known.term), raw(next.term)));
   }
-  if (next.term == known.term && known.vote != NodeId{} && next.vote != known.vote) {
+  if (next.term == known.term && known.vote != NodeId{} && checks("I-102") && next.vote != known.vote) {
     violate("I-102", fmt::format("{} changes its vote of term {} from {} to {}", name(id), raw(known.term),
                                  raw(known.vote), raw(next.vote)));
   }
@@ -226,7 +228,7 @@ void Judges::persisted(NodeId id, raft::PersistToken token) {
 // ---- What is said: I-101, I-102, I-106.
 
 void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
-  if (is_retired_) {
+  if (ignores({"I-106", "I-404", "R-402", "R-501"})) {
     return;
   }
   const Server& server = server_of(id);
@@ -234,7 +236,7 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   const auto* vote = std::get_if<raft::VoteReply>(&message);
   const bool proposes =
       (request != nullptr && request->is_pre) || (vote != nullptr && vote->is_pre && vote->is_granted);
-  if (!proposes && raft::term_of(message) > durable_term(id)) {
+  if (!proposes && checks("I-106") && raft::term_of(message) > durable_term(id)) {
     violate("I-106", name(id) + " says more than its disk knows: " + raft::describe(message));
   }
   judge_quiet(id, to, message);
@@ -250,18 +252,18 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   }
   // By position, not by index alone: the entry that stands there on disk may be the one that it takes the place of
   // . What a later term replaced since counts for nobody.
-  if (reply != nullptr && reply->is_accepted && reply->term >= server.newest.term &&
+  if (reply != nullptr && reply->is_accepted &&
+      checks("I-106", unless("later-term", reply->term < server.newest.term)) &&
       (reply->match > server.durable.last() || server.durable.at(reply->match) != server.memory.at(reply->match))) {
     violate("I-106", name(id) + " acknowledges what is not durable: " + raft::describe(message));
   }
   if (vote != nullptr && !vote->is_pre && vote->is_granted) {
     judge_vote(id, vote->term, to);
-    if (server.hard_state.term == vote->term && server.hard_state.vote != to) {
+    if (server.hard_state.term == vote->term && checks("I-106") && server.hard_state.vote != to) {
       violate("I-106", name(id) + " grants a vote that is not durable");
     }
   }
-  if (request != nullptr && server.is_candidate && !raft::is_voter(server.counted, to) &&
-      std::ranges::find(server.counted.outgoing, to) == server.counted.outgoing.end()) {
+  if (request != nullptr && server.is_candidate && checks("R-402") && !raft::is_voter(server.counted, to)) {
     violate("R-402", fmt::format("{} asks server {} for its vote, which has none by its log", name(id), raw(to)));
   }
   if (request != nullptr && !request->is_pre) {
@@ -271,13 +273,17 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
     const std::optional<Position> claimed = server.memory.at(request->last.index);
     const std::optional<Position> last = server.durable.at(request->last.index);
     const bool is_claimed = claimed && claimed->term == request->last.term;
-    if (!is_durable || (is_claimed && (!last || last->term != request->last.term))) {
+    if (!is_durable ||
+        (checks("I-106", unless("replaced-entry", !is_claimed)) && (!last || last->term != request->last.term))) {
       violate("I-106", name(id) + " asks for votes with what it may lose");
     }
   }
 }
 
 void Judges::judge_announcement(NodeId id, const raft::LeaderFlushed& flushed) {
+  if (!checks("I-106", unless_rolled_back())) {
+    return;
+  }
   const auto reign = leaders_.find(flushed.term);
   if (reign == leaders_.end() || reign->second.leader != id || flushed.index > server_of(id).durable.last()) {
     violate("I-106", name(id) + " announces what it has not flushed as the leader: " + raft::describe(flushed));
@@ -293,7 +299,7 @@ Term Judges::durable_term(NodeId id) const {
 
 void Judges::judge_vote(NodeId voter, Term term, NodeId candidate) {
   const auto [known, is_new] = votes_.try_emplace({voter, term}, candidate);
-  if (known->second != candidate) {
+  if (checks("I-102") && known->second != candidate) {
     violate("I-102", fmt::format("{} votes for {} and {} in term {}", name(voter), raw(known->second), raw(candidate),
                                  raw(term)));
   }
@@ -305,13 +311,14 @@ Judges::Reign Judges::reign(Term term) const {
 }
 
 void Judges::led(const raft::Core& core, MonoTime now) {
-  if (is_retired_) {
+  if (ignores({"I-101", "I-104", "I-108"})) {
     return;
   }
   Server& server = server_of(core.self());
   const auto [known, is_new] =
       leaders_.try_emplace(core.term(), Reign{.leader = core.self(), .since = now, .incarnation = server.incarnation});
-  if (known->second.leader != core.self() || known->second.incarnation != server.incarnation) {
+  if (checks("I-101", unless_rolled_back()) &&
+      (known->second.leader != core.self() || known->second.incarnation != server.incarnation)) {
     violate("I-101", fmt::format("servers {} and {} both lead term {}", raw(known->second.leader), raw(core.self()),
                                  raw(core.term())));
   }
@@ -327,7 +334,7 @@ void Judges::led(const raft::Core& core, MonoTime now) {
   const Index needed = std::prev(later)->second;
   const std::optional<Position> held = server.memory.at(needed);
   const bool is_in_snapshot = !held && server.memory.last() >= needed;
-  if (!is_in_snapshot && held != canon_.at(needed)) {
+  if (checks("I-104", unless_rolled_back(), unless("entry-in-snapshot", is_in_snapshot)) && held != canon_.at(needed)) {
     violate("I-104", fmt::format("{} leads term {} without the committed entry {}", name(core.self()), raw(core.term()),
                                  raw(needed)));
   }
@@ -341,9 +348,10 @@ void Judges::judge_election(const raft::Core& core, const Server& server) {
     // Durable where anybody else was asked (I-106); who decides alone may lead while its vote is being written.
     const bool is_own = id == core.self() && server.newest == raft::HardState{.term = term, .vote = id};
     return is_own || (vote != votes_.end() && vote->second == core.self()) ||
-           former_votes_.contains({id, term, core.self()});
+           excuses("I-108", unless("lost-promise", former_votes_.contains({id, term, core.self()})));
   };
-  if (!holds_for_quorum(server.counted, has_voted) && !holds_for_quorum(core.configuration(), has_voted)) {
+  if (checks("I-108") && !holds_for_quorum(server.counted, has_voted) &&
+      !holds_for_quorum(core.configuration(), has_voted)) {
     violate("I-108", fmt::format("{} leads term {} without the votes of a quorum", name(core.self()), raw(term)));
   }
 }
@@ -352,21 +360,21 @@ void Judges::judge_election(const raft::Core& core, const Server& server) {
 
 void Judges::judge_match(NodeId id, Index index, const Position& position) {
   const auto [known, is_new] = known_.try_emplace(key_of(position.term, index), position.hash);
-  if (known->second != position.hash) {
+  if (checks("I-104", unless_rolled_back()) && known->second != position.hash) {
     violate("I-104",
             fmt::format("{} holds another {}.{} than somebody else", name(id), raw(position.term), raw(index)));
   }
 }
 
 void Judges::turned(const raft::Core& core) {
-  if (is_retired_) {
+  judge_bounds(core);
+  if (ignores({"I-105", "I-111"})) {
     return;
   }
   Server& server = server_of(core.self());
   if (core.commit_index() != server.commit) {
     judge_commit(core, server);
   }
-  judge_bounds(core);
   if (raw(server.owed.term) != 0 && !core.repair().is_active()) {
     judge_repair(core.self(), server);
   }
@@ -382,7 +390,7 @@ void Judges::turned(const raft::Core& core) {
 
 void Judges::judge_commit(const raft::Core& core, Server& server) {
   const Index commit = core.commit_index();
-  if (commit < server.commit) {
+  if (checks("I-105") && commit < server.commit) {
     violate("I-105", name(core.self()) + " takes back a commitment");
     return;
   }
@@ -390,7 +398,7 @@ void Judges::judge_commit(const raft::Core& core, Server& server) {
   const bool is_news = commit > canon_.last();
   for (Index index = next(canon_.last()); index <= commit; index = next(index)) {
     const std::optional<Position> position = server.memory.at(index);
-    if (!position) {
+    if (checks("I-105") && !position) {
       violate("I-105", fmt::format("{} commits {}, which it does not hold", name(core.self()), raw(index)));
       return;
     }
@@ -400,7 +408,7 @@ void Judges::judge_commit(const raft::Core& core, Server& server) {
       on_commit_(core.log().at(index));
     }
   }
-  if (server.memory.at(commit) != canon_.at(commit)) {
+  if (checks("I-109", unless_rolled_back()) && server.memory.at(commit) != canon_.at(commit)) {
     violate("I-109",
             fmt::format("{} commits another entry {} than was committed before", name(core.self()), raw(commit)));
   }
@@ -410,12 +418,13 @@ void Judges::judge_commit(const raft::Core& core, Server& server) {
   }
 }
 
-bool Judges::is_held(const raft::Configuration& configuration, Index index) const {
+bool Judges::is_held(const raft::Configuration& configuration, Index index) {
   const auto holds = [this, index](NodeId id) {
     const Server* server = find_server(id);
     // What a disk held when it was lost was acknowledged all the same.
     return server != nullptr &&
-           (server->durable.at(index) == canon_.at(index) || server->former.at(index) == canon_.at(index));
+           (server->durable.at(index) == canon_.at(index) ||
+            excuses("I-105", unless("lost-promise", server->former.at(index) == canon_.at(index))));
   };
   return holds_for_quorum(configuration, holds);
 }
@@ -425,17 +434,18 @@ bool Judges::is_held(const raft::Configuration& configuration, Index index) cons
 // first only with an entry that the leader of its term has announced.
 void Judges::judge_quorum(const raft::Core& core, const Server& server, Index index) {
   if (canon_.back().term != server.led && index <= reign(canon_.back().term).announced) {
-    if (!is_held(core.configuration_at(index).configuration, index)) {
+    if (checks("I-105", unless_rolled_back()) && !is_held(core.configuration_at(index).configuration, index)) {
       violate("I-105",
               fmt::format("{} commits {} early, and no quorum holds it on disk", name(core.self()), raw(index)));
     }
     return;
   }
-  if (canon_.back().term != server.led || server.led == Term{}) {
+  if (checks("I-104", unless_rolled_back()) && (canon_.back().term != server.led || server.led == Term{})) {
     violate("I-104", fmt::format("{} is the first to commit {}.{}, and the newest term that it led is {}",
                                  name(core.self()), raw(canon_.back().term), raw(index), raw(server.led)));
   }
-  if (!is_held(server.counted, index) && !is_held(core.configuration(), index)) {
+  if (checks("I-105", unless_rolled_back()) && !is_held(server.counted, index) &&
+      !is_held(core.configuration(), index)) {
     violate("I-105",
             fmt::format("{} commits {} without a quorum that holds it on disk", name(core.self()), raw(index)));
   }
@@ -480,9 +490,11 @@ void Judges::judge_progress(const raft::Core& core) {
     const bool is_same = server != nullptr && member != nullptr &&
                          member->incarnation_high == server->incarnation.value_or(member->incarnation_high);
     // A peer of a later term may have cut back what it once acknowledged to this leader, which does not know of it yet.
-    const bool may_know = is_same && server->hard_state.term <= core.term();
+    const bool may_know = checks("I-111", unless_rolled_back(), unless("other-incarnation", !is_same),
+                                 unless("later-term", is_same && server->hard_state.term > core.term()));
     const bool is_true = peer.next_index() > peer.match() &&
-                         (!may_know || holds(server->durable, peer.match()) || holds(server->former, peer.match())) &&
+                         (!may_know || holds(server->durable, peer.match()) ||
+                          excuses("I-111", unless("lost-promise", holds(server->former, peer.match())))) &&
                          peer.inflight_messages() <= core.config().limits.inflight_messages_max;
     if (!is_true) {
       violate("I-111", name(core.self()) + " is wrong about " + raft::describe(peer));
@@ -493,16 +505,17 @@ void Judges::judge_progress(const raft::Core& core) {
 // ---- The state machine: I-109, I-110, I-112, I-301.
 
 void Judges::applied(const raft::Core& core, Index index, std::uint64_t digest) {
-  if (is_retired_) {
+  if (ignores({"I-109", "I-110", "I-301"})) {
     return;
   }
   Server& server = server_of(core.self());
-  if (index != next(server.applied) || index > core.commit_index() || index > server.durable.last()) {
+  if (checks("I-110") &&
+      (index != next(server.applied) || index > core.commit_index() || index > server.durable.last())) {
     violate("I-110", fmt::format("{} applies {} after {}", name(core.self()), raw(index), raw(server.applied)));
   }
   server.applied = index;
   const std::optional<Position> held = canon_.at(index);
-  if (!held || server.memory.at(index) != held) {
+  if (checks("I-109", unless_rolled_back()) && (!held || server.memory.at(index) != held)) {
     violate("I-109", fmt::format("{} applies another entry {} than is committed", name(core.self()), raw(index)));
   }
   if (raw(index) >= digests_.size()) {
@@ -510,7 +523,7 @@ void Judges::applied(const raft::Core& core, Index index, std::uint64_t digest) 
   }
   std::optional<std::uint64_t>& known = digests_[raw(index)];
   known = known.value_or(digest);
-  if (known != digest) {
+  if (checks("I-301", unless_rolled_back()) && known != digest) {
     violate("I-301", fmt::format("{} has another state at {} than somebody else", name(core.self()), raw(index)));
   }
 }
@@ -518,23 +531,21 @@ void Judges::applied(const raft::Core& core, Index index, std::uint64_t digest) 
 void Judges::snapshot_saved(raft::LogId point, std::uint64_t digest) {
   const std::optional<Position> held = canon_.at(point.index);
   const std::uint64_t known = raw(point.index) < digests_.size() ? digests_[raw(point.index)].value_or(digest) : digest;
-  if (!held || held->term != point.term || known != digest) {
+  if (checks("I-112", unless_rolled_back(), unless_loss_accepted()) &&
+      (!held || held->term != point.term || known != digest)) {
     violate("I-112", "a snapshot at " + raft::describe(point) + " is not of the committed state");
   }
 }
 
 void Judges::snapshot_installed(NodeId id, raft::LogId point, std::uint64_t digest) {
-  if (is_retired_) {
+  if (ignores({"I-112"})) {
     return;
   }
   snapshot_saved(point, digest);
   Server& server = server_of(id);
-  const std::optional<Position> held = canon_.at(point.index);
-  if (!held) {
-    return;
-  }
-  server.memory.reset(point.index, *held);
-  server.durable.reset(point.index, *held);
+  const Position held = position_of_snapshot(server, point);
+  server.memory.reset(point.index, held);
+  server.durable.reset(point.index, held);
   for (Write& write : server.writes) {
     write.entries.clear();  // Void; their terms and votes are not.
   }
@@ -566,7 +577,8 @@ void Judges::committed_write(Index index, std::uint64_t mark) {
 
 void Judges::judge_marks() {
   for (const auto& [mark, known] : marks_) {
-    if (known.times > 1 || (known.is_acknowledged && known.times != 1) || (known.is_refused && known.times != 0)) {
+    if (checks("I-204") &&
+        (known.times > 1 || (known.is_acknowledged && known.times != 1) || (known.is_refused && known.times != 0))) {
       violate("I-204", fmt::format("write {} was {} and stands in the log {} times", mark,
                                    known.is_acknowledged ? "acknowledged"
                                    : known.is_refused    ? "refused"

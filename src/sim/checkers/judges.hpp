@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -23,6 +24,7 @@
 #include "base/ids.hpp"
 #include "raft/common/types.hpp"
 #include "raft/core.hpp"
+#include "sim/checkers/check_counter.hpp"
 #include "sim/checkers/log_model.hpp"
 
 namespace quorate::sim {
@@ -32,7 +34,7 @@ struct Violation {
   std::string words;
 };
 
-class Judges {
+class Judges : public CheckCounter {
  public:
   // What recovery made of a disk, before the core gets it. All that was durable has to be there. If `has_rot`, entries
   // may be missing, provided that the server knows how far its log went. False: something is missing.
@@ -78,22 +80,24 @@ class Judges {
   // I-405: from now on nobody asks for anything, so these have only heartbeats for each other. Nobody: that is over.
   void expect_quiet(std::vector<NodeId> among) { quiet_ = std::move(among); }
 
-  // a majority has forgotten what was committed. Whatever follows from that is no fault of anybody's; but who
-  // still has it follows nobody who has something else in its place.
+  // a majority has forgotten what was committed. The log may fork from now on, so the rules that compare
+  // servers with each other are excused. Those about a single server still hold.
   void expect_loss() { has_loss_ = true; }
   [[nodiscard]] bool expects_loss() const { return has_loss_; }
+  [[nodiscard]] Exemption unless_rolled_back() const { return unless("majority-rolled-back", has_loss_); }
 
   // an operator is about to accept a loss, which ends the log that the judges know. From now on they ignore what
-  // they are shown, and only violations of that rule and of R-907 count.
+  // they are shown, and the rules that need their record of the logs are excused.
   void retire() { is_retired_ = true; }
   [[nodiscard]] bool is_retired() const { return is_retired_; }
+  [[nodiscard]] Exemption unless_loss_accepted() const { return unless("loss-accepted", is_retired_); }
 
   // At the end: what was acknowledged is there once, what was refused is not there at all.
   void judge_marks();
 
   // I-406: a server has so many of something.
   void judge_limit(NodeId id, std::string_view what, std::size_t found, std::size_t limit) {
-    if (found > limit) {
+    if (checks("I-406") && found > limit) {
       accuse_of_excess(id, what, found, limit);
     }
   }
@@ -175,6 +179,9 @@ class Judges {
   [[nodiscard]] Server& make_server(NodeId id);
   void accuse_of_excess(NodeId id, std::string_view what, std::size_t found, std::size_t limit);
   [[nodiscard]] const Server* find_server(NodeId id) const;
+  // Returns whether an event is ignored because a loss was accepted, and counts that for the rules that it concerns.
+  [[nodiscard]] bool ignores(std::initializer_list<RuleId> rules);
+  [[nodiscard]] Position position_of_snapshot(const Server& server, raft::LogId point) const;
   static void land(Server& server);
   void forget_unsaid(NodeId id, Term durable_term);
   static bool matches(const Server& server, const raft::Recovered& log, const LogModel& recovered);
@@ -190,7 +197,7 @@ class Judges {
   void judge_vote(NodeId voter, Term term, NodeId candidate);
   void judge_election(const raft::Core& core, const Server& server);
   void judge_quorum(const raft::Core& core, const Server& server, Index index);
-  [[nodiscard]] bool is_held(const raft::Configuration& configuration, Index index) const;
+  [[nodiscard]] bool is_held(const raft::Configuration& configuration, Index index);
   void judge_progress(const raft::Core& core);
   void look_for_figure_8(const raft::Core& core);
   void judge_bounds(const raft::Core& core);

@@ -38,13 +38,13 @@ bool quorums_meet(const raft::Configuration& a, const raft::Configuration& b) {
 // One at a time: who leads appends the next one only when the one before is committed, in its own term.
 void Judges::judge_configuration(const raft::Core& core, Server& server, const raft::Entry& entry) {
   const bool is_own = core.role() == raft::Role::leader && entry.term == core.term();
-  if (is_own && server.configuration > core.commit_index()) {
+  if (is_own && checks("I-108") && server.configuration > core.commit_index()) {
     violate("I-108", fmt::format("{} appends configuration {} while {} is not committed", name(core.self()),
                                  raw(entry.index), raw(server.configuration)));
   }
   if (is_own) {
     const std::optional<Position> committed = server.memory.at(core.commit_index());
-    if (committed && committed->term != entry.term) {  // K-30
+    if (committed && checks("R-403") && committed->term != entry.term) {  // K-30
       violate("R-403", fmt::format("{} appends configuration {} before it has committed anything in term {}",
                                    name(core.self()), raw(entry.index), raw(entry.term)));
     }
@@ -56,16 +56,17 @@ void Judges::judge_configuration(const raft::Core& core, Server& server, const r
   const raft::Configuration& before = core.configuration_at(previous(entry.index)).configuration;
   const raft::Configuration& after = core.configuration_at(entry.index).configuration;
   configurations_.try_emplace({.term = entry.term, .index = entry.index}, after);
-  if (!before.members.empty() && !quorums_meet(before, after)) {
+  if (!before.members.empty() && checks("I-108") && !quorums_meet(before, after)) {
     violate("I-108", fmt::format("{} appends configuration {}, whose quorums need not meet those of the one before",
                                  name(core.self()), raw(entry.index)));
   }
   for (const raft::Member& member : after.members) {
-    const bool is_new = member.role == raft::MemberRole::voter && raft::find_member(before, member.id) == nullptr;
+    const bool is_new = raft::find_member(before, member.id) == nullptr;
     // a sole voter adds all listed voters at once, including those that have never run.
     const bool is_vacant = raft::is_awaited(member) &&
                            std::ranges::count(before.members, raft::MemberRole::voter, &raft::Member::role) == 1;
-    if (is_new && !is_vacant && !before.members.empty()) {
+    if (member.role == raft::MemberRole::voter && !raft::is_voter(before, member.id) && !before.members.empty() &&
+        checks("R-406", unless("first-voters", is_vacant)) && is_new) {
       violate("R-406", fmt::format("{} gives server {} a vote that was no learner", name(core.self()), raw(member.id)));
     }
   }
@@ -83,13 +84,30 @@ std::vector<const raft::Configuration*> Judges::open_configurations(const raft::
   return open;
 }
 
+bool Judges::ignores(std::initializer_list<RuleId> rules) {
+  if (is_retired_) {
+    for (const RuleId rule : rules) {
+      excuses(rule, unless_loss_accepted());
+    }
+  }
+  return is_retired_;
+}
+
+// After a majority was rolled back, a snapshot may belong to either branch of the log. A server's hashes then only have
+// to agree with its own earlier ones.
+Position Judges::position_of_snapshot(const Server& server, raft::LogId point) const {
+  const std::optional<Position> known = (has_loss_ ? server.durable : canon_).at(point.index);
+  return known && known->term == point.term ? *known : Position{.term = point.term};
+}
+
 // damage takes no term and no vote, and the server knows how far its log may have gone.
 void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
   const auto is_written = [&log](const Write& write) { return write.hard_state == log.hard_state; };
   // A write that a crash interrupted may show only some starts later, when its file can be read again (F-313).
   const bool is_later = log.hard_state.term > server.hard_state.term ||
                         (log.hard_state.term == server.hard_state.term && server.hard_state.vote == NodeId{});
-  if (log.hard_state != server.hard_state && !is_later && std::ranges::none_of(server.writes, is_written)) {
+  if (checks("R-124", unless("interrupted-write", is_later && log.hard_state != server.hard_state)) &&
+      log.hard_state != server.hard_state && std::ranges::none_of(server.writes, is_written)) {
     violate("R-124", fmt::format("after damage {} is in term {}, voting {}: it had promised term {}, voting {}",
                                  name(id), raw(log.hard_state.term), raw(log.hard_state.vote),
                                  raw(server.hard_state.term), raw(server.hard_state.vote)));
@@ -100,7 +118,7 @@ void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
   }
   const raft::LogId last =
       log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
-  if (std::max(last, log.loss->ceiling) < server.owed) {
+  if (checks("R-125", unless_rolled_back()) && std::max(last, log.loss->ceiling) < server.owed) {
     violate("R-125", fmt::format("{} had {}, and believes that its log ended by {}", name(id),
                                  raft::describe(server.owed), raft::describe(log.loss->ceiling)));
   }
@@ -111,7 +129,8 @@ void Judges::judge_repair(NodeId id, Server& server) {
   server.owed = {};
   for (Index index = std::min(server.former.last(), canon_.last()); server.former.at(index); index = previous(index)) {
     if (is_committed(server.former, index)) {
-      if (index > server.durable.last() || server.durable.at(index).value_or(*canon_.at(index)) != canon_.at(index)) {
+      if (checks("R-125", unless_rolled_back()) &&
+          (index > server.durable.last() || server.durable.at(index).value_or(*canon_.at(index)) != canon_.at(index))) {
         violate("R-125", fmt::format("{} ends its repair without the committed entry {}", name(id), raw(index)));
       }
       return;
@@ -146,7 +165,8 @@ std::vector<raft::LogId> Judges::entries_that_count(Index after) const {
 void Judges::judge_transfer(NodeId id, NodeId to, Term term) {
   const Server& from = server_of(id);
   const Server& heir = server_of(to);
-  if (raft::is_voter(from.counted, id) && heir.newest.term == term &&
+  if (checks("R-501", unless_rolled_back(), unless("removed-leader", !raft::is_voter(from.counted, id)),
+             unless("later-term", heir.newest.term != term)) &&
       heir.durable.at(from.memory.last()) != from.memory.back()) {
     violate("R-501", fmt::format("{} hands over to server {}, which lacks entries", name(id), raw(to)));
   }

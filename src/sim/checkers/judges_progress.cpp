@@ -60,7 +60,7 @@ void Judges::judge_bounds(const raft::Core& core) {
   // A configuration may stand beside the commands; and one command is taken whatever its size.
   const std::size_t uncommitted = raw(last) - raw(std::max(core.commit_index(), leader->term_start));
   judge_limit(id, "uncommitted entries", uncommitted, limits.uncommitted_entries_max + 1);
-  if (uncommitted > 2) {
+  if (uncommitted > 0 && !excuses("I-406", unless("one-large-command", uncommitted <= 2))) {
     judge_limit(id, "uncommitted bytes", core.uncommitted_bytes(), limits.uncommitted_bytes_max);
   }
   std::size_t transfers = 0;
@@ -77,7 +77,7 @@ void Judges::judge_bounds(const raft::Core& core) {
 
 void Judges::judge_quiet(NodeId from, NodeId to, const raft::Message& message) {
   const auto is_quiet = [this](NodeId id) { return std::ranges::find(quiet_, id) != quiet_.end(); };
-  if (!quiet_.empty() && !is_heartbeat(message) && is_quiet(from) && is_quiet(to)) {
+  if (is_quiet(from) && is_quiet(to) && checks("I-405") && !is_heartbeat(message)) {
     violate("I-405", fmt::format("{} tells server {}, though nobody asks for anything: {}", name(from), raw(to),
                                  raft::describe(message)));
   }
@@ -113,7 +113,7 @@ void Judges::judge_search(NodeId id, NodeId leader, const raft::AppendReply& rep
     return;
   }
   const Server& other = server_of(leader);
-  if (other.newest.term != reply.term) {
+  if (excuses("I-404", unless("later-term", other.newest.term != reply.term))) {
     return;  // It does not lead any more, and its log may be another one by now.
   }
   if (search.term != reply.term) {
@@ -127,7 +127,7 @@ void Judges::judge_search(NodeId id, NodeId leader, const raft::AppendReply& rep
     search.sequence = reply.sequence;
     ++search.refusals;
   }
-  if (search.refusals > search.refusals_max) {
+  if (checks("I-404", unless_rolled_back()) && search.refusals > search.refusals_max) {
     violate("I-404",
             fmt::format("{} refuses {} appends of server {} in term {}, and {} should lead to where the logs part",
                         name(id), search.refusals, raw(leader), raw(reply.term), search.refusals_max));

@@ -98,7 +98,8 @@ void LeaderConduct::has_heard(const raft::Core& core, NodeId from, const raft::M
 
 // R-306, K-23.
 void LeaderConduct::judge_accepted(const raft::Core& core, NodeId from, const raft::AppendReply& reply) const {
-  if (flow_.state == raft::ProgressState::probe && find(core, from)->state() == raft::ProgressState::probe) {
+  if (flow_.state == raft::ProgressState::probe && judges_->checks("R-306") &&
+      find(core, from)->state() == raft::ProgressState::probe) {
     violate(core, "R-306",
             fmt::format("goes on looking where the log of server {} is the same, and was told: {}", raw(from),
                         raft::describe(raft::Message(reply))));
@@ -114,7 +115,7 @@ bool LeaderConduct::judge_refused(const raft::Core& core, NodeId from, const raf
     peer.stale = has_moved ? peer.sequence : peer.stale;
     return true;
   }
-  if (has_moved) {
+  if (judges_->checks("R-305") && has_moved) {
     violate(core, "R-305", fmt::format("goes back for a stale refusal of server {}", raw(from)));
   }
   return flow_.state != raft::ProgressState::probe || flow_.is_open;
@@ -137,16 +138,16 @@ void LeaderConduct::obeys(const raft::Core& core, const node::Output& output) {
   for (const raft::SnapshotRead& read : output.snapshot_reads) {
     Peer& peer = peers_[read.peer];
     const bool is_onward = read.offset > std::exchange(peer.part_read, read.offset);
-    if (peer.repeats_itself && !is_onward) {
+    if (judges_->checks("R-608") && peer.repeats_itself && !is_onward) {
       violate(core, "R-608", fmt::format("reads a part once more for each answer of server {}", raw(read.peer)));
     }
   }
   for (const raft::SnapshotWrite& part : output.snapshot_writes) {
-    if (part.id.point.index <= core.commit_index()) {
+    if (judges_->checks("R-607") && part.id.point.index <= core.commit_index()) {
       violate(core, "R-607", "takes a snapshot of what it has, at " + raft::describe(part.id.point));
     }
   }
-  if (output.snapshot_install && core.log().holds(output.snapshot_install->point)) {
+  if (output.snapshot_install && judges_->checks("R-607") && core.log().holds(output.snapshot_install->point)) {
     violate(core, "R-607",
             "puts a snapshot in the place of a log that goes on behind it, at " +
                 raft::describe(output.snapshot_install->point));
@@ -162,10 +163,10 @@ void LeaderConduct::says(const raft::Core& core, NodeId to, const raft::Message&
   }
   Peer& peer = peers_[to];
   const bool is_known = term_ == core.term();  // A reign's first words leave before it is seen to have begun.
-  if (is_known && peer.has_refused) {
+  if (judges_->checks("R-608", unless("first-turn", !is_known)) && peer.has_refused) {
     violate(core, "R-608", fmt::format("begins anew at once with server {}, which takes no snapshot now", raw(to)));
   }
-  if (is_known && is_asked && peer.repeats_itself) {
+  if (is_asked && judges_->checks("R-305", unless("first-turn", !is_known)) && peer.repeats_itself) {
     violate(core, "R-305", fmt::format("asks server {} again for each stale refusal", raw(to)));
   }
   if (is_asked) {
@@ -207,7 +208,8 @@ void LeaderConduct::judge_lease(const raft::Core& core, const raft::Leader& lead
   if (!core.holds_lease(now)) {
     return;
   }
-  if (judges_->newest_reign() > core.term()) {
+  if (judges_->checks("R-707", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&
+      judges_->newest_reign() > core.term()) {
     violate(core, "R-707",
             fmt::format("holds a lease in term {}, and somebody leads term {}", raw(core.term()),
                         raw(judges_->newest_reign())));
@@ -218,10 +220,10 @@ void LeaderConduct::judge_lease(const raft::Core& core, const raft::Leader& lead
     return id == core.self() || (promise != promises_.end() && promise->second.knows && promise->second.answered &&
                                  elapsed_us(*promise->second.answered, now) < core.config().timing.election_us);
   };
-  if (!holds_for_quorum(configuration, has_promised)) {
+  if (judges_->checks("R-707") && !holds_for_quorum(configuration, has_promised)) {
     violate(core, "R-707", "holds a lease that no quorum has promised it");
   }
-  if (!raft::is_voter(configuration, core.self())) {
+  if (judges_->checks("R-707") && !raft::is_voter(configuration, core.self())) {
     violate(core, "R-707", "holds a lease, and has no vote any more");
   }
 }
@@ -239,18 +241,23 @@ void LeaderConduct::judge_flow(const raft::Core& core, const raft::Progress& pro
   Peer& peer = peers_[progress.id()];
   peer.has_told = false;
   peer.repeats_itself = false;
-  if (progress.inflight_messages() == 0 && progress.inflight_bytes() != 0) {
+  if (progress.inflight_messages() == 0 && judges_->checks("R-307") && progress.inflight_bytes() != 0) {
     violate(core, "R-307", "counts bytes that are not under way: " + raft::describe(progress));
   }
   if (progress.state() != raft::ProgressState::replicate) {
     return;
   }
-  if (progress.told_commit < core.commit_index() && core.log().term_at(previous(progress.next_index()))) {
+  const bool is_untold = progress.told_commit < core.commit_index();
+  if (judges_->checks("R-311",
+                      unless("entries-on-disk", is_untold && !core.log().term_at(previous(progress.next_index())))) &&
+      is_untold) {
     violate(core, "R-311", fmt::format("keeps a commitment from server {}", raw(progress.id())));
   }
   // what it counts as under way has left, whether or not it is on its own disk.
   const bool may_speak = judges_->durable_term(core.self()) == core.term();
-  if (may_speak && progress.inflight_messages() > 0 && peer.sent < previous(progress.next_index())) {
+  if (progress.inflight_messages() > 0 &&
+      judges_->checks("R-104", judges_->unless_loss_accepted(), unless("term-not-durable", !may_speak)) &&
+      peer.sent < previous(progress.next_index())) {
     violate(core, "R-104", fmt::format("keeps entries from server {} that it could send", raw(progress.id())));
   }
 }
@@ -263,7 +270,7 @@ void LeaderConduct::judge_handover(const raft::Core& core) {
   }
   const Index last = core.log().last().index;
   handed_over_ = handed_over_.value_or(last);
-  if (last > *handed_over_) {
+  if (judges_->checks("R-501") && last > *handed_over_) {
     violate(core, "R-501", "goes on appending while it hands over");
   }
 }
@@ -288,12 +295,14 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
     }
     is_switch = is_switch || is_new;
     sound += (is_new && !is_first) || member.id == core.self() || answers(core, member.id, decided_) ? 1U : 0U;
-    if (const raft::Progress* progress = is_new && !is_first ? find(core, member.id) : nullptr) {
+    if (const raft::Progress* progress =
+            is_new && !judges_->excuses("R-406", unless("first-voters", is_first)) ? find(core, member.id) : nullptr) {
       judge_promotion(core, *progress);
     }
   }
-  const bool is_free = core.change() && !core.change()->is_forced && !raft::is_joint(before.configuration);
-  if (is_switch && (is_free || is_first) && sound <= voters_of(rule_.configuration) / 2) {
+  if (is_switch && core.change() &&
+      judges_->checks("R-414", unless("leaving-joint", raft::is_joint(before.configuration) && !is_first)) &&
+      sound <= voters_of(rule_.configuration) / 2) {
     violate(core, "R-414", "gives the cluster to voters of whom a majority is not there");
   }
   for (const raft::Member& member : before.configuration.members) {
@@ -305,11 +314,11 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
 
 // it is there, and its last round took no longer than an election time-out; nor has the one before.
 void LeaderConduct::judge_promotion(const raft::Core& core, const raft::Progress& progress) const {
-  if (!answers(core, progress.id(), decided_)) {
+  if (judges_->checks("R-406") && !answers(core, progress.id(), decided_)) {
     violate(core, "R-406", fmt::format("gives server {} a vote, which does not answer", raw(progress.id())));
   }
   const bool is_known = !log_.empty() && elapsed_us(log_.front().first, tick_) >= 2 * core.config().timing.election_us;
-  if (is_known && progress.match() < log_.front().second) {
+  if (judges_->checks("R-406", unless("quick-change", !is_known)) && progress.match() < log_.front().second) {
     violate(core, "R-406", fmt::format("gives server {} a vote, which has fallen behind", raw(progress.id())));
   }
 }
@@ -317,7 +326,8 @@ void LeaderConduct::judge_promotion(const raft::Core& core, const raft::Progress
 //
 void LeaderConduct::judge_departed(const raft::Core& core) const {
   for (const auto& [id, when] : departed_) {
-    if (elapsed_us(when, tick_) < departed_rounds * core.config().timing.election_us && find(core, id) == nullptr) {
+    if (elapsed_us(when, tick_) < departed_rounds * core.config().timing.election_us && judges_->checks("R-410") &&
+        find(core, id) == nullptr) {
       violate(core, "R-410", fmt::format("does not tell server {} that it was removed", raw(id)));
     }
   }
@@ -334,7 +344,8 @@ void LeaderConduct::judge_departure(const raft::Core& core) {
   const bool has_heir = std::ranges::any_of(core.configuration().members, [&](const raft::Member& member) {
     return member.role == raft::MemberRole::voter && answers(core, member.id, tick_);
   });
-  if (term_ == core.term() && is_removed && has_heir && !has_named_successor_) {
+  if (term_ == core.term() && is_removed && judges_->checks("R-409", unless("no-successor", !has_heir)) &&
+      !has_named_successor_) {
     violate(core, "R-409", "was removed, and leaves the others to wait for their time-outs");
   }
   has_named_successor_ = false;

@@ -24,6 +24,7 @@ struct Report {
   std::uint64_t late_leaders = 0;         // Elections that took longer than all but one in a thousand may (I-401).
   std::uint64_t leaders_before_healing = 0;
   std::map<std::string, std::uint64_t> goals;  // Rare states, and how often they were reached (I-505).
+  CheckCounts checks = {};
 };
 
 }  // namespace quorate::sim

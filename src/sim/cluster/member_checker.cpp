@@ -6,6 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "raft/describe.hpp"
+#include "sim/checkers/majority.hpp"
+
 namespace quorate::sim {
 
 MemberChecker::MemberChecker(const Surroundings& around, const Subject& subject)
@@ -41,11 +44,13 @@ void MemberChecker::before_message(NodeId from, const formats::PeerMessage& mess
 // the core knows servers only by their ids, so it would count the vote of another incarnation for the member.
 void MemberChecker::check_sender(NodeId from, const raft::Message& message) {
   const raft::Member* const member = raft::find_member(core_.configuration(), from);
+  const bool is_vote = std::holds_alternative<raft::VoteReply>(message) && core_.role() == raft::Role::candidate &&
+                       around_.judges.checks("R-118");
   if (member == nullptr || member->incarnation_high == subject_.transport.last_speaker(from)) {
     return;
   }
   ++subject_.counters.foreign_messages;
-  if (std::holds_alternative<raft::VoteReply>(message) && core_.role() == raft::Role::candidate) {
+  if (is_vote) {
     violate("R-118", fmt::format("takes the vote of a server {} that is not the member", raw(from)));
   }
 }
@@ -54,7 +59,8 @@ void MemberChecker::after_message(const Result<void>& taken) {
   if (is_raft_message_) {
     subject_.conduct.has_heard(core_, !taken || subject_.node.has_diverged());
   }
-  if (!taken) {  // A correct server sends nothing that another one has to refuse.
+  if (around_.judges.checks("R-803", around_.judges.unless_rolled_back()) &&
+      !taken) {  // A correct server sends nothing that another one has to refuse.
     around_.judges.violate("R-803", "a message of a peer is refused: " + taken.error().message);
   }
 }
@@ -155,36 +161,33 @@ void MemberChecker::after_turn(MonoTime now) {
 // F-108: a leader steps down if the network does not deliver its entries. A link that was only closed is no such sign.
 void MemberChecker::check_undelivered() const {
   for (const raft::Progress& peer : core_.peers()) {
-    if (peer.undelivered > subject_.transport.last_timeout(peer.id())) {
+    if (around_.judges.checks("F-108") && peer.undelivered > subject_.transport.last_timeout(peer.id())) {
       violate("F-108", fmt::format("blames the network for a link to server {} that was only closed", raw(peer.id())));
     }
   }
 }
 
 bool MemberChecker::has_passed(MonoTime since, std::int64_t microseconds) const {
-  return subject_.clock.drift_ppm() >= -200'000 &&
-         elapsed_us(std::max(since, subject_.paused_until), around_.scheduler.now()) > microseconds;
+  return elapsed_us(since, around_.scheduler.now()) > microseconds;
+}
+
+bool MemberChecker::checks_deadline(RuleId rule, std::int64_t limit_us) const {
+  const bool was_paused = raw(subject_.paused_until) != 0 && !has_passed(subject_.paused_until, limit_us);
+  return around_.judges.checks(rule, unless("stopped-clock", subject_.clock.drift_ppm() < -200'000),
+                               unless("recent-pause", was_paused));
 }
 
 // R-212, F-106: a leader that hears no majority steps down.
 void MemberChecker::check_quorum_contact() const {
   const std::int64_t patience_us = 4 * around_.knobs.timing.election_us;
-  if (core_.role() != raft::Role::leader || around_.knobs.mixes_switches || !around_.knobs.has_check_quorum ||
-      !has_passed(led_since_, patience_us) || raft::is_joint(core_.configuration())) {
+  if (core_.role() != raft::Role::leader ||
+      around_.judges.excuses("R-212", unless("check-quorum-off", !core_.config().has_check_quorum)) ||
+      around_.judges.excuses("R-212", unless("new-leader", !has_passed(led_since_, patience_us)))) {
     return;
   }
-  std::size_t voters = 0;
-  std::size_t heard = 0;
-  for (const raft::Member& member : core_.configuration().members) {
-    if (member.role == raft::MemberRole::voter) {
-      ++voters;
-      if (member.id == id_ || elapsed_us(heard_at_[raw(member.id)], around_.scheduler.now()) < patience_us) {
-        ++heard;
-      }
-    }
-  }
-  if (heard <= voters / 2) {
-    violate("R-212", fmt::format("leads and hears {} of {} voters", heard, voters));
+  const auto is_heard = [&](NodeId id) { return id == id_ || !has_passed(heard_at_[raw(id)], patience_us); };
+  if (checks_deadline("R-212", patience_us) && !holds_for_quorum(core_.configuration(), is_heard)) {
+    violate("R-212", "leads and hears no quorum of " + raft::describe(core_.configuration()));
   }
 }
 
@@ -202,16 +205,19 @@ void MemberChecker::check_leader_progress() {
     return;
   }
   const raft::Timing& timing = around_.knobs.timing;
-  if (has_passed(served_at_, 4 * timing.election_us)) {
+  if (core_.transfer() && checks_deadline("R-502", 4 * timing.election_us) &&
+      has_passed(served_at_, 4 * timing.election_us)) {
     violate("R-502", "hands over, and comes to no end");
   }
   const bool has_other_voters = std::ranges::any_of(core_.configuration().members, [this](const raft::Member& member) {
-    return member.id != id_ && member.role == raft::MemberRole::voter;
+    return member.id != id_ && raft::is_voter(core_.configuration(), member.id);
   });
   // It may wait longer if its disk has been slow ever since its election.
   const std::int64_t slow_us =
       std::min(2 * core_.health().flush_us(), raft::slow_disk_timeouts_max * timing.election_us);
-  if (has_other_voters && has_passed(written_at_, 4 * timing.election_us + std::max(timing.stall_us, slow_us))) {
+  const std::int64_t limit_us = 4 * timing.election_us + std::max(timing.stall_us, slow_us);
+  if (!around_.judges.excuses("R-113", unless("sole-voter", !has_other_voters)) && checks_deadline("R-113", limit_us) &&
+      has_passed(written_at_, limit_us)) {
     violate("R-113", "leads, and its disk takes nothing");
   }
 }

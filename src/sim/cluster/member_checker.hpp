@@ -48,7 +48,9 @@ class MemberChecker {
   void check_undelivered() const;
   void check_quorum_contact() const;
   void check_leader_progress();
-  // Returns whether that much time has passed since `since`. A pause does not count, and a very slow clock is excused.
+  // Returns whether `rule` is enforced, which gives the server `limit_us` to act. It must have been running for that
+  // long.
+  [[nodiscard]] bool checks_deadline(RuleId rule, std::int64_t limit_us) const;
   [[nodiscard]] bool has_passed(MonoTime since, std::int64_t microseconds) const;
   void violate(const char* rule, std::string_view what) const;
 

@@ -302,8 +302,8 @@ void Server::send_later(std::int64_t delay_us, formats::PeerEnvelope envelope, s
   around_.scheduler.after(delay_us, [this, life = lives_, &to, its_life = to.lives_, incarnation = to.incarnation_, id,
                                      late = std::vector{std::move(envelope)}] {
     const formats::PeerMessage& message = late.front().message;
-    if (process_ == nullptr || lives_ != life || to.incarnation_ != incarnation ||
-        (to.lives_ != its_life && to.was_damaged())) {
+    const bool is_for_lost_data = to.incarnation_ != incarnation || (to.lives_ != its_life && to.was_damaged());
+    if (process_ == nullptr || lives_ != life || around_.judges.spares("message-for-lost-data", is_for_lost_data)) {
       return around_.trace.drop(id_, to.id_, message, id, "down");
     }
     host::PeerService& peers = *process_->member->peers();
@@ -338,7 +338,7 @@ bool Server::wants_snapshot(MonoTime /*now*/) {
 }
 
 void Server::deliver(MonoTime /*until*/) {
-  if (process_->node->has_diverged()) {
+  if (around_.judges.checks("R-907") && process_->node->has_diverged()) {
     around_.judges.violate("R-907", fmt::format("server {} answers clients from a state that is wrong", raw(id_)));
   }
   answer_reads(process_->barriers);

@@ -133,7 +133,8 @@ void Server::start() {
   const std::string aside = set_aside_on(disk_);
   MachineStart start;
   host::Started<host::OpenedData> data = open_data(start);
-  if (set_aside_on(disk_) != aside && !may_begin_anew()) {
+  if (set_aside_on(disk_) != aside && around_.judges.checks("R-117", around_.judges.unless_loss_accepted()) &&
+      !may_begin_anew()) {
     around_.judges.violate("R-117", fmt::format("server {} sets its data aside, and knows of no leader", raw(id_)));
   }
   if (disk_.has_crashed()) {  // In the midst of its recovery (F-206).
@@ -178,9 +179,10 @@ host::Started<host::OpenedData> Server::open_data(MachineStart& start) {
   start.has_found_member = std::exchange(has_found_member_, std::nullopt);
   start.has_found_leader = may_begin_anew();
   host::Started<host::OpenedData> data = host::open_data(options, disk_, start);
+  const bool needs_attachments = around_.judges.checks("R-614", unless("damaged-disk", wear_.was_damaged));
   for (const storage::Damage& damage : start.damage) {
     tell("damage", storage::describe(damage));
-    if (damage.explanation.contains(".attached") && !wear_.was_damaged) {
+    if (needs_attachments && damage.explanation.contains(".attached")) {
       around_.judges.violate("R-614", "after a crash alone " + damage.explanation);
     }
     counters_.torn_tails += damage.kind == storage::Damage::Kind::torn_tail ? 1U : 0U;
@@ -198,9 +200,12 @@ void Server::refuse_start(const host::StartFailure& failure) {
   is_out_ = true;
   ++counters_.refused_starts;
   tell("refuses", failure.message);
-  if (failure.kind == damaged && !wear_.faults.is_damaged) {
+  if (failure.kind == damaged && around_.judges.checks("I-107", unless("damaged-disk", wear_.faults.is_damaged))) {
     around_.judges.violate("I-107", "after a crash alone " + failure.message);
-  } else if (failure.kind == damaged && (may_begin_anew() || leader_wait_ == nullptr) && machines_->size() > 1) {
+  } else if (failure.kind == damaged &&
+             around_.judges.checks("R-117", around_.judges.unless_loss_accepted(),
+                                   unless("sole-voter", machines_->size() == 1)) &&
+             (may_begin_anew() || leader_wait_ == nullptr)) {
     around_.judges.violate("R-117", fmt::format("server {} does not resync: {}", raw(id_), failure.message));
   }
 }
@@ -316,8 +321,10 @@ void Server::judge_cluster(const host::OpenedData& data) {
   if (around_.knobs.scenario == Scenario::restored && is_first && founding_.members.size() > 1) {
     std::erase_if(founding_.members, [this](const raft::Member& member) { return member.id != id_; });
   }
-  if (data.directory->identity().cluster_high != simulated_cluster.high ||
-      (seats(data.cluster) != seats(cluster_of(founding_)) && !wear_.was_damaged)) {
+  if (around_.judges.checks("R-421", around_.judges.unless_loss_accepted()) &&
+      (data.directory->identity().cluster_high != simulated_cluster.high ||
+       (seats(data.cluster) != seats(cluster_of(founding_)) &&
+        !around_.judges.excuses("R-421", unless("damaged-disk", wear_.was_damaged))))) {
     around_.judges.violate("R-421", fmt::format("server {} starts a second cluster", raw(id_)));
   }
 }
@@ -456,8 +463,10 @@ void Server::run_task(DiskThread thread) {
   if (storage.failure()) {
     return end_member();
   }
-  if (thread == DiskThread::flush && storage.directory().newest_segment() == segment &&
-      !storage.log().wal().low_on_space() && !was_installing) {
+  if (thread == DiskThread::flush &&
+      !around_.judges.excuses(
+          "R-124", unless("flush-with-other-work", storage.directory().newest_segment() != segment ||
+                                                       storage.log().wal().low_on_space() || was_installing))) {
     judge_syncs(disk_.syncs() - syncs);
   }
   counters_.flushes += thread == DiskThread::flush ? 1U : 0U;
@@ -498,6 +507,7 @@ void Server::on_snapshot_begun(raft::LogId point) {
 }
 
 void Server::on_snapshot_installed(raft::LogId point) {
+  around_.judges.checks("R-605");  // The snapshot was verified, or on_snapshot_refused() would have been called.
   ++counters_.snapshots_installed;
   tell("install", "snapshot at " + std::to_string(raw(point.index)));
   process_->staging.reset();
@@ -508,7 +518,7 @@ void Server::on_snapshot_installed(raft::LogId point) {
 
 // each part goes behind the one before, and what is installed is whole.
 void Server::on_snapshot_refused(const Error& why) {
-  if (why.code == ErrorCode::invalid) {
+  if (around_.judges.checks("R-605") && why.code == ErrorCode::invalid) {
     around_.judges.violate("R-605", fmt::format("server {} {}", raw(id_), why.message));
   }
 }

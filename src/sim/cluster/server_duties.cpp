@@ -46,7 +46,7 @@ void Server::end_member() {
   if (member.sequel() == host::Sequel::begin_anew) {
     recalled_ = incarnation_;
     ++counters_.resets;
-  } else if (member.sequel() == host::Sequel::leave && !is_after_loss()) {
+  } else if (member.sequel() == host::Sequel::leave && around_.judges.checks("R-424") && !is_after_loss()) {
     around_.judges.violate("R-424", fmt::format("server {} leaves, and no loss was accepted", raw(id_)));
   } else if (process_->stop_requested) {
     judge_handover();
@@ -57,7 +57,9 @@ void Server::end_member() {
 // a leader that is asked to stop tries to hand over for three election timeouts.
 void Server::judge_handover() const {
   const bool has_tried = elapsed_us(*process_->stop_requested, now()) >= 3 * around_.knobs.timing.election_us;
-  if (core().role() == raft::Role::leader && process_->member->successor() != NodeId{} && !has_tried) {
+  const bool leads = core().role() == raft::Role::leader;
+  if (around_.judges.checks("R-505", unless("no-successor", leads && process_->member->successor() == NodeId{})) &&
+      leads && !has_tried) {
     around_.judges.violate("R-505", fmt::format("server {} stops without handing over its leadership", raw(id_)));
   }
 }
@@ -83,9 +85,11 @@ void Server::judge_syncs(std::uint64_t syncs) {
   Process& process = *process_;
   const std::uint64_t allowed = process.marks_owed > 0 ? 2 : 1;
   process.marks_owed -= syncs > 1 && process.marks_owed > 0 ? 1U : 0U;
-  if (syncs > allowed && !process.was_in_doubt) {
+  if (around_.judges.checks("R-124", unless("flush-in-doubt", process.was_in_doubt)) && syncs > allowed) {
     around_.judges.violate("R-124", fmt::format("a flush of server {} takes {} syncs", raw(id_), syncs));
   }
+  const storage::DataDirectory& directory = process.storage->directory();
+  process.was_in_doubt = process.was_in_doubt && (core().is_in_doubt() || directory.is_in_doubt() || directory.loss());
 }
 
 // A disk is sound again when the log is complete, and the scrubber has passed over all files twice without a finding.
@@ -117,7 +121,7 @@ std::uint64_t Server::true_digest() const {
 // states differ.
 void Server::stop_diverged(const node::Divergence& divergence) {
   const bool was_flipped = wear_.was_flipped && divergence.kind != node::Divergence::Kind::history;
-  if (!around_.judges.expects_loss() && !was_flipped) {
+  if (around_.judges.checks("R-907", around_.judges.unless_rolled_back(), unless("flipped-bit", was_flipped))) {
     around_.judges.violate(
         "R-907", fmt::format("server {} says that its state is not the others': {}", raw(id_), divergence.reason));
   }
@@ -139,6 +143,7 @@ bool Server::goes_back() {
   disk_ = *wear_.earlier;
   disk_.restart();
   wear_.faults.is_damaged = wear_.faults.has_lost_bytes = true;
+  around_.judges.put_back(id_);
   tell("rot", "the whole disk is as it was a while ago");
   return true;
 }

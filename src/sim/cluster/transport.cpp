@@ -214,7 +214,8 @@ void Transport::check_welcome(const formats::Hello& hello) const {
   const auto is_later = [&hello](const formats::Hello& closed) {
     return closed.sender == hello.sender && closed.lane == hello.lane && closed.connection > hello.connection;
   };
-  if (closed_step_ == around_.scheduler.steps() && std::ranges::any_of(closed_, is_later)) {
+  if (around_.judges.checks("R-802") && closed_step_ == around_.scheduler.steps() &&
+      std::ranges::any_of(closed_, is_later)) {
     around_.judges.violate("R-802", fmt::format("server {} replaces a connection of server {} with an older one",
                                                 raw(machine_), raw(hello.sender.server)));
   }

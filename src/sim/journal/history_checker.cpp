@@ -189,24 +189,25 @@ std::string HistoryChecker::find_missing(const wire::ChangesRequest& request, st
   return {};
 }
 
-void HistoryChecker::check_changes(std::string_view rule, const wire::ChangesRequest& request,
+void HistoryChecker::check_changes(RuleId rule, const wire::ChangesRequest& request,
                                    std::span<const zk::Change> changes, zk::Position start, zk::Position end) {
   for (const zk::Change& change : changes) {
-    if (change.position < start || change.position >= end || !is_asked_for(request, change.path) || !is_true(change)) {
-      judges_.violate(std::string(rule),
-                      fmt::format("{} {} at {} is not a committed change of {} between {} and {}", change.path,
-                                  zk::name_of(change.type), position_text(change.position), request.path,
-                                  position_text(start), position_text(end)));
+    if (judges_.checks(rule) && (change.position < start || change.position >= end ||
+                                 !is_asked_for(request, change.path) || !is_true(change))) {
+      judges_.violate(rule.name(), fmt::format("{} {} at {} is not a committed change of {} between {} and {}",
+                                               change.path, zk::name_of(change.type), position_text(change.position),
+                                               request.path, position_text(start), position_text(end)));
     }
     start = {change.position.zxid, change.position.ordinal + 1};
   }
 }
 
-void HistoryChecker::check_all(std::string_view rule, const wire::ChangesRequest& request,
-                               std::span<const zk::Change> changes, zk::Position start, zk::Position end) {
+void HistoryChecker::check_all(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
+                               zk::Position start, zk::Position end) {
   check_changes(rule, request, changes, start, end);
-  if (const std::string missing = find_missing(request, changes, start, end); !missing.empty()) {
-    judges_.violate(std::string(rule), missing);
+  if (const std::string missing = find_missing(request, changes, start, end);
+      judges_.checks(rule) && !missing.empty()) {
+    judges_.violate(rule.name(), missing);
   }
 }
 
@@ -215,7 +216,8 @@ void HistoryChecker::check_all(std::string_view rule, const wire::ChangesRequest
 void HistoryChecker::check_page(const wire::ChangesRequest& request, const zk::ChangePage& page,
                                 tree::CredentialsView credentials, std::int64_t applied) {
   const bool backwards = request.query.backwards;
-  if (page.state == zk::ChangePage::State::not_kept && page.changes.empty()) {
+  if (judges_.excuses(
+          "H-401", unless("history-not-kept", page.state == zk::ChangePage::State::not_kept && page.changes.empty()))) {
     return;
   }
   check_start(request.query, page, applied);
@@ -227,14 +229,14 @@ void HistoryChecker::check_page(const wire::ChangesRequest& request, const zk::C
   const zk::Position start = backwards ? page.next : page.start;
   const zk::Position end = std::min(backwards ? page.start : page.next, zk::Position{applied + 1});
   const bool is_operator = std::ranges::count(credentials, "super", &tree::Identity::scheme) > 0;
-  if (is_operator || !page.is_incomplete) {
+  if (!judges_.excuses("H-401", unless("withheld-changes", !is_operator && page.is_incomplete))) {
     check_all("H-401", request, changes, start, end);
   } else {
     check_changes("H-401", request, changes, start, end);
   }
   const bool has_reached_end = backwards ? page.next <= zk::Position{1} : page.next.zxid > applied;
-  if ((page.state == zk::ChangePage::State::at_end && !has_reached_end) ||
-      (!backwards && page.next > std::max(page.start, zk::Position{applied + 1}))) {
+  if (judges_.checks("H-401") && ((page.state == zk::ChangePage::State::at_end && !has_reached_end) ||
+                                  (!backwards && page.next > std::max(page.start, zk::Position{applied + 1})))) {
     judges_.violate("H-401",
                     fmt::format("a page ends at {}, and its server has applied {}", position_text(page.next), applied));
   }
@@ -247,7 +249,7 @@ void HistoryChecker::check_erasures(const zk::ChangePage& page, std::int64_t app
   for (const zk::Change& change : page.changes) {
     for (auto each = erasures_.upper_bound(change.position.zxid); each != erasures_.end() && each->first <= applied;
          ++each) {
-      if (change.time_ms < each->second) {
+      if (judges_.checks("H-311") && change.time_ms < each->second) {
         judges_.violate("H-311", fmt::format("the change {} of {} is shown, although zxid {} has erased it",
                                              position_text(change.position), change.path, each->first));
       }
@@ -257,12 +259,12 @@ void HistoryChecker::check_erasures(const zk::ChangePage& page, std::int64_t app
 
 // A time may lead to any place between the last change up to it and the first one after it.
 void HistoryChecker::check_start(const zk::ChangeQuery& query, const zk::ChangePage& page, std::int64_t applied) {
-  bool is_right = !query.from || query.backwards || page.start == *query.from;
+  bool is_right = !query.from || page.start == *query.from;
   for (std::int64_t zxid = 1; !query.from && zxid <= applied; ++zxid) {
     const bool is_before = zxid < page.start.zxid;
     is_right = is_right && (entry(zxid).changes.empty() || is_before == (time_of(zxid) <= query.time_ms));
   }
-  if (!is_right) {
+  if (judges_.checks("H-402", unless("backward-page", query.from && query.backwards)) && !is_right) {
     judges_.violate("H-402", fmt::format("a page for {} starts at {}",
                                          query.from ? position_text(*query.from) : std::to_string(query.time_ms),
                                          position_text(page.start)));
@@ -290,9 +292,9 @@ void HistoryChecker::check_permissions(const zk::Change& change, tree::Credentia
         return image == nullptr || image_grants(*image, permission, credentials);
       });
     };
-    if ((shown.has_data && !is_allowed(zk::permission::read)) ||
-        (!shown.acl.empty() && !is_allowed(zk::permission::read | zk::permission::admin)) ||
-        (change.author && !is_allowed(zk::permission::admin))) {
+    if (judges_.checks("H-412") && ((shown.has_data && !is_allowed(zk::permission::read)) ||
+                                    (!shown.acl.empty() && !is_allowed(zk::permission::read | zk::permission::admin)) ||
+                                    (change.author && !is_allowed(zk::permission::admin)))) {
       judges_.violate("H-412", fmt::format("the change {} of {} shows data, an ACL or an author against an ACL",
                                            position_text(change.position), change.path));
     }
@@ -301,18 +303,19 @@ void HistoryChecker::check_permissions(const zk::Change& change, tree::Credentia
 
 // ---- Subtrees.
 
-void HistoryChecker::check_subtree(std::string_view rule, const history::Subtree& subtree, const std::string& top,
+void HistoryChecker::check_subtree(RuleId rule, const history::Subtree& subtree, const std::string& top,
                                    std::int64_t zxid) {
   const history::Subtree truth = subtree_at(top, zxid);
   for (const auto& [path, image] : truth) {
     const auto found = subtree.find(path);
-    if (found == subtree.end() || history::differs(found->second, image) || found->second.counter < image.counter) {
-      judges_.violate(std::string(rule), fmt::format("{} is not as it was at zxid {}", path, zxid));
+    if (judges_.checks(rule) &&
+        (found == subtree.end() || history::differs(found->second, image) || found->second.counter < image.counter)) {
+      judges_.violate(rule.name(), fmt::format("{} is not as it was at zxid {}", path, zxid));
     }
   }
   for (const auto& [path, image] : subtree) {
-    if (!truth.contains(path)) {
-      judges_.violate(std::string(rule), fmt::format("{} did not exist at zxid {}", path, zxid));
+    if (judges_.checks(rule) && !truth.contains(path)) {
+      judges_.violate(rule.name(), fmt::format("{} did not exist at zxid {}", path, zxid));
     }
   }
 }

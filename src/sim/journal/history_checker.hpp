@@ -27,10 +27,10 @@ class HistoryChecker {
   void check_page(const wire::ChangesRequest& request, const zk::ChangePage& page, tree::CredentialsView credentials,
                   std::int64_t applied);
   // `changes` must be all changes that match the request from `start` to just before `end`, oldest first.
-  void check_all(std::string_view rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
+  void check_all(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                  zk::Position start, zk::Position end);
   // `subtree` must have the znodes, data, ACLs and kinds that `top` had at `zxid`, and no lower counter.
-  void check_subtree(std::string_view rule, const history::Subtree& subtree, const std::string& top, std::int64_t zxid);
+  void check_subtree(RuleId rule, const history::Subtree& subtree, const std::string& top, std::int64_t zxid);
 
   [[nodiscard]] std::int64_t last() const { return static_cast<std::int64_t>(entries_.size()) - 1; }
   [[nodiscard]] std::int64_t time_of(std::int64_t zxid) const { return entry(zxid).time; }
@@ -64,7 +64,7 @@ class HistoryChecker {
   // Empty if `changes` has every matching change of the range.
   [[nodiscard]] std::string find_missing(const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                                          zk::Position start, zk::Position end) const;
-  void check_changes(std::string_view rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
+  void check_changes(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                      zk::Position start, zk::Position end);
   void check_start(const zk::ChangeQuery& query, const zk::ChangePage& page, std::int64_t applied);
   void check_erasures(const zk::ChangePage& page, std::int64_t applied);

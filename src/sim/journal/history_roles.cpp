@@ -82,7 +82,9 @@ class Undoer final : public HistoryActor, private subtree::Host {
     using enum zk::Code;
     const bool is_conflict =
         std::ranges::count(std::array{no_node, node_exists, not_empty, bad_version}, error.code) > 0;
-    if (is_conflict && !stage_.checker.has_cleaned_up(own_top, planned_at_)) {
+    if (stage_.around.judges.checks(
+            "H-504", unless("failed-operation", !is_conflict),
+            unless("cleanup-during-undo", stage_.checker.has_cleaned_up(own_top, planned_at_)))) {
       stage_.around.judges.violate("H-504", fmt::format("an undo to zxid {} fails: {}", to_, zk::to_string(error)));
     }
     pause();
@@ -90,7 +92,10 @@ class Undoer final : public HistoryActor, private subtree::Host {
 
   void finish() {
     HistoryChecker& checker = stage_.checker;
-    if (undo_->has_written() && undo_->has_restored_counters() && !checker.has_cleaned_up(own_top, planned_at_)) {
+    if (undo_->has_written() &&
+        !stage_.around.judges.excuses("H-504", unless("counters-not-restored", !undo_->has_restored_counters())) &&
+        !stage_.around.judges.excuses("H-504",
+                                      unless("cleanup-during-undo", checker.has_cleaned_up(own_top, planned_at_)))) {
       checker.check_subtree("H-504", checker.subtree_at(own_top, checker.last()), own_top, to_);
       stage_.count(HistoryGoal::undone);
     }
@@ -147,7 +152,7 @@ class FeedFollower final : public Role {
   void take(const zk::ChangeBatch& batch) {
     stage_.checker.check_all("H-601", {.path = shared_top, .query = {.recursive = true}}, batch.changes, *bookmark_,
                              batch.next);
-    if (batch.next.ordinal != 0) {
+    if (stage_.around.judges.checks("H-601") && batch.next.ordinal != 0) {
       stage_.around.judges.violate("H-601", fmt::format("a batch ends within transaction {}", batch.next.zxid));
     }
     bookmark_ = batch.next;

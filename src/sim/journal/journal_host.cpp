@@ -33,7 +33,9 @@ void JournalHost::start(replica::Replica& replica, const formats::StreamId& proc
   const Result<std::optional<wire::JournalSpan>> stored = journal_.emplace(disk_, journal_config_).recover(kept);
   const std::int64_t reached = stored && *stored ? (*stored)->last : 0;
   // Nothing is left if all that was synced has been erased or has expired, and the log has lost what followed it.
-  if (stored && !is_damaged_ && reached < durable_ && std::max(durable_, oldest_block_end_) <= kept) {
+  if (stage_.around.judges.checks("H-302", unless("damaged-disk", !stored || is_damaged_),
+                                  unless("journal-beyond-log", std::max(durable_, oldest_block_end_) > kept)) &&
+      reached < durable_) {
     stage_.around.judges.violate(
         "H-302", fmt::format("a journal was synced up to zxid {}, and ends at {} after a restart", durable_, reached));
   }
@@ -215,8 +217,10 @@ void JournalHost::check_unrecorded(const zk::ChangePage& page) {
   for (const zk::Change& change : page.changes) {
     const std::int64_t zxid = change.position.zxid;
     const auto later = unrecorded_.upper_bound(zxid);
-    if (later != unrecorded_.begin() && zxid <= std::prev(later)->second &&
-        change.cause != zk::ChangeCause::membership) {
+    if (later != unrecorded_.begin() &&
+        stage_.around.judges.checks("H-313",
+                                    unless("membership-record", change.cause == zk::ChangeCause::membership)) &&
+        zxid <= std::prev(later)->second) {
       stage_.around.judges.violate(
           "H-313", fmt::format("a server shows the change of {} at zxid {}, which it applied with the history off",
                                change.path, zxid));

@@ -14,10 +14,14 @@ bool has_same_content(const zk::ZnodeImage* one, const zk::ZnodeImage& other) {
 
 }  // namespace
 
-void SubtreeChecker::require(bool holds, std::string_view rule, const std::string& path, std::string_view problem) {
-  if (!holds) {
-    judges_.violate(std::string(rule), fmt::format("an operation after zxid {} {}: {}", start_, problem, path));
+void SubtreeChecker::require(bool holds, RuleId rule, const std::string& path, std::string_view problem) {
+  if (judges_.checks(rule) && !holds) {
+    judges_.violate(rule.name(), fmt::format("an operation after zxid {} {}: {}", start_, problem, path));
   }
+}
+
+bool SubtreeChecker::is_complete(RuleId rule, bool has_succeeded) {
+  return !judges_.excuses(rule, unless("failed-operation", !has_succeeded));
 }
 
 void SubtreeChecker::for_each_own_change(const Visit& visit) const {
@@ -30,8 +34,7 @@ void SubtreeChecker::for_each_own_change(const Visit& visit) const {
   }
 }
 
-history::Subtree SubtreeChecker::written_within(std::string_view rule, const std::string& top,
-                                                std::string_view source) {
+history::Subtree SubtreeChecker::written_within(RuleId rule, const std::string& top, std::string_view source) {
   history::Subtree written;
   for_each_own_change([&](std::int64_t zxid, zk::ChangeType type, const std::string& path) {
     const zk::ZnodeImage* image = log_.image_at(path, zxid);
@@ -67,18 +70,21 @@ history::Subtree SubtreeChecker::lasting(const std::string& root) const {
 void SubtreeChecker::check_move(const std::string& from, const std::string& to, bool has_guards, bool has_succeeded) {
   (void)written_within("U-402", to, from);
   for_each_own_change([&](std::int64_t zxid, zk::ChangeType type, const std::string& path) {
-    if (type == zk::ChangeType::deleted && history::is_within(path, from) && has_guards) {
+    if (type == zk::ChangeType::deleted && history::is_within(path, from) &&
+        !judges_.excuses("U-403", unless("no-guards", !has_guards))) {
       const zk::ZnodeImage* copy = log_.image_at(history::rebased(path, from, to), zxid);
       require(has_same_content(copy, *log_.image_at(path, zxid - 1)), "U-403", path,
               "has deleted a znode without an equal copy");
     }
   });
-  require(!has_succeeded || !lasting(from).contains(from), "U-402", from, "has left its source");
+  if (is_complete("U-402", has_succeeded)) {
+    require(!lasting(from).contains(from), "U-402", from, "has left its source");
+  }
 }
 
 void SubtreeChecker::check_copy(const std::string& from, const std::string& to, bool has_succeeded) {
   const history::Subtree written = written_within("U-401", to);
-  if (!has_succeeded) {
+  if (!is_complete("U-401", has_succeeded)) {
     return;
   }
   for (const auto& [path, copy] : written) {
@@ -96,7 +102,7 @@ void SubtreeChecker::check_import(const history::Subtree& znodes, bool has_succe
   for (const auto& [path, image] : written) {
     require(znodes.contains(path), "U-301", path, "has written a znode that is not in its input");
   }
-  for (const auto& [path, wanted] : has_succeeded ? znodes : history::Subtree()) {
+  for (const auto& [path, wanted] : is_complete("U-301", has_succeeded) ? znodes : history::Subtree()) {
     const auto own = written.find(path);
     require(own != written.end() && has_same_content(&own->second, wanted), "U-301", path,
             "has not written a znode as its input has it");
@@ -105,7 +111,9 @@ void SubtreeChecker::check_import(const history::Subtree& znodes, bool has_succe
 
 void SubtreeChecker::check_removal(const std::string& root, bool has_succeeded) {
   require(written_within("U-501", root).empty(), "U-501", root, "has done more than delete");
-  require(!has_succeeded || !lasting(root).contains(root), "U-501", root, "has not deleted its root");
+  if (is_complete("U-501", has_succeeded)) {
+    require(!lasting(root).contains(root), "U-501", root, "has not deleted its root");
+  }
 }
 
 void SubtreeChecker::check_acl_change(const std::string& root, const zk::Acl& acl, bool has_succeeded) {
@@ -114,7 +122,8 @@ void SubtreeChecker::check_acl_change(const std::string& root, const zk::Acl& ac
             "has done more than set the ACL");
   });
   const history::Subtree written = written_within("U-502", root);
-  for (const std::string& path : std::views::keys(has_succeeded ? lasting(root) : history::Subtree())) {
+  for (const std::string& path :
+       std::views::keys(is_complete("U-502", has_succeeded) ? lasting(root) : history::Subtree())) {
     require(written.contains(path), "U-502", path, "has left out a znode");
   }
 }
@@ -125,7 +134,8 @@ void SubtreeChecker::check_undo(const history::UndoPlan& plan, bool has_guards) 
     const auto action = std::ranges::find(planned, path, &history::UndoAction::path);
     require(action != planned.end(), "H-504", path, "has changed a znode that is not in its plan");
     const bool loses_data = type == zk::ChangeType::deleted || type == zk::ChangeType::data_changed;
-    if (action != planned.end() && action->present != nullptr && loses_data && has_guards) {
+    if (action != planned.end() && action->present != nullptr && loses_data &&
+        !judges_.excuses("H-504", unless("no-guards", !has_guards))) {
       const zk::ZnodeImage* lost = log_.image_at(path, zxid - 1);
       require(lost != nullptr && lost->czxid == action->present->czxid && lost->mzxid == action->present->mzxid,
               "H-504", path, "has overwritten a change that its plan has not seen");

@@ -33,13 +33,14 @@ class SubtreeChecker {
   void for_each_own_change(const Visit& visit) const;
   // What the operation's own last write of each znode has left, within `top`. Its writes elsewhere are violations,
   // apart from deletes within `source`.
-  [[nodiscard]] history::Subtree written_within(std::string_view rule, const std::string& top,
-                                                std::string_view source = {});
+  [[nodiscard]] history::Subtree written_within(RuleId rule, const std::string& top, std::string_view source = {});
   // Whether `holds` for the znode at some zxid of the operation. It gets null for no znode.
   [[nodiscard]] bool has_ever(const std::string& path, const std::function<bool(const zk::ZnodeImage*)>& holds) const;
   // The znodes of a subtree that existed throughout the operation.
   [[nodiscard]] history::Subtree lasting(const std::string& root) const;
-  void require(bool holds, std::string_view rule, const std::string& path, std::string_view problem);
+  void require(bool holds, RuleId rule, const std::string& path, std::string_view problem);
+  // Returns whether the operation must have done all of its work.
+  [[nodiscard]] bool is_complete(RuleId rule, bool has_succeeded);
 
   Judges& judges_;
   const HistoryChecker& log_;

@@ -67,7 +67,7 @@ void CloneGreeter::repeat() {
   if (is_over()) {
     return;
   }
-  if (!hears_original()) {
+  if (!around_.judges.checks("F-706", unless("silent-original", !hears_original()))) {
     heard_since_.reset();
   } else if (!greet_once()) {
     return;

@@ -61,19 +61,20 @@ bool DamageGuard::is_in_window(const Server& server, const Forecast& start) cons
 // The forecast is the server's own code, so it is checked before anything is excused by it.
 void DamageGuard::judge_forecast(const Server& server, const Forecast& start) const {
   const Wear& wear = server.wear();
-  if (wear.faults.has_damaged_identity || wear.is_lost || start.has_lost_slot) {
-    return;
-  }
-  if (!start.keeps_identity) {
+  const bool is_unsound = wear.faults.has_damaged_identity || wear.is_lost || start.has_lost_slot;
+  if (around_.judges.checks("R-125", unless("damaged-identity", is_unsound)) && !start.keeps_identity) {
     around_.judges.violate("R-125", fmt::format("server {} would give up an intact identity", raw(server.id())));
-  } else if (wear.was_stopped_cleanly && !start.knows_end) {
+  } else if (wear.was_stopped_cleanly && around_.judges.checks("R-124", unless("damaged-identity", is_unsound)) &&
+             !start.knows_end) {
     around_.judges.violate("R-124", fmt::format("server {} does not know where it stopped", raw(server.id())));
   }
 }
 
 bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prng) {
   const bool has_forgetful = std::ranges::any_of(servers_, [](const auto& each) { return each->wear().is_copy; });
-  if (!server.has_joined() || has_forgetful || has_passing_fault() || around_.judges.expects_loss()) {
+  if (around_.judges.spares("not-joined", !server.has_joined()) ||
+      around_.judges.spares("overlapping-disk-faults",
+                            has_forgetful || has_passing_fault() || around_.judges.expects_loss())) {
     return false;
   }
   // The files of a running process have to stay the same objects, so the damage is tried on a copy.
@@ -86,7 +87,8 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
     return false;
   }
   // Later snapshots inherit a damaged attachment, so it may cost all that the server has.
-  if (done.path.ends_with(".attached") && !is_ruthless && !may_lose(server)) {
+  if (done.path.ends_with(".attached") && !is_ruthless &&
+      around_.judges.spares("needed-attachment", !may_lose(server))) {
     return false;
   }
   const Wear::Faults before = wear.faults;
@@ -99,8 +101,9 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
   judge_forecast(server, start);
   const bool is_borne = start.keeps_identity && servers_.size() > 1 ? has_copies() && has_sure_majority(nullptr)
                                                                     : !start.has_loss && start.keeps_identity;
-  const bool is_allowed =
-      !is_in_window(server, start) && (is_ruthless || is_borne || (!start.keeps_identity && may_lose(server)));
+  const bool is_allowed = !around_.judges.spares("unmarked-writes", is_in_window(server, start)) &&
+                          (is_ruthless || is_borne ||
+                           !around_.judges.spares("unbearable-damage", start.keeps_identity || !may_lose(server)));
   std::swap(server.disk(), trial);
   if (!is_allowed) {
     wear.faults = before;
@@ -126,7 +129,8 @@ bool DamageGuard::is_lost(const raft::Member& member) const {
   return server.incarnation() != member.incarnation_high || server.wear().is_lost || server.wear().is_copy ||
          server.is_out() ||
          (around_.knobs.scenario == Scenario::files &&
-          (!supervisor_.is_listed(member.id) || supervisor_.is_observer(member.id)));
+          around_.judges.spares("leaving-voter",
+                                !supervisor_.is_listed(member.id) || supervisor_.is_observer(member.id)));
 }
 
 // What a start makes of a disk cannot be foreseen then.
@@ -146,8 +150,9 @@ bool DamageGuard::may_lose(const Server& server) const {
   const std::vector<const raft::Configuration*> open = configurations();
   const bool is_changing =
       std::ranges::any_of(servers_, [](const auto& each) { return each->is_serving() && each->core().change(); });
-  if (open.size() > 1 || raft::is_joint(*open.front()) || is_changing || has_passing_fault() ||
-      workload_.changes_members()) {
+  if (around_.judges.spares("loss-during-change", open.size() > 1 || raft::is_joint(*open.front()) || is_changing ||
+                                                      workload_.changes_members()) ||
+      around_.judges.spares("overlapping-disk-faults", has_passing_fault())) {
     return false;
   }
   std::size_t voters = 0;
@@ -157,14 +162,15 @@ bool DamageGuard::may_lose(const Server& server) const {
         raw(member.id) > around_.knobs.servers) {
       continue;  // What it promised counts for nobody, and it will never vote.
     }
-    if (member.role != raft::MemberRole::voter) {
+    if (around_.judges.spares("loss-during-change", member.role != raft::MemberRole::voter)) {
       return false;
     }
     ++voters;
     lost += member.id == server.id() || is_lost(member) || !servers_[raw(member.id) - 1]->has_joined() ? 1U : 0U;
   }
-  return raw(around_.judges.committed()) > 0 && lost <= (voters - 1) / 2 && has_copies(&server) &&
-         has_sure_majority(&server);
+  const bool is_dispensable = raw(around_.judges.committed()) > 0 && lost <= (voters - 1) / 2 && has_copies(&server) &&
+                              has_sure_majority(&server);
+  return !around_.judges.spares("needed-disk", !is_dispensable);
 }
 
 // Otherwise the cluster may have to wait for the operator, which would take up the rest of most runs.

@@ -363,7 +363,7 @@ void Nemesis::watch_sole_voter(unsigned looks_waiting) {
   constexpr std::int64_t interval_us = 500'000;
   constexpr unsigned looks_max = 4;
   const Server& voter = *servers_.front();
-  if (voter.has_joined() && !may_hide_answers_) {
+  if (around_.judges.checks("F-704", unless("hidden-cluster", may_hide_answers_)) && voter.has_joined()) {
     around_.judges.violate("F-704", "a sole voter starts, although a server that it lists follows in another cluster");
   }
   if (voter.has_joined() || looks_waiting == looks_max) {
@@ -513,7 +513,9 @@ void Nemesis::strobe(Server& server, std::int64_t jump_ms, MonoTime end) {
 }
 
 bool Nemesis::strike_clock(const Fault& fault, Server& server) {
-  const bool may_stand = server.is_up() && !around_.knobs.has_leases;  // Which rest on clocks that go on.
+  const auto may_stand = [&] {
+    return server.is_up() && !around_.judges.spares("clock-under-lease", around_.knobs.has_leases);
+  };
   const auto run_at = [this, &server](std::int64_t ppm) { server.clock().set_drift(around_.scheduler.now(), ppm); };
   switch (fault.kind) {
     case Fault::Kind::wall_jump:
@@ -527,12 +529,12 @@ bool Nemesis::strike_clock(const Fault& fault, Server& server) {
       until(fault.for_us, [run_at] { run_at(0); });
       return true;
     case Fault::Kind::freeze:
-      if (may_stand) {
+      if (may_stand()) {
         server.pause(fault.for_us);
         run_at(standing_ppm);
         until(fault.for_us, [run_at] { run_at(0); });
       }
-      return may_stand;
+      return may_stand();
     default:
       fail("only clocks are struck here");
   }

@@ -38,8 +38,8 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
   }
   disk_lost_ = around_.scheduler.now();
   // The others cannot know of damage under a running process, and might make that server their only voter.
-  const bool may_run_on =
-      damage && may_strike_open_file(*damage) && (around_.knobs.spares == 0 || guard_.may_lose(server));
+  const bool may_run_on = damage && may_strike_open_file(*damage) &&
+                          !around_.judges.spares("hidden-damage", around_.knobs.spares > 0 && !guard_.may_lose(server));
   if (!may_run_on || prng_.chance(1, 2)) {
     halt(server, fault.for_us);
   }
@@ -48,7 +48,7 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
   }
   server.wipe();
   // With spare machines a majority of the listed servers may be empty, and would elect the backup.
-  if (prng_.chance(1, 3) && around_.knobs.spares == 0) {
+  if (prng_.chance(1, 3) && !around_.judges.spares("backup-among-empty-servers", around_.knobs.spares > 0)) {
     server.restore_backup();
   }
   return true;
@@ -96,7 +96,7 @@ void Nemesis::watch_repairs() {
     const auto has_all = [committed](const auto& each) {
       return each->is_serving() && each->core().log().last() >= committed;
     };
-    if (std::ranges::none_of(servers_, has_all)) {
+    if (around_.judges.checks("R-126") && std::ranges::none_of(servers_, has_all)) {
       around_.judges.violate("R-126", "the servers wait for the operator without an entry that a disk still holds");
     }
     led_ = now;
@@ -109,7 +109,8 @@ bool Nemesis::relapse(Server& witness) {
   // Terms that are counted once more, with other entries, are for the digests of the whole replica to tell.
   const MonoTime since = around_.judges.reign(around_.judges.newest_reign()).since;
   const bool may_count_terms_twice = elapsed_us(since, around_.scheduler.now()) < remembered_us_max;
-  if (!witness.is_serving() || around_.knobs.servers < 3 || may_count_terms_twice) {
+  if (!witness.is_serving() || around_.knobs.servers < 3 ||
+      around_.judges.spares("repeated-term", may_count_terms_twice)) {
     return false;
   }
   const std::uint64_t lost = raw(witness.core().commit_index()) + prng_.below(spread);

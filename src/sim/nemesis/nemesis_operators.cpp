@@ -122,7 +122,9 @@ bool Nemesis::may_join_lost(const raft::Core& leading) const {
 // Who is no voter yet has promised nothing that counts: it may lose its disk at any time.
 bool Nemesis::lose_joiner(const Fault& fault) {
   const Server* leading = leader();
-  if (leading == nullptr || !is_followed(*leading) || !may_join_lost(leading->core()) || workload_.changes_members()) {
+  if (leading == nullptr ||
+      around_.judges.spares("needed-joiner",
+                            !is_followed(*leading) || !may_join_lost(leading->core()) || workload_.changes_members())) {
     return false;
   }
   const raft::Core& core = leading->core();
@@ -149,7 +151,7 @@ bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
     return false;
   }
   down(server, false, fault.for_us);
-  if (server.serves_from(*other)) {
+  if (around_.judges.checks("F-706") && server.serves_from(*other)) {
     around_.judges.violate("F-706", "a server runs with another one's directory");
   }
   return true;
@@ -160,7 +162,8 @@ bool Nemesis::put_back(const Fault& fault, Server& server) {
   const Server* leading = leader();
   const bool has_doubt = std::ranges::any_of(
       servers_, [&server](const auto& each) { return each.get() != &server && each->is_in_doubt(); });
-  if (leading == nullptr || !is_followed(*leading) || has_doubt || !guard_.may_lose(server)) {
+  if (around_.judges.spares("copy-without-leader", leading == nullptr || !is_followed(*leading) || has_doubt) ||
+      !guard_.may_lose(server)) {
     return false;
   }
   down(server, false, fault.for_us);
@@ -170,7 +173,8 @@ bool Nemesis::put_back(const Fault& fault, Server& server) {
 // The leader, once it knows of every disk that was lost.
 Server* Nemesis::who_changes_members() const {
   const MonoTime known = after_us(disk_lost_, 2 * around_.knobs.timing.election_us);
-  return raw(disk_lost_) != 0 && around_.scheduler.now() < known ? nullptr : leader();
+  return around_.judges.spares("change-after-loss", raw(disk_lost_) != 0 && around_.scheduler.now() < known) ? nullptr
+                                                                                                             : leader();
 }
 
 bool Nemesis::strike_members(const Fault& fault) {
@@ -192,7 +196,7 @@ bool Nemesis::strike_rivals(const Fault& fault) {
   for (const auto& server : servers_) {
     const bool may_take_it =
         server->is_serving() && server.get() != first && server->core().role() == raft::Role::leader;
-    if (!may_take_it && server->change_members(wanted)) {
+    if (around_.judges.checks("F-506", unless("second-leader", may_take_it)) && server->change_members(wanted)) {
       around_.judges.violate("F-506", "two changes of the members are taken at once");
     }
   }
@@ -231,7 +235,9 @@ std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint
     voters += member.role == raft::MemberRole::voter ? 1U : 0U;
     doomed += member.role == raft::MemberRole::voter && server != nullptr && server->is_in_doubt() ? 1U : 0U;
   }
-  return doomed > 0 && 2 * doomed >= voters ? leading.core().configuration().members : target;
+  return around_.judges.spares("change-after-loss", doomed > 0 && 2 * doomed >= voters)
+             ? leading.core().configuration().members
+             : target;
 }
 
 // Somebody starts what is down, and takes care of what cannot start or is not who it was.

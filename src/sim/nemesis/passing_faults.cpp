@@ -38,7 +38,8 @@ bool is_repairing(Server& server) {
 
 bool PassingFaults::begin(const Fault& fault, Prng& prng) {
   const auto has_forgotten = [](const auto& server) { return server->wear().is_copy || server->wear().is_lost; };
-  if (!struck_.empty() || around_.judges.expects_loss() || std::ranges::any_of(servers_, has_forgotten)) {
+  if (around_.judges.spares("overlapping-disk-faults", !struck_.empty() || around_.judges.expects_loss() ||
+                                                           std::ranges::any_of(servers_, has_forgotten))) {
     return false;
   }
   kind_ = fault.kind;

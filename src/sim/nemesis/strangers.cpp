@@ -71,7 +71,7 @@ void greet_from_other_cluster(const Surroundings& around, Server& member, const 
   formats::PeerIdentity sender = namesake.peer_identity();
   sender.cluster = another_cluster;
   const auto verdict = greet(member, {.sender = sender, .receiver = member.id(), .connection = UINT64_MAX});
-  if (verdict == formats::Verdict::welcome) {
+  if (around.judges.checks("R-801") && verdict == formats::Verdict::welcome) {
     around.judges.violate("R-801", fmt::format("server {} admits a server of another cluster", raw(member.id())));
   } else if (verdict) {
     member.count_refused_stranger();

@@ -45,7 +45,8 @@ void RecipeChecker::created(const std::string& path) {
     ephemerals_.insert(path);
     barrier_entries_ += is_below(path, recipe_paths::double_barrier, "") ? 1U : 0U;
   } else if (is_below(path, recipe_paths::queue, "/entries")) {
-    if (!items_.emplace(znode.data, Item{}).second || refused_items_.contains(znode.data)) {
+    if (around_.judges.checks("T-12") &&
+        (!items_.emplace(znode.data, Item{}).second || refused_items_.contains(znode.data))) {
       violate("T-12", fmt::format("item {} is added twice, or after its put had failed for certain", znode.data));
     }
     queued_[std::string(tree::name_of(path))] = znode.data;
@@ -58,7 +59,7 @@ void RecipeChecker::created(const std::string& path) {
 void RecipeChecker::deleted(const std::string& path, const Written& written) {
   ephemerals_.erase(path);
   for (const auto& [id, right] : rights_) {
-    if (right.znode == path && is_live(right)) {
+    if (right.znode == path && around_.judges.checks("G-2", unless("past-deadline", !is_live(right)))) {
       violate("G-2", fmt::format("{} is deleted while client {} may still be working; its deadline ends at {} ms", path,
                                  right.client, raw(right.end_at) / 1000));
     }
@@ -75,23 +76,25 @@ bool RecipeChecker::is_live(const Right& right) const {
 }
 
 RecipeChecker::RightId RecipeChecker::granted(Right right) {
+  around_.judges.checks("G-1");
   std::uint32_t others = 0;
   for (const auto& [id, other] : rights_) {
-    if (other.resource != right.resource || !is_live(other)) {
+    if (other.resource != right.resource || around_.judges.excuses("G-1", unless("past-deadline", !is_live(other)))) {
       continue;
     }
     ++others;
-    if (right.slots != 0 ? others >= right.slots : !(right.is_shared && other.is_shared)) {
+    if ((right.slots != 0 ? others >= right.slots : !(right.is_shared && other.is_shared))) {
       violate("G-1", fmt::format("client {} is granted {} while client {} holds it", right.client, right.resource,
                                  other.client));
     }
   }
-  if (!exists(right.znode) || raw(chronicle_.find(right.znode, chronicle_.last())->stat.czxid) != right.fence) {
+  if (around_.judges.checks("G-2") &&
+      (!exists(right.znode) || raw(chronicle_.find(right.znode, chronicle_.last())->stat.czxid) != right.fence)) {
     violate("G-2", fmt::format("client {} is granted {}, but its znode is gone", right.client, right.resource));
   }
   Fences& fences = fences_[right.resource];
   const std::int64_t floor = right.is_shared ? fences.newest_exclusive : fences.newest;
-  if (right.fence <= floor) {
+  if (around_.judges.checks("G-6") && right.fence <= floor) {
     violate("G-6", fmt::format("client {} is granted {} with fence {}, after fence {}", right.client, right.resource,
                                right.fence, floor));
   }
@@ -107,7 +110,8 @@ void RecipeChecker::moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at
   Right& right = rights_.at(id);
   right.end_at = end_at;
   const MonoTime sent_at = after_us(stop_at, -3 * elapsed_us(stop_at, end_at) - rounding_us);
-  if (const auto missed = changed_at_.upper_bound(seen); missed != changed_at_.end() && missed->second < sent_at) {
+  if (const auto missed = changed_at_.upper_bound(seen);
+      around_.judges.checks("T-22") && missed != changed_at_.end() && missed->second < sent_at) {
     violate("T-22", fmt::format("client {} moves its deadline on the word of a server that lacks entry {}",
                                 right.client, missed->first));
   }
@@ -115,11 +119,11 @@ void RecipeChecker::moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at
 
 void RecipeChecker::saw_leader(const std::string& znode, std::int64_t fence, std::int64_t earlier_fence) {
   const ZnodeVersion* version = chronicle_.find(znode, Zxid{fence});
-  if (fence <= earlier_fence || version == nullptr || raw(version->since) != fence) {
+  if (around_.judges.checks("G-6") && (fence <= earlier_fence || version == nullptr || raw(version->since) != fence)) {
     violate("G-6",
             fmt::format("an observer sees leader {} with fence {}, after fence {}", znode, fence, earlier_fence));
   }
-  if (const std::int64_t first = leader_fence(); first != 0 && first < fence) {
+  if (const std::int64_t first = leader_fence(); first != 0 && around_.judges.checks("G-1") && first < fence) {
     violate("G-1", fmt::format("an observer takes {} for the leader, and an earlier candidate is still there", znode));
   }
 }
@@ -136,7 +140,7 @@ std::int64_t RecipeChecker::leader_fence() const {
 }
 
 void RecipeChecker::put_item(const std::string& data, bool is_added) {
-  if (items_.contains(data) != is_added) {
+  if (around_.judges.checks("T-12") && items_.contains(data) != is_added) {
     violate("T-12", fmt::format("the put of item {} reports the opposite of what the log says", data));
   }
   if (!is_added) {
@@ -145,7 +149,8 @@ void RecipeChecker::put_item(const std::string& data, bool is_added) {
 }
 
 void RecipeChecker::took_item(const std::string& name, const std::string& data) {
-  if (const auto item = queued_.find(name); item == queued_.end() || item->second != data) {
+  if (const auto item = queued_.find(name);
+      around_.judges.checks("T-16") && (item == queued_.end() || item->second != data)) {
     violate("T-16", fmt::format("{} is delivered with the data {}, which is not in the queue", name, data));
   }
 }
@@ -156,7 +161,7 @@ void RecipeChecker::completes_item(const std::string& data, std::int64_t session
 
 void RecipeChecker::completed_item(const std::string& data, std::int64_t session, bool is_completed) {
   Item& item = items_[data];
-  if ((item.completed_by == session) != is_completed) {
+  if (around_.judges.checks("T-12") && (item.completed_by == session) != is_completed) {
     violate("T-12", fmt::format("the completion of item {} reports the opposite of what the log says", data));
   }
   item.completing.erase(session);
@@ -173,7 +178,8 @@ void RecipeChecker::deleted_item(const std::string& name, const Written& written
   const std::string path = fmt::format("{}/entries/{}", recipe_paths::queue, name);
   const auto attempts = chronicle_.find(path, Zxid{raw(chronicle_.last()) - 1})->stat.version;
   Item& item = items_[data];
-  if (is_set_aside ? std::cmp_less(attempts, queue_attempts_max) : !item.completing.contains(raw(written.session))) {
+  if (around_.judges.checks("T-16") &&
+      (is_set_aside ? std::cmp_less(attempts, queue_attempts_max) : !item.completing.contains(raw(written.session)))) {
     violate("T-16", fmt::format("item {} is lost: it leaves the queue before anybody has completed it", data));
   }
   item.completed_by = is_set_aside ? 0 : raw(written.session);
@@ -181,7 +187,7 @@ void RecipeChecker::deleted_item(const std::string& name, const Written& written
 }
 
 void RecipeChecker::passed_barrier(std::uint64_t mark) {
-  if (barrier_openings_ == mark) {
+  if (around_.judges.checks("T-11") && barrier_openings_ == mark) {
     violate("T-11", "a client passes a barrier that was closed for all of its wait");
   }
 }
@@ -191,7 +197,7 @@ void RecipeChecker::began_round() {
   std::ranges::copy_if(ephemerals_, std::back_inserter(members),
                        [](const std::string& path) { return is_below(path, recipe_paths::double_barrier, ""); });
   // A member may die between the count and the start, so it is the members that have been there that count.
-  if (std::exchange(barrier_entries_, 0) < double_barrier_members) {
+  if (around_.judges.checks("T-18") && std::exchange(barrier_entries_, 0) < double_barrier_members) {
     violate("T-18", "a round of the double barrier begins with too few members");
   }
   for (const std::string& member : members) {
@@ -201,7 +207,7 @@ void RecipeChecker::began_round() {
 
 std::vector<std::string> RecipeChecker::entered_round(std::int64_t session) {
   const auto round = rounds_.extract(session);
-  if (round.empty()) {
+  if (around_.judges.checks("T-18") && round.empty()) {
     violate("T-18", "a client enters the double barrier, and no round has begun with it");
     return {};
   }
@@ -210,7 +216,7 @@ std::vector<std::string> RecipeChecker::entered_round(std::int64_t session) {
 
 void RecipeChecker::left_round(const std::vector<std::string>& members) {
   for (const std::string& member : members) {
-    if (exists(member)) {
+    if (around_.judges.checks("T-18") && exists(member)) {
       violate("T-18", fmt::format("a client leaves the double barrier while {} is still in it", member));
     }
   }

@@ -96,9 +96,10 @@ class Actor : public Role {
   // A recipe rides out all faults but those that end the session or fill a disk.
   void failed(const zk::Error& error) {
     const zk::Code code = error.code;
-    const bool is_expected = code == zk::Code::cancelled || code == zk::Code::lost || code == zk::Code::system_error ||
-                             error.outcome == zk::Outcome::unknown || session().has_ended();
-    if (!is_expected) {
+    const bool is_expected = code == zk::Code::cancelled || code == zk::Code::lost || session().has_ended();
+    if (stage_.around.judges.checks("G-5", unless("refused-request", code == zk::Code::system_error),
+                                    unless("unknown-outcome", error.outcome == zk::Outcome::unknown)) &&
+        !is_expected) {
       stage_.around.judges.violate("G-5",
                                    fmt::format("client {} {} and fails: {}", client_, doing_, zk::to_string(error)));
     }

@@ -164,7 +164,7 @@ void Clients::hold_against_log(const Client& client, const Answer& answer) {
                                 ? replay_.judge_read(client.write.key, answer.value, answer.index,
                                                      is_strict ? client.floor : client.known, is_strict)
                                 : replay_.judge_write(client.write, answer.index, answer.value == 1, client.floor);
-  if (!wrong.empty()) {
+  if (around_.judges.checks("I-502", around_.judges.unless_rolled_back()) && !wrong.empty()) {
     around_.judges.violate("I-502", wrong);
   }
 }

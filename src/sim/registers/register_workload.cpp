@@ -67,7 +67,7 @@ Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> 
     }
     open_.erase(call);
     const std::string wrong = floor ? replay_.judge_read(0, answer.value, answer.index, *floor, true) : std::string();
-    if (!wrong.empty()) {
+    if (around_.judges.checks("I-502") && !wrong.empty()) {
       around_.judges.violate("I-502", wrong);
     }
   };
@@ -112,9 +112,10 @@ void RegisterWorkload::judge() {
   }
 }
 
-void RegisterWorkload::judge_history(const char* invariant, Verdict verdict, const std::string& words) {
-  if (verdict == Verdict::broken) {
-    around_.judges.violate(invariant, words);
+void RegisterWorkload::judge_history(RuleId invariant, Verdict verdict, const std::string& words) {
+  if (around_.judges.checks(invariant, unless("undecided-history", verdict == Verdict::gave_up)) &&
+      verdict == Verdict::broken) {
+    around_.judges.violate(invariant.name(), words);
   }
   undecided_histories_ += verdict == Verdict::gave_up ? 1U : 0U;
 }

@@ -32,7 +32,7 @@ class RegisterWorkload final : public Workload {
 
  private:
   Reply answer_to(const std::string& call, std::optional<Index> floor);
-  void judge_history(const char* invariant, Verdict verdict, const std::string& words);
+  void judge_history(RuleId invariant, Verdict verdict, const std::string& words);
 
   Surroundings around_;
   std::uint64_t seed_;

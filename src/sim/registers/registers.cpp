@@ -105,7 +105,7 @@ bool Registers::execute(const node::Committed& committed) {
     around_.judges.acknowledged(applied->write.mark);
     const std::int64_t waited_us = elapsed_us(waiting->second.since, around_.scheduler.now());
     const std::int64_t allowed_us = around_.knobs.answer_max_us() * (waiting->second.is_forwarded ? 2 : 1);
-    if (around_.knobs.is_calm && waited_us > allowed_us) {
+    if (around_.knobs.is_calm && around_.judges.checks("I-402") && waited_us > allowed_us) {
       around_.judges.violate("I-402", fmt::format("with everything well a write takes {} us", waited_us));
     }
     around_.trace.answer(self, position);

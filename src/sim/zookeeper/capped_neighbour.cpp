@@ -129,7 +129,7 @@ void CappedNeighbour::take(ByteView payload) {
   if (!unanswered_.empty() && xid == unanswered_.front()) {
     unanswered_.pop_front();
     was_served_ = was_served_ || ++answers_ > neighbour_requests_max + 10;  // Logins and caps come first.
-  } else if (xid != wire::ping_xid) {
+  } else if (society_.around.judges.checks("I-202", unless("unasked-ping", xid == wire::ping_xid))) {
     society_.around.judges.violate("I-202", fmt::format("a capped client gets the reply to {} out of order", xid));
   }
 }

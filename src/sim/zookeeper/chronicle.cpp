@@ -234,7 +234,7 @@ void Chronicle::request(const wire::Command& command, Written& written) {
 void Chronicle::check_level(Written& written) {
   written.is_extension =
       wire::is_keeper_opcode(written.opcode) || std::ranges::any_of(written.opcodes, wire::is_keeper_opcode);
-  if (written.is_extension && level_ < formats::keeper_level) {
+  if (written.is_extension && judges_.checks("R-121") && level_ < formats::keeper_level) {
     judges_.violate("R-121", fmt::format("entry {} needs feature level {}, which is not in force", raw(context_.zxid),
                                          formats::keeper_level));
   }
@@ -243,7 +243,7 @@ void Chronicle::check_level(Written& written) {
 // I-202, I-205: clients count on, whatever becomes of their connections.
 void Chronicle::judge_order(const wire::Command& command) {
   std::int32_t& newest = newest_xid_[raw(command.session)];
-  if (command.xid <= newest) {
+  if (judges_.checks("I-202") && judges_.checks("I-205") && command.xid <= newest) {
     judges_.violate(command.xid == newest ? "I-205" : "I-202",
                     fmt::format("entry {} carries out write {} of session {:x} after its write {}", raw(context_.zxid),
                                 command.xid, raw(command.session), newest));

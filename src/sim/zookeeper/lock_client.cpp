@@ -77,7 +77,8 @@ void LockClient::take_session(ByteView frame) {
     credentials_ = {};
     return;
   }
-  if (std::exchange(cluster_, server_->cluster().id) != server_->cluster().id && credentials_.session != SessionId{}) {
+  if (around_.judges.checks("R-424") && std::exchange(cluster_, server_->cluster().id) != server_->cluster().id &&
+      credentials_.session != SessionId{}) {
     around_.judges.violate("R-424", fmt::format("session {:x} outlives an accepted loss", raw(credentials_.session)));
   }
   credentials_.session = static_cast<SessionId>(reader.read_long());
@@ -93,14 +94,15 @@ void LockClient::take_reply(ByteView frame) {
   is_waiting_ = false;
   const std::int64_t zxid = reader.read_long();
   const auto status = static_cast<tree::Status>(reader.read_int());
-  if (grant_ != 0 && (status == tree::Status::no_node || (status == tree::Status::ok && when_asked_.grants > grant_))) {
+  if (grant_ != 0 && around_.judges.checks("R-424") &&
+      (status == tree::Status::no_node || (status == tree::Status::ok && when_asked_.grants > grant_))) {
     around_.judges.violate("R-424",
                            fmt::format("session {:x} lives on, and has lost its lock", raw(credentials_.session)));
   }
   if (status != tree::Status::ok) {
     return;
   }
-  if (zxid <= when_asked_.highest_zxid) {
+  if (around_.judges.checks("R-424") && zxid <= when_asked_.highest_zxid) {
     around_.judges.violate("R-424",
                            fmt::format("a fence falls: zxid {:#x} follows {:#x}", zxid, when_asked_.highest_zxid));
   }

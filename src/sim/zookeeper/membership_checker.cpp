@@ -84,7 +84,8 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
              (is_retirement ? node::find_line(server(other.id).peers().listed(), member.id) != nullptr
                             : other.id == member.id);
     };
-    if (std::ranges::any_of(members_before_round_, keeps_it)) {
+    if ((is_retirement ? around_.judges.checks("R-420") : around_.judges.checks("F-702")) &&
+        std::ranges::any_of(members_before_round_, keeps_it)) {
       around_.judges.violate(
           is_retirement ? "R-420" : "F-702",
           fmt::format("server {} is {}", raw(member.id),
@@ -110,7 +111,7 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
     const formats::ServerLine* const line = node::find_line(server(other.id).peers().listed(), changed->id);
     return line == nullptr || line->observer != observes;
   };
-  if (std::ranges::any_of(members_before_round_, disputes)) {
+  if (around_.judges.checks("R-425") && std::ranges::any_of(members_before_round_, disputes)) {
     around_.judges.violate(
         "R-425",
         fmt::format("server {} gets a role that the file of a reachable member does not name", raw(changed->id)));
@@ -118,7 +119,9 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
   const auto voters = std::ranges::count(change.target, raft::MemberRole::voter, &raft::Member::role);
   const auto voters_before = std::ranges::count(members_before_round_, raft::MemberRole::voter, &raft::Member::role);
   const auto wanted = std::ranges::count(listed(), false, &formats::ServerLine::observer);
-  if (voters < voters_before && voters < wanted && std::cmp_less(voters_before, raft::voters_max)) {
+  if (voters < voters_before &&
+      around_.judges.checks("R-425", unless("most-voters", std::cmp_greater_equal(voters_before, raft::voters_max))) &&
+      voters < wanted) {
     around_.judges.violate("R-425", fmt::format("server {} is demoted before its successor votes", raw(changed->id)));
   }
 }
@@ -134,7 +137,7 @@ void MembershipChecker::check_addresses() const {
       continue;
     }
     counters_.logged_address_rounds += line != nullptr && self_.peers().port().is_reached(peer.id) ? 1U : 0U;
-    if (is_relocated) {
+    if (around_.judges.checks("F-706") && is_relocated) {
       around_.judges.violate("F-706", fmt::format("server {} is relocated and dials {}, which its file does not list",
                                                   raw(self_.id()), peer.host));
     }
@@ -146,7 +149,8 @@ void MembershipChecker::check_first_voters() const {
   counters_.forming_rounds += self_.node().is_forming() ? 1U : 0U;
   const auto voters = std::ranges::count(current().members, raft::MemberRole::voter, &raft::Member::role);
   if ((around_.knobs.scenario == Scenario::imported || around_.knobs.scenario == Scenario::restored) &&
-      current().removed.empty() && voters < std::ssize(listed()) && (voters > 1 || self_.node().is_serving())) {
+      around_.judges.checks("R-422", unless("replaced-member", !current().removed.empty())) &&
+      voters < std::ssize(listed()) && (voters > 1 || self_.node().is_serving())) {
     around_.judges.violate("R-422", fmt::format("server {} {} {} of the {} listed voters", raw(self_.id()),
                                                 voters > 1 ? "counts on" : "serves with", voters, listed().size()));
   }
@@ -168,7 +172,7 @@ void MembershipChecker::check_feature_level() const {
   const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
                                level == formats::imported_stats_level) &&
                               self_.keeps_history();
-  if (level > level_due(formats::known_feature_level()) && !is_for_history) {
+  if (around_.judges.checks("R-121") && level > level_due(formats::known_feature_level()) && !is_for_history) {
     around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));
   }
   counters_.held_level_rounds +=

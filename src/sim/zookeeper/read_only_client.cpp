@@ -57,7 +57,7 @@ void ReadOnlyClient::check_replies() {
     ++reads_;
     reads_after_loss_ += floor_ > Zxid{} ? 1U : 0U;
   }
-  if (reply->zxid < floor_) {
+  if (society_.around.judges.checks("I-211") && reply->zxid < floor_) {
     society_.around.judges.violate(
         "I-211", fmt::format("server {} answers a read at zxid {}, but had applied zxid {} before it lost data",
                              raw(server_.id()), raw(reply->zxid), raw(floor_)));

@@ -116,7 +116,7 @@ void ReplicaProcess::judge_stream(Index index) const {
   const bool is_there = std::ranges::any_of(streams, [&due](const formats::StreamPosition& position) {
     return position.stream == due.stream && position.number == due.number;
   });
-  if (!is_there) {
+  if (around_.judges.checks("R-715", around_.judges.unless_loss_accepted()) && !is_there) {
     around_.judges.violate("R-715",
                            fmt::format("server {} carries out entry {}, which is out of turn: server {} had "
                                        "come to write {} of its start {}",

@@ -32,7 +32,9 @@ ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
 void ReplicaWorkload::judge_expiry(Term term, const Written& written) {
   const Judges::Reign reign = around_.judges.reign(term);
   const std::int64_t waited_us = elapsed_us(reign.since, around_.scheduler.now());
-  if (society_.is_timed() && waited_us < std::int64_t{written.timeout_ms} * 1000) {
+  const bool has_drifted = servers_[raw(reign.leader) - 1]->clock().has_drifted();
+  if (around_.judges.checks("I-206", unless("drifted-clock", has_drifted)) &&
+      waited_us < std::int64_t{written.timeout_ms} * 1000) {
     around_.judges.violate("I-206",
                            fmt::format("server {} ends session {:x} after {} ms of its {} ms, for it leads no longer",
                                        raw(reign.leader), raw(written.session), waited_us / 1000, written.timeout_ms));
@@ -44,7 +46,8 @@ void ReplicaWorkload::judge_expiry(Term term, const Written& written) {
 void ReplicaWorkload::judge_level(std::uint32_t level) {
   for (const raft::Member& member : chronicle_.members().configuration().members) {
     const ReplicaServer& server = *servers_[raw(member.id) - 1];
-    if (server.incarnation() == member.incarnation_high && server.newest_version() < level) {
+    if (around_.judges.checks("R-121", unless("other-incarnation", server.incarnation() != member.incarnation_high)) &&
+        server.newest_version() < level) {
       around_.judges.violate("R-121", fmt::format("feature level {} is in force, and server {} knows {}", level,
                                                   raw(member.id), server.newest_version()));
     }
@@ -125,7 +128,7 @@ std::vector<std::string> ReplicaWorkload::unanswered() const {
 void ReplicaWorkload::judge() {
   const bool has_read =
       std::ranges::any_of(servers_, [](const ReplicaServer* server) { return server->counters().reads_by_lease > 0; });
-  if (has_read && !around_.knobs.asks_for_leases) {
+  if (!around_.knobs.asks_for_leases && around_.judges.checks("R-702") && has_read) {
     around_.judges.violate("R-702", "a read rested on a leader's lease, and nobody had chosen that");
   }
   for (const auto& user : users_) {
@@ -133,7 +136,8 @@ void ReplicaWorkload::judge() {
   }
   const SearchLimits limits{.steps = around_.knobs.second_search_steps, .seen_bytes = 512U << 20};
   const Linearizability found = check_linearizable(society_.history, limits);
-  if (found.verdict == Verdict::broken) {
+  if (around_.judges.checks("I-203", unless("undecided-history", found.verdict == Verdict::gave_up)) &&
+      found.verdict == Verdict::broken) {
     around_.judges.violate("I-203", describe(society_.history, found));
   }
   undecided_histories_ += found.verdict == Verdict::gave_up ? 1U : 0U;

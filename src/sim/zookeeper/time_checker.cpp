@@ -65,10 +65,10 @@ void TimeChecker::stop() {
   bad_stepped_ = around_.scheduler.now();
 }
 
-bool TimeChecker::is_checking() const {
-  return !is_excused_ && std::ranges::none_of(servers_, [](ReplicaServer* server) {
-    return server->clock().has_drifted() || server->clock().has_jumped();
-  });
+bool TimeChecker::is_checking(RuleId rule) const {
+  const bool is_struck = std::ranges::any_of(
+      servers_, [](ReplicaServer* server) { return server->clock().has_drifted() || server->clock().has_jumped(); });
+  return around_.judges.checks(rule, unless("sole-voter-clock", is_excused_), unless("clock-fault", is_struck));
 }
 
 // A sole voter has to trust its clock when it starts, unless it is waiting for more voters.
@@ -91,8 +91,8 @@ void TimeChecker::after_turn(const replica::Replica& replica, MonoTime ticked) {
   }
   const WallTime true_time = Clock::true_time(ticked);
   appended_.try_emplace({core.term(), core.log().last().index}, true_time);
-  // A sole voter follows its clock over a step only after minutes.
-  leader_behind_ms_ = has_one_voter(replica) ? 0 : raw(true_time) - raw(replica.node().clock().log_time());
+  leader_behind_ms_ = raw(true_time) - raw(replica.node().clock().log_time());
+  is_leader_alone_ = has_one_voter(replica);
 }
 
 void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
@@ -102,12 +102,12 @@ void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
   stamps_.push_back({.term = entry.term, .true_time = true_time, .behind_ms = raw(true_time) - raw(entry.time)});
   const Stamp& stamp = stamps_.back();
   // A sole voter also believes a step of its clock that is within the tolerance.
-  if (entry.kind == raft::EntryKind::command && -stamp.behind_ms > node::clock_tolerance_ms + rounding_ms &&
-      is_checking()) {
+  if (entry.kind == raft::EntryKind::command && is_checking("R-721") &&
+      -stamp.behind_ms > node::clock_tolerance_ms + rounding_ms) {
     around_.judges.violate("R-721", fmt::format("the time of entry {} is {} ms ahead of the true time",
                                                 raw(entry.index), -stamp.behind_ms));
   }
-  if (written.ended_ttl_ms == 0 || !is_checking()) {
+  if (written.ended_ttl_ms == 0 || !is_checking("R-723")) {
     return;
   }
   ++checked_ttls_;
@@ -116,14 +116,17 @@ void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
   const std::int64_t unheard_ms =
       changed.term == entry.term ? 0 : std::max<std::int64_t>(changed.behind_ms, 0) + node::clock_tolerance_ms;
   const std::int64_t lived_ms = raw(true_time) - raw(changed.true_time);
-  if (lived_ms + rounding_ms + unheard_ms < written.ended_ttl_ms) {
+  if (lived_ms + rounding_ms < written.ended_ttl_ms &&
+      !around_.judges.excuses("R-723",
+                              unless("unheard-skip", lived_ms + rounding_ms + unheard_ms >= written.ended_ttl_ms))) {
     around_.judges.violate("R-723", fmt::format("entry {} deletes a znode with a TTL of {} ms after {} ms",
                                                 raw(entry.index), written.ended_ttl_ms, lived_ms));
   }
 }
 
 std::string TimeChecker::what_waits() const {
-  return leader_behind_ms_ >= node::clock_tolerance_ms && is_checking()
+  return leader_behind_ms_ >= node::clock_tolerance_ms &&
+                 !around_.judges.excuses("I-401", unless("sole-voter-clock", is_leader_alone_)) && is_checking("I-401")
              ? fmt::format("the leader's time is {} ms behind the true time, although all clocks are right",
                            leader_behind_ms_)
              : "";

@@ -50,7 +50,7 @@ class TimeChecker {
   void step_bad_clock();
   void set_error(ReplicaServer& server, std::int64_t error_ms);
   void excuse_sole_voter(const replica::Replica& replica, MonoTime ticked);
-  [[nodiscard]] bool is_checking() const;
+  [[nodiscard]] bool is_checking(RuleId rule) const;
 
   Surroundings around_;
   const std::vector<ReplicaServer*>& servers_;
@@ -65,6 +65,7 @@ class TimeChecker {
   std::map<std::pair<Term, Index>, WallTime> appended_;  // The true time of each batch, by its last entry.
   std::vector<Stamp> stamps_{1};                         // Of the committed entries, by index.
   std::int64_t leader_behind_ms_ = 0;                    // As of its last turn.
+  bool is_leader_alone_ = false;
   std::uint64_t steps_ = 0;
   std::uint64_t checked_ttls_ = 0;
 };

@@ -190,7 +190,7 @@ void User::connected(ByteView payload) {
   is_steady_ = true;
   introduce_itself();
   if (credentials_.session == SessionId{}) {
-    if (!society_.sessions.insert(session).second) {
+    if (society_.around.judges.checks("I-210") && !society_.sessions.insert(session).second) {
       society_.around.judges.violate("I-210", fmt::format("session {:x} is given twice", raw(session)));
     }
     credentials_ = Credentials{.session = session, .password = std::move(password)};
@@ -204,7 +204,7 @@ void User::connected(ByteView payload) {
     }
     return;
   }
-  if (credentials_.session != session) {
+  if (society_.around.judges.checks("I-210") && credentials_.session != session) {
     society_.around.judges.violate("I-210",
                                    fmt::format("session {:x} becomes {:x}", raw(credentials_.session), raw(session)));
   }
@@ -311,7 +311,7 @@ void User::act() {
   const std::uint64_t rarity = society_.chronicle.members().is_changing() || society_.has_wishes() ? 10 : 100;
   const Knobs& knobs = society_.around.knobs;
   if (knobs.spares > 0 && knobs.scenario != Scenario::files && prng_.chance(1, rarity) &&
-      society_.may_change_members()) {
+      !society_.around.judges.spares("change-after-loss", !society_.may_change_members())) {
     change_members();
   } else if (prng_.chance(1, 200)) {
     ask(Opcode::close_session, "", "");
@@ -480,8 +480,10 @@ void User::take(ByteView payload) {
     return;
   }
   const auto asked = answered_by(reply);
+  const bool is_checked = society_.around.judges.checks(
+      "I-202", unless("unasked-ping", asked == requests_.end() && reply.xid == wire::ping_xid && society_.has_caps));
   if (asked == requests_.end()) {
-    if (reply.xid != wire::ping_xid || !society_.has_caps) {
+    if (is_checked) {
       society_.around.judges.violate("I-202", fmt::format("user {} gets an answer to {}, and {} is the next", number_,
                                                           reply.xid, requests_.empty() ? 0 : requests_.front().xid));
     }
@@ -521,9 +523,11 @@ void User::judge_loss() const {
   const auto& [at, by] = end->second;
   const std::int64_t silence_us = raw(at) - raw(contact_);
   const bool was_calm = society_.is_over && served_ > after_ms(society_.calm_since, report_patience_ms);
-  const bool was_heard = (by == host_ || society_.around.knobs.is_calm) && is_steady_ && society_.is_timed();
-  if ((was_heard && silence_us < std::int64_t{timeout_ms_} * steady_us_per_ms) ||
-      (was_calm && raw(at) - raw(served_) < std::int64_t{timeout_ms_} * 1000 / 2)) {
+  const bool was_heard = society_.around.judges.checks(
+      "I-206", unless("unheard-client", (by != host_ && !society_.around.knobs.is_calm) || !is_steady_),
+      unless("drifted-clock", !society_.is_timed()));
+  if (((was_heard && silence_us < std::int64_t{timeout_ms_} * steady_us_per_ms) ||
+       (was_calm && raw(at) - raw(served_) < std::int64_t{timeout_ms_} * 1000 / 2))) {
     society_.around.judges.violate(
         "I-206", fmt::format("server {} ends session {:x} {} ms after a call of its client that server {} answered",
                              raw(by), raw(end->first), silence_us / 1000, raw(host_)));
@@ -535,7 +539,7 @@ void User::judge_loss() const {
 void User::judge_service() const {
   const auto end = society_.expired.find(credentials_.session);
   const bool is_late = end != society_.expired.end() && now() - raw(end->second.at) > timeout_ms_ * 1000 / 2;
-  if (is_late && society_.is_timed()) {
+  if (society_.around.judges.checks("I-206", unless("drifted-clock", !society_.is_timed())) && is_late) {
     society_.around.judges.violate(
         "I-206", fmt::format("server {} serves session {:x}, which was given away {} ms ago", raw(server_->id()),
                              raw(end->first), (now() - raw(end->second.at)) / 1000));
@@ -557,7 +561,7 @@ void User::answered(const Request& request, const UserReply& reply) {
   }
   if (request.path == "/e/n-" && reply.status == Status::ok) {
     const std::string name(wire::Reader(reply.body).read_string());
-    if (!society_.names.insert(name).second) {
+    if (society_.around.judges.checks("I-304") && !society_.names.insert(name).second) {
       society_.around.judges.violate("I-304", name + " is given twice");
     }
   }

@@ -117,7 +117,7 @@ WatchLists Witness::watch_lists() const {
 }
 
 void Witness::is_refused() {
-  if (chronicle_.find_session(session_) != nullptr) {
+  if (judges_.checks("I-210") && chronicle_.find_session(session_) != nullptr) {
     violate("I-210", "it is said to have expired, and it has not");
   }
 }
@@ -126,7 +126,8 @@ void Witness::is_refused() {
 
 void Witness::reply(const Call& call, const UserReply& reply) {
   judge_time(call, reply);
-  if (reply.is_refusal()) {  // Refused before it had a number.
+  if (judges_.excuses("I-302",
+                      unless("refused-request", reply.is_refusal()))) {  // Refused before it had a number.
     if (is_write(call.opcode)) {
       refused_.emplace_back(session_, call.xid);
     }
@@ -146,7 +147,7 @@ void Witness::reply(const Call& call, const UserReply& reply) {
   }
   if (call.opcode == Opcode::set_watches || call.opcode == Opcode::set_watches2) {
     judge_watches_set(reply.zxid);
-  } else if (!is_catching_up_) {
+  } else if (!judges_.excuses("I-207", unless("watches-not-restored", is_catching_up_))) {
     judge_watches(reply.zxid);
     judge_lasting_watches(reply.zxid);
   }
@@ -169,18 +170,18 @@ void Witness::reply(const Call& call, const UserReply& reply) {
 
 // I-201, and the real time of I-502.
 void Witness::judge_time(const Call& call, const UserReply& reply) {
-  if (reply.zxid < seen_ || reply.zxid > chronicle_.last()) {
+  if (judges_.checks("I-201") && (reply.zxid < seen_ || reply.zxid > chronicle_.last())) {
     violate("I-201", fmt::format("{} is answered at zxid {} after {}; committed is {}", name_of(call.opcode),
                                  raw(reply.zxid), raw(seen_), raw(chronicle_.last())));
   }
   // A read sees no later write of its session.
-  if (is_write(call.opcode) && !reply.is_refusal() && reply.zxid == read_at_) {
+  if (is_write(call.opcode) && !reply.is_refusal() && judges_.checks("I-202") && reply.zxid == read_at_) {
     violate("I-202", fmt::format("{} is executed at zxid {}, which an earlier read has seen", name_of(call.opcode),
                                  raw(reply.zxid)));
   }
   read_at_ = info_of(call.opcode).op_class == wire::OpClass::read && !reply.is_refusal() ? reply.zxid : read_at_;
   const bool is_late = is_write(call.opcode) ? reply.zxid <= call.floor : reply.zxid < call.floor;
-  if (call.is_linearizable && is_late && !reply.is_refusal()) {
+  if (call.is_linearizable && judges_.checks("I-203", unless("refused-request", reply.is_refusal())) && is_late) {
     violate("I-203", fmt::format("{} {} is answered at zxid {}, and {} was known before it was called",
                                  name_of(call.opcode), call.path, raw(reply.zxid), raw(call.floor)));
   }
@@ -188,7 +189,8 @@ void Witness::judge_time(const Call& call, const UserReply& reply) {
 
 void Witness::judge_write(const Call& call, const UserReply& reply) {
   const Written* written = chronicle_.find(reply.zxid);
-  if (written == nullptr || written->is_void || written->session != session_ || written->xid != call.xid) {
+  if (judges_.checks("I-204") &&
+      (written == nullptr || written->is_void || written->session != session_ || written->xid != call.xid)) {
     violate("I-204", fmt::format("write {} is answered at zxid {}, where the log does not carry it out", call.xid,
                                  raw(reply.zxid)));
     return;
@@ -255,7 +257,7 @@ std::string Witness::expected_read(const Call& call, const UserReply& reply) con
 
 void Witness::judge_bytes(const Call& call, const UserReply& reply, const std::string& expected) {
   const ByteView wanted = ByteView(expected).substr(length_bytes);
-  if (reply.whole != wanted) {
+  if (judges_.checks("I-302") && reply.whole != wanted) {
     violate("I-302",
             fmt::format("{} {} at zxid {} is answered with {} {}; by the log it is {} {}", name_of(call.opcode),
                         call.path, raw(reply.zxid), std::to_underlying(reply.status), printable(reply.body),
@@ -274,7 +276,7 @@ void Witness::judge_children(const Call& call, const UserReply& reply) {
   std::ranges::sort(names);
   const bool is_right = reply.status == (exists ? Status::ok : Status::no_node) && reader.ok() &&
                         (!exists || names == chronicle_.children(call.path, reply.zxid));
-  if (!is_right) {
+  if (judges_.checks("I-302") && !is_right) {
     violate("I-302", fmt::format("getChildren {} at zxid {} is answered with {} {}", call.path, raw(reply.zxid),
                                  std::to_underlying(reply.status), printable(reply.body)));
   }
@@ -289,7 +291,7 @@ void Witness::check_keeper_reads(const Call& call, const UserReply& reply) {
       call.opcode == Opcode::multi_read
           ? reply.status == Status::ok && are_right_answers(chronicle_, call.keeper_reads, reply.zxid, reader)
           : is_right_answer(chronicle_, call.keeper_reads.front(), reply.zxid, reply.status, reader);
-  if (!is_right || !reader.ok() || reader.remaining() > 0) {
+  if (judges_.checks("I-302") && (!is_right || !reader.ok() || reader.remaining() > 0)) {
     violate("I-302",
             fmt::format("{} {} at zxid {} is answered with {} {}", name_of(call.opcode), call.keeper_reads.front().path,
                         raw(reply.zxid), std::to_underlying(reply.status), printable(reply.body)));
@@ -300,7 +302,8 @@ void Witness::check_keeper_reads(const Call& call, const UserReply& reply) {
 void Witness::check_keeper_flags(const UserReply& reply) {
   const ByteView flags = wire::Reader(reply.body).read_buffer();
   const std::optional<bool> offers = offers_writes(flags);
-  if (reply.status != Status::ok || !offers || (*offers && chronicle_.level() < formats::keeper_level)) {
+  if (judges_.checks("R-121") &&
+      (reply.status != Status::ok || !offers || (*offers && chronicle_.level() < formats::keeper_level))) {
     violate("R-121", fmt::format("the feature flags are {} {} at feature level {}", std::to_underlying(reply.status),
                                  printable(flags), chronicle_.level()));
   }
@@ -311,7 +314,7 @@ void Witness::check_unimplemented(const Call& call) {
   ++early_keeper_writes_;
   const bool may_need_level =
       call.opcode == Opcode::multi || (is_write(call.opcode) && wire::is_keeper_opcode(call.opcode));
-  if (!lacks_keeper_writes_ || !may_need_level) {
+  if (judges_.checks("I-302") && (!lacks_keeper_writes_ || !may_need_level)) {
     violate("I-302", fmt::format("{} {} is refused as unimplemented", name_of(call.opcode), call.path));
   }
 }
@@ -353,7 +356,7 @@ void Witness::put_watch(Watch&& watch) {
 void Witness::judge_watches(Zxid zxid) {
   for (const Watch& watch : watches_) {
     const std::optional<PathChange> change = first_change(watch);
-    if (change && change->zxid <= zxid) {
+    if (judges_.checks("I-207") && change && change->zxid <= zxid) {
       violate("I-207", fmt::format("it is told of zxid {} before the change of {} at {}, which it watches for since {}",
                                    raw(zxid), watch.path, raw(change->zxid), raw(watch.since)));
     }
@@ -400,11 +403,11 @@ void Witness::judge_lasting_watches(Zxid zxid) {
     for (; heard != heard_.end() && heard->first == at; ++heard) {
       told.push_back(std::move(heard->second));
     }
-    if (chronicle_.find(at)->ends_session()) {
+    if (judges_.excuses("I-208", unless("order-of-ephemerals", chronicle_.find(at)->ends_session()))) {
       std::ranges::sort(due);
       std::ranges::sort(told);
     }
-    if (told != due) {
+    if (judges_.checks("I-207") && judges_.checks("I-208") && told != due) {
       violate(told.size() < due.size() ? "I-207" : "I-208",
               fmt::format("by its lasting watches it was told of{} and zxid {} has{} before an answer at {}",
                           describe(told), raw(at), describe(due), raw(zxid)));
@@ -428,7 +431,7 @@ void Witness::event(const UserReply& event) {
     missed_event(type, path);
     return;
   }
-  if (event.zxid < seen_ || event.zxid > chronicle_.last()) {
+  if (judges_.checks("I-201") && (event.zxid < seen_ || event.zxid > chronicle_.last())) {
     violate("I-201", fmt::format("an event of zxid {} comes after {}", raw(event.zxid), raw(seen_)));
   }
   seen_ = std::max(seen_, event.zxid);
@@ -442,7 +445,7 @@ void Witness::event(const UserReply& event) {
   });
   if (is_of_lasting) {
     heard_.emplace_back(event.zxid, told_of);
-  } else if (told == 0) {
+  } else if (judges_.checks("I-208") && told == 0) {
     violate("I-208", fmt::format("an event {} of {} at zxid {} is of no watch", std::to_underlying(type), path,
                                  raw(event.zxid)));
   }
@@ -457,7 +460,7 @@ void Witness::missed_event(EventType type, std::string_view path) {
                                                                 : !watch.of_children() && !watch.of_absent;
     return is_meant && watch.path == path && first_change(watch);
   });
-  if (told == watches_.end() || !is_catching_up_) {
+  if (judges_.checks("I-208") && (told == watches_.end() || !is_catching_up_)) {
     violate("I-208", fmt::format("a missed event {} of {} is of no watch", std::to_underlying(type), path));
     return;
   }
@@ -471,10 +474,9 @@ void Witness::judge_watches_set(Zxid zxid) {
   for (Watch& watch : watches_) {
     const ZnodeVersion* znode = chronicle_.find(watch.path, zxid);
     const bool is_same =
-        watch.lasts() ||
         (watch.of_absent ? znode == nullptr
                          : znode != nullptr && (watch.of_children() ? znode->stat.pzxid : znode->stat.mzxid) <= seen_);
-    if (!is_same) {
+    if (judges_.checks("I-209", unless("persistent-watch", watch.lasts())) && !is_same) {
       violate("I-209", fmt::format("{} has changed between zxid {} and {}, and it is not told", watch.path,
                                    raw(watch.since), raw(zxid)));
     }
@@ -484,7 +486,7 @@ void Witness::judge_watches_set(Zxid zxid) {
 
 void Witness::judge_refusals() const {
   for (const auto& [session, xid] : refused_) {
-    if (chronicle_.holds(session, xid)) {
+    if (judges_.checks("I-204") && chronicle_.holds(session, xid)) {
       violate("I-204", fmt::format("write {} was refused and is in the log", xid));
     }
   }
