@@ -62,6 +62,7 @@ inline constexpr auto excuse_table = std::to_array<Excuse>({
     {"voter-in-doubt", "R-206"},
     {"unread-append", "R-907"},
     {"first-turn", "R-305, R-608"},
+    {"commit-in-same-turn", "R-607"},
     {"entries-on-disk", "R-311"},
     {"one-large-command", "I-406"},
     {"check-quorum-off", "R-212"},

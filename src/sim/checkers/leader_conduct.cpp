@@ -143,10 +143,13 @@ void LeaderConduct::obeys(const raft::Core& core, const node::Output& output) {
     }
   }
   for (const raft::SnapshotWrite& part : output.snapshot_writes) {
-    if (judges_->checks("R-607") && part.id.point.index <= core.commit_index()) {
+    const bool is_committed = part.id.point.index <= core.commit_index();
+    const bool is_overtaken = is_committed && part.id.point.index > commit_at_output_;
+    if (judges_->checks("R-607", unless("commit-in-same-turn", is_overtaken)) && is_committed) {
       violate(core, "R-607", "takes a snapshot of what it has, at " + raft::describe(part.id.point));
     }
   }
+  commit_at_output_ = core.commit_index();
   if (output.snapshot_install && judges_->checks("R-607") && core.log().holds(output.snapshot_install->point)) {
     violate(core, "R-607",
             "puts a snapshot in the place of a log that goes on behind it, at " +

@@ -80,6 +80,7 @@ class LeaderConduct {
   MonoTime tick_{};
   MonoTime decided_{};  // The one before: by that time the leader may have judged what is seen now.
   Flow flow_;
+  Index commit_at_output_{};  // The commit index at the previous output, in any role.
   // While it leads.
   Term term_{};
   Index commit_{};  // As of the last turn.

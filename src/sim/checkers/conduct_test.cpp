@@ -1,0 +1,93 @@
+// Conduct sees a server's output only after all inputs of a turn. It must not hold a later input against a decision.
+
+#include "sim/checkers/conduct.hpp"
+
+#include <gtest/gtest.h>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "formats/entry/configuration.hpp"
+
+namespace quorate::sim {
+namespace {
+
+// Runs server 1 of two, of which only `voter` votes, and shows its inputs and outputs to a Conduct.
+struct ObservedCore {
+  static constexpr NodeId self{1};
+  static constexpr NodeId peer{2};
+  static constexpr MonoTime now{1};
+
+  explicit ObservedCore(NodeId voter) : core(make(voter)) {
+    conduct.begins(core, false);
+    end_turn();
+  }
+
+  static std::vector<raft::Member> both_voters() {
+    return {{.id = self, .incarnation_high = 1}, {.id = peer, .incarnation_high = 2}};
+  }
+
+  static raft::Core make(NodeId voter) {
+    raft::Config config{.self = self};
+    config.codec = formats::configuration_codec();
+    raft::Recovered recovered;
+    recovered.configuration.members = both_voters();
+    recovered.configuration.members[voter == self ? 1 : 0].role = raft::MemberRole::learner;
+    return raft::Core(config, std::move(recovered), Blob(), Prng(1));
+  }
+
+  void receive(const raft::Message& message) {
+    conduct.hears(core, peer, message, now);
+    ASSERT_TRUE(core.step(peer, message));
+    conduct.has_heard(core, false);
+  }
+
+  void end_turn() {
+    conduct.ticks(core, now);
+    core.tick(now);
+    while (core.has_output()) {
+      raft::Output output;
+      core.take_output(output);
+      show_writes(output.snapshot_writes);
+      if (output.token) {
+        core.persisted(*output.token);
+      }
+    }
+    conduct.rests(core, now);
+  }
+
+  void show_writes(const std::vector<raft::SnapshotWrite>& writes) {
+    node::Output output;
+    output.snapshot_writes = writes;
+    conduct.obeys(core, output);
+    written.insert(written.end(), writes.begin(), writes.end());
+  }
+
+  [[nodiscard]] std::string violated() const { return judges.violation().value_or(Violation{}).invariant; }
+
+  Judges judges;
+  Conduct conduct{judges};
+  raft::Core core;
+  std::vector<raft::SnapshotWrite> written;
+};
+
+TEST(Conduct, an_append_may_overtake_a_snapshot_chunk_only_within_its_turn) {
+  ObservedCore follower(ObservedCore::peer);
+  const raft::SnapshotId id{.sender_term = Term{1}, .point = {Term{1}, Index{1}}, .configuration = {}};
+  follower.receive(raft::SnapshotChunk{.term = Term{1}, .id = id, .offset = 0, .total = 1, .bytes = Blob::copy("s")});
+  raft::Entry entry;
+  entry.term = Term{1};
+  entry.index = Index{1};
+  follower.receive(
+      raft::AppendRequest{.term = Term{1}, .previous = {}, .commit = Index{1}, .sequence = 1, .entries = {entry}});
+  follower.end_turn();
+  ASSERT_EQ(follower.core.commit_index(), Index{1});
+  ASSERT_EQ(follower.written.size(), 1U);
+  EXPECT_EQ(follower.violated(), "");
+
+  follower.show_writes({follower.written.front()});
+  EXPECT_EQ(follower.violated(), "R-607");
+}
+
+}  // namespace
+}  // namespace quorate::sim
