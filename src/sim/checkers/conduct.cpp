@@ -120,7 +120,7 @@ void Conduct::has_heard_leader(const raft::Core& core) {
 }
 
 void Conduct::learns_of_death(const raft::Core& core, NodeId peer) {
-  leader_.learns_of_death(peer);
+  leader_.learns_of_death(core, peer);
   life_.heard.is_gone = life_.heard.is_gone || (life_.heard.leader == peer && !core.config().has_leases);
 }
 

@@ -89,5 +89,22 @@ TEST(Conduct, an_append_may_overtake_a_snapshot_chunk_only_within_its_turn) {  /
   EXPECT_EQ(follower.violated(), "R-607");
 }
 
+TEST(Conduct, a_new_voter_counts_unless_its_exit_was_known_before_the_change) {
+  for (const bool is_known_before : {false, true}) {
+    ObservedCore leader(ObservedCore::self);
+    leader.receive(raft::AppendReply{
+        .term = leader.core.term(), .is_accepted = true, .match = leader.core.commit_index(), .hint = {}});
+    leader.end_turn();
+    if (is_known_before) {
+      leader.conduct.learns_of_death(leader.core, ObservedCore::peer);  // The core ignores it.
+    }
+    ASSERT_TRUE(leader.core.change_members_at_once(ObservedCore::both_voters()));
+    leader.conduct.learns_of_death(leader.core, ObservedCore::peer);
+    leader.core.process_is_gone(ObservedCore::peer);
+    leader.end_turn();
+    EXPECT_EQ(leader.violated(), is_known_before ? "R-414" : "");
+  }
+}
+
 }  // namespace
 }  // namespace quorate::sim

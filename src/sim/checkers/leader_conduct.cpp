@@ -96,6 +96,14 @@ void LeaderConduct::has_heard(const raft::Core& core, NodeId from, const raft::M
   peer.repeats_itself = !peer.has_told;
 }
 
+// The leader may have appended a configuration earlier in this turn. That is checked against what it knew then.
+void LeaderConduct::learns_of_death(const raft::Core& core, NodeId peer) {
+  if (core.role() == raft::Role::leader && term_ == core.term()) {
+    judge_rule(core);
+  }
+  peers_.erase(peer);
+}
+
 // R-306, K-23.
 void LeaderConduct::judge_accepted(const raft::Core& core, NodeId from, const raft::AppendReply& reply) const {
   if (flow_.state == raft::ProgressState::probe && judges_->checks("R-306") &&

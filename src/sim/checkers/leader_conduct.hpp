@@ -24,7 +24,7 @@ class LeaderConduct {
   void ticks(const raft::Core& core, MonoTime now);
   void hears(const raft::Core& core, NodeId from, MonoTime now);
   void has_heard(const raft::Core& core, NodeId from, const raft::Message& message);
-  void learns_of_death(NodeId peer) { peers_.erase(peer); }
+  void learns_of_death(const raft::Core& core, NodeId peer);
   void obeys(const raft::Core& core, const node::Output& output);
   void says(const raft::Core& core, NodeId to, const raft::Message& message);
   void rests(const raft::Core& core, MonoTime now);
