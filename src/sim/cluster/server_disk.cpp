@@ -15,6 +15,7 @@
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/reloaded_file.hpp"
 #include "sim/cluster/server_process.hpp"
+#include "sim/cluster/start_forecast.hpp"
 #include "sim/damage/copies.hpp"
 
 namespace quorate::sim {
@@ -178,7 +179,13 @@ host::Started<host::OpenedData> Server::open_data(MachineStart& start) {
   start.rescue_state = std::bind_front(&Server::rescue, this);
   start.has_found_member = std::exchange(has_found_member_, std::nullopt);
   start.has_found_leader = may_begin_anew();
+  const StartForecast forecast(options, disk_);
   host::Started<host::OpenedData> data = host::open_data(options, disk_, start);
+  if (around_.judges.checks("R-130", unless("fault-during-start", forecast.was_disturbed(data)))) {
+    if (const std::optional<std::string> difference = forecast.find_difference(start, data)) {
+      around_.judges.violate("R-130", fmt::format("server {}: {}", raw(id_), *difference));
+    }
+  }
   const bool needs_attachments = around_.judges.checks("R-614", unless("damaged-disk", wear_.was_damaged));
   for (const storage::Damage& damage : start.damage) {
     tell("damage", storage::describe(damage));
