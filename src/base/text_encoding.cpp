@@ -23,7 +23,8 @@ bool has_utf16_part(std::string_view text) {
   return false;
 }
 
-// Whether the bytes are a line such as key=value in ASCII, which would pass for Chinese text in UTF-16.
+// Detects an ASCII line such as key=value that was appended to a UTF-16 file. Decoding alone would not report such a
+// line, because pairs of ASCII bytes are valid UTF-16, mostly Chinese characters.
 bool starts_with_ascii_line(std::string_view bytes) {
   const std::string_view line(bytes.begin(), std::ranges::find_if_not(bytes, is_visible_ascii));
   return line.size() >= 12 && line.contains('=');

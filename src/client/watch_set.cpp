@@ -221,8 +221,9 @@ void WatchSet::on_disconnect() {
   abandoned_.clear();
 }
 
-// Within one request, a server sets the one-shot watches first, so they do not replace the persistent ones. A child
-// watch on the same path as a recursive watch would be replaced, so it goes into a later request.
+// On the server, a new watch can replace another watch on the same path, so the order matters. Within one request the
+// server sets one-shot watches first, which keeps the persistent watches safe. But a recursive watch would then replace
+// a child watch on its path, so such child watches are sent in a later request.
 std::vector<Request> WatchSet::restore(Zxid seen) {
   SetWatchesBuilder builder(seen);
   std::vector<const std::string*> displaced;

@@ -185,8 +185,8 @@ class DumpParser : private std::streambuf {
   using Event = nlohmann::json::parse_event_t;
   // The limit on JSON values in one record. It exceeds the number of ACL entries that fit into a 1 MiB request.
   static constexpr std::size_t record_values_max = 100'000;
-  // The limit on JSON values outside the records. It is low because parsing with a callback takes quadratic time for a
-  // list of objects that are kept.
+  // The limit on JSON values outside the records. These values stay in the parsed document, and the JSON library's
+  // callback parser takes quadratic time for a list of such objects, so the limit is low.
   static constexpr std::size_t other_values_max = 1000;
   static constexpr int nesting_max = 16;
 
@@ -317,7 +317,9 @@ void derive_counters(std::vector<DumpedZnode>& dumped) {
     if (path != "/") {
       auto& [count, next] = children[tree::parent_of(path)];
       ++count;
-      if (znode.stat) {  // A dump with stats has counters, which are too low only if a cversion has wrapped (KE-802).
+      if (znode.stat) {
+        // A dump with stats already has each parent's counter, but the counter is too low if the parent's cversion has
+        // wrapped around. To detect that, use the sequence numbers in the names of ClickHouse's znodes (KE-802).
         next = std::max(next, clickhouse_number_of(path).value_or(0) + 1);
       } else if (history::looks_sequential(path)) {
         next = std::max(next, parse_number<std::int64_t>(path.substr(path.size() - digits)).value_or(0) + 1);

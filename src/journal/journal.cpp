@@ -438,8 +438,8 @@ void Journal::remove_other_files(std::int64_t before) {
   });
 }
 
-// After deleting the last file, this writes an empty block to mark the journal's end. Otherwise a replay of the log
-// would record the deleted changes again.
+// If no file remained, the journal would forget how far it has recorded, and a replay of the log would record the
+// deleted changes again. So after deleting the only file, this starts a new file with an empty block as an end marker.
 Result<void> Journal::remove_oldest_file() {
   if (files_.size() == 1) {
     writing_.reset();

@@ -22,7 +22,8 @@ struct JournalConfig {
   std::uint64_t cluster_low = 0;
   std::int64_t age_ms_max = 86'400'000;
   std::uint64_t bytes_max = 1U << 30;
-  // Free disk space that the journal never uses. It takes at most a tenth of the rest.
+  // The disk space to leave free. The journal may use at most a tenth of the space that is available beyond this
+  // reserve.
   std::uint64_t reserved_bytes = 256U << 20;
   std::uint16_t page_bytes = 4096;  // A power of two. Large blocks end at a multiple of it.
   // Above this rate of recording, in bytes per millisecond, blocks are not compressed. That saves CPU time at full

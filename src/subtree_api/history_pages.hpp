@@ -28,7 +28,8 @@ class HistoryPages {
   HistoryPages(zk::Client& client, GapError gap_error, std::function<void(std::size_t)> on_changes = {})
       : client_(client), gap_error_(gap_error), on_changes_(std::move(on_changes)) {}
 
-  // Returns a not_kept page only if no server has the changes. The page then names the nearest end of the gap.
+  // Reads one page of changes, and asks the other servers if the connected server lacks them. If no server has them,
+  // the page's state is not_kept, and its `next` is the nearest position at which some server's history continues.
   [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query);
   // Returns the zxid at `moment`. The default moment, now, includes every write acknowledged before the call. Errors:
   // history_gap for a time that the history does not cover, bad_arguments for a zxid that the cluster has not reached.
@@ -38,7 +39,8 @@ class HistoryPages {
                                       std::size_t bytes_max, history::NetChanges& into);
   // Returns page() as a callback for the algorithms in src/history. This object must outlive the callback.
   [[nodiscard]] history::PageSource source();
-  // If `result` is a history_gap error from reading source(), replaces it with the GapError of the missing page.
+  // Returns `result`, except that a history_gap error is replaced by the more detailed error that `gap_error` built
+  // when source() last found a page missing.
   [[nodiscard]] zk::Result<void> with_last_gap(zk::Result<void> result) const;
 
  private:

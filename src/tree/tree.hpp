@@ -137,7 +137,7 @@ class Tree {
   [[nodiscard]] bool has_leftovers() const;
   [[nodiscard]] const SessionTable& sessions() const;
 
-  // Quota bookkeeping is part of the writes above (protocol 11).
+  // There are no separate functions for quotas: the write functions above also update quota usage (protocol 11).
 
   // Reads (any thread that holds the reader lock).
   [[nodiscard]] std::optional<ZnodeView> find(std::string_view path) const;

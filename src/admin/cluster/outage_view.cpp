@@ -207,7 +207,9 @@ std::optional<OwnerOutage> outage_of_owner(const Survey& survey, NodeId owner, c
   const Interval& window = suspicion.window;
   const auto answer = std::ranges::find(survey.members, owner, &MemberAnswer::server);
   if (answer == survey.members.end()) {
-    return witness_account(survey, owner, window);  // The server may have been removed long after the expiry.
+    // The owner is no longer a member. That does not explain the expiry, because the removal may have come much later,
+    // so rely on what the other members observed.
+    return witness_account(survey, owner, window);
   }
   const Outage* own = outage_during(*answer, owner, window);
   if (own != nullptr && own->cause != OutageCause::starting) {

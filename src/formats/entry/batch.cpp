@@ -17,7 +17,8 @@ namespace {
 constexpr std::uint32_t magic = 0x00544251;
 constexpr std::uint32_t magic_mask = 0x00FFFFFF;
 constexpr std::uint32_t version = 1;
-constexpr std::size_t checked_from = 16;  // The checksum covers the bytes after it. The bytes before it are its seed.
+// The checksum covers the bytes from this offset on. The first 8 bytes of the batch are the checksum's seed.
+constexpr std::size_t checked_from = 16;
 constexpr std::size_t checksum_at = 8;
 constexpr std::size_t entry_bytes_min = 2;
 constexpr auto last_kind = raft::EntryKind::configuration;

@@ -26,8 +26,9 @@ struct EntryFacts {
   std::uint32_t feature_level = 0;  // The level that a term's no-op states, or that a command raises the cluster to.
   bool has_leases = false;          // Set by a term's no-op if reads may rely on the leader's lease.
   CommandHeader command;            // This field and the following ones are set only for commands.
-  bool is_essential = false;        // The command is written even when disk space is low.
-  bool may_be_forwarded = false;    // If false, only a leader may originate the command.
+  // Whether the command is still accepted when low disk space makes the server refuse ordinary writes.
+  bool is_essential = false;
+  bool may_be_forwarded = false;  // If false, only a leader may originate the command.
   bool revokes = false;  // The command may remove state that a client relies on, without that client asking.
 };
 

@@ -301,7 +301,8 @@ Result<void> Commands::change_status(const Words& words) {
   if (!ids || !duration) {
     return std::unexpected(ids ? duration.error() : ids.error());
   }
-  // Applies a change to the affected nodes. The story names them all in one sentence first, before they react.
+  // Prints one sentence that lists the affected nodes, and then applies `change` to each node. Printing comes first so
+  // that the sentence appears before the output of the nodes' reactions.
   const auto apply = [&](std::string_view verb, void (Simulation::*change)(Id), const auto& is_affected) {
     std::vector<Id> affected;
     std::ranges::copy_if(*ids, std::back_inserter(affected), is_affected);

@@ -9,8 +9,9 @@
 namespace quorate::rsm {
 namespace {
 
-// OpenSSL would free its tables at exit, before the destructor of a global Member, whose threads still use them. Only
-// the first use of OpenSSL in a process can prevent that, so this runs before the program's own constructors.
+// By default OpenSSL frees its tables at exit, while the threads of a global Member may still be using them. The option
+// that disables this cleanup works only in the process's first OpenSSL call, so this function runs before the program's
+// global constructors.
 [[gnu::constructor(1000)]] void keep_openssl_at_exit() {
   (void)::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 }

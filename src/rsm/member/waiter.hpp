@@ -28,8 +28,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
 
-  // Sets the call's callback. For a read, `reader` is the function to run. It is never called after wait() has
-  // returned.
+  // Makes `call` deliver its result to this waiter. For a read, `reader` is the function to run on the state machine;
+  // otherwise pass null. `reader` is never called after wait() has returned.
   void attach(Call& call, const Reader* reader);
   // Only the first result is kept.
   void finish(Result<std::string> result);

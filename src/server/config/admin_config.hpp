@@ -41,7 +41,8 @@ struct AdminConfig {
   std::vector<std::pair<std::string, std::string>> shared_settings;  // See shared_settings.hpp; not a setting.
 };
 
-// Opens no file. A key that asks for TLS and cannot be honoured is an error among the findings.
+// Builds the configuration from `values`, without opening any file. Adds an error to `findings` if a setting requires
+// TLS and the other settings do not provide it.
 AdminConfig read_admin_config(const GivenValues& values, std::vector<Finding>& findings);
 
 }  // namespace quorate::server

@@ -117,7 +117,7 @@ class BlockStore {
   char* take_ready_chunk();
 
   std::vector<Chunk> chunks_;
-  std::vector<Upkeep> upkeep_;        // By chunk.
+  std::vector<Upkeep> upkeep_;        // The usage counters and free list of each chunk, indexed like chunks_.
   std::vector<Pages> returned_;       // By chunk: the pages below `touched` that were given back.
   std::vector<std::uint32_t> empty_;  // Empty chunks, which any size class may take.
   std::vector<std::unique_ptr<char, FreeStretch>> stretches_;

@@ -245,7 +245,8 @@ tree::Delete read_keeper_delete(Reader& reader, Opcode opcode) {
   return operation;
 }
 
-// Fails the reader for an opcode that is not one of the reads of KE-401.
+// Decodes a read request of ClickHouse Keeper's protocol. Marks `reader` as failed if `opcode` is not a read that a
+// multiRead may contain (KE-401).
 ReadOperation read_keeper_read(Reader& reader, Opcode opcode) {
   ReadOperation operation{.opcode = opcode, .path = reader.read_string()};
   if (opcode == Opcode::list_recursive) {

@@ -13,7 +13,8 @@ class LastGood {
   // Records a new value. `is_valid` is the result of the subscriber's validation.
   void see(zk::Data data, bool is_valid) {
     if (seen_) {
-      // A re-created znode starts at version 0. Missed final updates of the deleted znode cannot be counted.
+      // Count the versions between the previous value and this one. A different czxid means that the znode was
+      // re-created, so count from version 0. Updates that were missed just before the deletion are not counted.
       const std::int64_t next = seen_->czxid == data.stat.czxid ? std::int64_t{seen_->version} + 1 : 0;
       skipped_ += data.stat.version > next ? static_cast<std::uint64_t>(data.stat.version - next) : 0;
     }
