@@ -1,4 +1,4 @@
-// quorate sim: the cluster under simulated faults, from a seed.
+// `quorate sim` runs a cluster under simulated faults that are drawn from a seed.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -30,7 +30,7 @@ constexpr std::size_t last_lines = 40;
 constexpr std::size_t shrink_trials = 300;
 constexpr std::uint64_t runs_a_sample = 200;
 
-// Paragraphs come out as they are written; a campaign may go on for hours.
+// Flushes the output at once, because a campaign may run for hours.
 void print(const std::string& text) {
   std::fputs(text.c_str(), stdout);
   std::fflush(stdout);
@@ -65,12 +65,12 @@ std::string describe(const sim::Tally& tally, bool is_verbose) {
   return text;
 }
 
-// In a run that comes to a stop there is nothing else at the end.
+// Heartbeats are left out of a failure's last events, because a stalled run ends with nothing else.
 bool is_heartbeat(std::string_view trace_line) {
   return trace_line.find(R"("message":"heartbeat)") != std::string_view::npos;
 }
 
-// These repeat what the other events say, for a player.
+// State lines are meant for the trace player, and only repeat what the other events say.
 bool is_state_line(std::string_view trace_line) {
   return trace_line.find(R"("event":"state")") != std::string_view::npos;
 }
@@ -95,7 +95,7 @@ class Command {
                 .limit_s = options_.run_limit_s};
   }
 
-  // Runs a plan in sight: its failure, if it fails, and its last events.
+  // The result of watch(), which runs a plan with tracing on: the failure, if any, and the last events.
   struct Seen {
     std::optional<RunFailure> failure;
     sim::RecentLines last{last_lines};
@@ -200,7 +200,7 @@ class Command {
     return verdict(judges_goals);
   }
 
-  // I-501: a campaign is worth what a replay of it is, so some of its runs are made again.
+  // I-501: a campaign is useful only if its runs can be replayed, so this repeats a sample of them and compares.
   void judge_samples() {
     for (const Sample& sample : samples_) {
       const auto compare = [&](const sim::Report& report) {
@@ -257,7 +257,7 @@ class Command {
     print(text);
   }
 
-  // Everything that somebody needs who wants to know why (F-006).
+  // Prints what is needed to debug a failure: the message, the last events and the replay command (F-006).
   void explain(const RunFailure& failure, const sim::RecentLines& last) const {
     const sim::Plan plan = sim::make_plan(failure.seed, options_.plan);
     print(fmt::format("\n{}", headline(failure)) + failure.said);
@@ -266,7 +266,7 @@ class Command {
     replay.profile = plan.profile;
     print(fmt::format("version {} ({}); replay it with:\n  quorate sim {}\n", server::version(), server::commit(),
                       sim::replay_arguments(failure.seed, replay)));
-    if (!options_.no_shrink && failure.invariant != endless) {  // It would take for ever to make that one smaller.
+    if (!options_.no_shrink && failure.invariant != endless) {  // Shrinking an endless run would take too long.
       shrink(failure, plan, replay);
     }
   }

@@ -16,7 +16,7 @@ namespace {
 constexpr std::int64_t second_us = 1'000'000;
 constexpr std::int64_t seconds_max = 10'000'000;
 
-// Digits only: the library would take -1 for the greatest number that there is.
+// Accepts digits only, because CLI11 would parse -1 as the largest unsigned number.
 CLI::Validator number_between(std::uint64_t least, std::uint64_t greatest) {
   return {[least, greatest](const std::string& text) {
             const auto number = parse_number<std::uint64_t>(text);
@@ -169,7 +169,7 @@ std::optional<std::string> complete(SimOptions& options) {
                        options.plan.seconds);
   }
   if (!options.only_faults.empty()) {
-    const std::vector<std::size_t> positions = *parse_positions(options.only_faults);  // It has been checked.
+    const std::vector<std::size_t> positions = *parse_positions(options.only_faults);  // Already validated.
     const std::size_t drawn = sim::make_plan(*options.seed, options.plan).faults.size();
     if (!positions.empty() && positions.back() >= drawn) {
       return fmt::format("--only-faults: there is no fault {}: seed {} has {} faults, numbered from 0",

@@ -1,6 +1,6 @@
 #pragma once
 
-// What `quorate sim` takes: numbers, ranges and lists as their text, judged before anything runs.
+// The options of `quorate sim`. Numbers, ranges and lists are validated as text before anything runs.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,28 +23,28 @@ struct SimOptions {
   std::string seeds = "1..100";
   unsigned jobs = 1;
   sim::PlanOptions plan{.profile = "all"};
-  std::string only_faults;  // Empty: all.
+  std::string only_faults;  // The numbers of the faults to inject. Empty means all faults.
   std::string trace;
-  std::string history;  // A file to judge instead of running anything; empty: none.
+  std::string history;  // If set, this history file is checked and nothing is simulated.
   std::int64_t run_limit_s = 600;
-  std::optional<bool> judges_goals;  // Otherwise as many runs and all profiles decide.
+  std::optional<bool> judges_goals;  // If unset, coverage goals are checked only in large campaigns over all profiles.
   bool keeps_going = false;
   bool no_shrink = false;
   bool is_verbose = false;  // Also print the counters that are zero.
 };
 
-// The options of the command; what is wrong with one alone is found while they are read.
+// Registers the options. Each single option is validated during parsing.
 void add_sim_options(CLI::App& command, SimOptions& options);
 
-// What is wrong with them together, and what only the seed's plan can tell, in words that name the option and the
-// value; nothing: they can be used, and `options.plan` is complete.
+// Validates the options against each other and against the seed's plan, and completes `options.plan`. Returns an error
+// message that names the option and its value, or nothing if the options are valid.
 [[nodiscard]] std::optional<std::string> complete(SimOptions& options);
 
 inline constexpr std::uint64_t seeds_max = 1'000'000'000'000;
 
-// "17" or "1..1000", at most seeds_max of them; nothing if it is neither.
+// Parses "17" or "1..1000". Returns nothing for any other form, or for more than seeds_max seeds.
 [[nodiscard]] std::optional<SeedRange> parse_range(std::string_view text);
-// "none" or numbers like "0,3,12", each greater than the one before; nothing if it is neither.
+// Parses "none" or a list of increasing numbers such as "0,3,12". Returns nothing for any other text.
 [[nodiscard]] std::optional<std::vector<std::size_t>> parse_positions(std::string_view text);
 
 }  // namespace quorate::cli

@@ -12,7 +12,7 @@ namespace {
 
 using nlohmann::json;
 
-// Events that carry words of their own or none.
+// The text for an event that needs no special formatting. The event's "words" field, if any, is appended.
 struct Phrase {
   std::string_view event;
   std::string_view words;
@@ -79,7 +79,7 @@ std::string what_happened(const json& line) {
   if (event == "apply") {
     return "applies " + id(line);
   }
-  if (event == "answer" && line.contains("index")) {  // Of a replica it has words.
+  if (event == "answer" && line.contains("index")) {  // In the replica program, the event has "words" instead.
     return "answers for " + id(line);
   }
   if (event == "send") {

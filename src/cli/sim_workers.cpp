@@ -25,10 +25,10 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t said_max = 16384;
-// What a line on a worker's pipe is, by its first letter.
-constexpr char begin_tag = 'B';   // A seed follows: its run begins.
-constexpr char line_tag = 'T';    // Of its trace.
-constexpr char report_tag = 'R';  // It has ended.
+// The first character of each line on a worker's pipe gives the line's type.
+constexpr char begin_tag = 'B';   // A run begins. The rest of the line is its seed.
+constexpr char line_tag = 'T';    // A line of the run's trace.
+constexpr char report_tag = 'R';  // The report of a finished run.
 
 std::string encode(std::uint64_t seed, const sim::Report& report) {
   json line{{"seed", seed},
@@ -78,14 +78,14 @@ void write_all(int descriptor, const std::string& text) {
   while (done < text.size()) {
     const ssize_t count = ::write(descriptor, text.data() + done, text.size() - done);
     if (count < 0 && errno != EINTR) {
-      std::_Exit(0);  // Nobody listens any more.
+      std::_Exit(0);  // The parent has closed the pipe.
     }
     done += count > 0 ? static_cast<std::size_t>(count) : 0;
   }
 }
 
-// From now on this process may use so much more of the processor; then it ends by SIGXCPU. A machine that is busy with
-// something else does not make a run endless.
+// Allows this process `seconds` more of CPU time, after which SIGXCPU ends it. The limit is not on wall time, so that a
+// run on a busy machine is not reported as endless.
 void limit_processor(std::int64_t seconds) {
   rusage used{};
   ::getrusage(RUSAGE_SELF, &used);
@@ -95,22 +95,22 @@ void limit_processor(std::int64_t seconds) {
   ::setrlimit(RLIMIT_CPU, &limit);
 }
 
-// A child that sends lines.
+// A child process that runs seeds and sends the results through a pipe.
 struct Worker {
   pid_t pid = -1;
   net::Descriptor pipe;
-  net::Descriptor errors;  // Its stderr.
+  net::Descriptor errors;  // The child's stderr.
   std::string unread;
   std::string said;
-  std::optional<std::uint64_t> running;  // The seed that it has begun.
-  std::optional<std::uint64_t> next;     // The one after, if it has to be started anew.
+  std::optional<std::uint64_t> running;  // The seed that the child is running.
+  std::optional<std::uint64_t> next;     // The seed with which a replacement process would start.
 };
 
 std::int64_t limit_of(const sim::Plan& plan, std::int64_t limit_s) {
   return limit_s + plan.safety_us / 1'000'000;
 }
 
-// What is known of a run whose process has ended in the midst of it.
+// Builds the failure for a run whose process died, from its wait status and its stderr output.
 RunFailure failure_by_death(std::uint64_t seed, int status, const std::string& said) {
   RunFailure failure{.seed = seed, .invariant = assertion, .words = {}, .said = said};
   constexpr std::string_view mark = "assertion failed: ";
@@ -154,8 +154,8 @@ class Pool {
   Pool(const Pool&) = delete;
   Pool& operator=(const Pool&) = delete;
 
-  // Until all workers are done or somebody has enough. A worker that ended inside a run is reported with its seed, and
-  // another one goes on behind it.
+  // Runs until all workers are done or a callback returns false. If a worker dies during a run, that seed is reported
+  // as failed, and a new worker continues with the next seed.
   void run() {
     bool goes_on = true;
     while (goes_on) {
@@ -173,7 +173,7 @@ class Pool {
         return;
       }
       if (::poll(waiting.data(), waiting.size(), -1) < 0) {
-        ensure(errno == EINTR, "pipes can be waited for");
+        ensure(errno == EINTR, "poll() on the workers' pipes fails only when interrupted");
         continue;
       }
       for (std::size_t i = 0; i < waiting.size() && goes_on; ++i) {
@@ -196,9 +196,9 @@ class Pool {
     }
     int lines[2] = {-1, -1};
     int errors[2] = {-1, -1};
-    ensure(::pipe(lines) == 0 && ::pipe(errors) == 0, "there are descriptors for two pipes");
+    ensure(::pipe(lines) == 0 && ::pipe(errors) == 0, "a worker's two pipes can be created");
     worker.pid = ::fork();
-    ensure(worker.pid >= 0, "there is room for a process");
+    ensure(worker.pid >= 0, "a worker process can be forked");
     if (worker.pid == 0) {
       ::close(lines[0]);
       ::close(errors[0]);
@@ -217,7 +217,7 @@ class Pool {
   [[noreturn]] void work(int out, std::uint64_t first) {
     std::optional<std::uint64_t> seed = first;
     sim::Trace::Sink sink;
-    if (events_.on_line) {  // Each line at once: what is unsent when an assertion fails is lost.
+    if (events_.on_line) {  // Lines are not buffered, because a failed assertion would lose the buffer.
       sink = [out](std::string_view line) { write_all(out, fmt::format("{}{}\n", line_tag, line)); };
     }
     while (seed) {
@@ -230,7 +230,7 @@ class Pool {
     std::_Exit(0);
   }
 
-  // The next one of the same worker.
+  // Returns the seed that the same worker runs after `seed`, if any.
   [[nodiscard]] std::optional<std::uint64_t> after(std::uint64_t seed) const {
     return runs_.seeds.last - seed >= workers_.size() ? std::optional(seed + workers_.size()) : std::nullopt;
   }
@@ -243,7 +243,7 @@ class Pool {
     return status;
   }
 
-  // What it says on stderr; whether there may be more.
+  // Reads from the worker's stderr. Returns false once that pipe is closed.
   static bool hear(Worker& worker) {
     char bytes[4096];
     const ssize_t count = ::read(worker.errors.number(), bytes, sizeof bytes);
@@ -311,7 +311,7 @@ class Pool {
     worker.pipe.reset();
     const int status = reap(worker);
     if (!worker.running) {
-      std::fputs(worker.said.c_str(), stderr);  // What did not stop it: a sanitizer's words.
+      std::fputs(worker.said.c_str(), stderr);  // Pass on non-fatal output, such as a sanitizer's warnings.
       return true;
     }
     const std::uint64_t seed = *std::exchange(worker.running, std::nullopt);

@@ -37,7 +37,7 @@ std::vector<std::string> Tally::shortfalls(bool judges_goals) const {
   if (undecided_histories > 0) {
     lines.push_back(fmt::format("I-503: {} histories were too hard to judge", undecided_histories));
   }
-  // Of a few runs one says nothing.
+  // A single late run is always tolerated, because it is not significant in a small campaign.
   if (late_runs > std::max<std::uint64_t>(1, runs / 1000)) {
     lines.push_back(fmt::format("I-401: in {} of {} runs a healed cluster had no leader in time", late_runs, runs));
   }
@@ -62,7 +62,7 @@ class Shrinker {
   Shrunk run() {
     shorten();
     leave_out();
-    shorten();  // What is left may show it earlier.
+    shorten();  // With fewer faults, the failure may occur earlier.
     return Shrunk{.plan = with_faults(original_, kept_), .kept = kept_, .trials = trials_};
   }
 
@@ -97,7 +97,7 @@ class Shrinker {
     }
   }
 
-  // The phase with faults ends earlier, and so do the steps: as early as can be, to a hundredth of a second.
+  // Searches for the earliest end of the fault phase with which the run still fails, to a precision of 10 ms.
   void shorten() {
     constexpr std::int64_t finest_us = 10'000;
     for (std::int64_t less = original_.safety_us / 2; less >= finest_us; less /= 2) {
@@ -126,7 +126,7 @@ PlanOptions options_of(const Shrunk& shrunk, const PlanOptions& options) {
   smaller.profile = shrunk.plan.profile;
   smaller.until_us = shrunk.plan.safety_us;
   smaller.only_faults = shrunk.kept;
-  if (options.only_faults) {  // Positions among those that were left.
+  if (options.only_faults) {  // `kept` indexes the filtered list of faults, so map it back to the full list.
     for (std::size_t& position : *smaller.only_faults) {
       position = (*options.only_faults)[position];
     }

@@ -1,6 +1,6 @@
 #pragma once
 
-// Many runs: what they add up to, and how a failing one is made smaller. Pure; whoever has processes runs them.
+// Sums up the results of many runs, and shrinks a failing run. This code is pure, and the caller executes the runs.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,23 +22,24 @@ struct Tally {
   std::uint64_t answered = 0;
   std::uint64_t unanswered = 0;
   std::uint64_t undecided_histories = 0;
-  std::uint64_t late_runs = 0;  // In which the healed cluster had no leader in time (I-401).
+  std::uint64_t late_runs = 0;  // Runs in which the healed cluster elected a leader late (I-401).
   std::map<std::string, std::uint64_t> goals;
   CheckCounts checks;
 
   void add(const Report& report);
   // Goals that no run reached (I-505).
   [[nodiscard]] std::vector<std::string> missed() const;
-  // Why runs that violated nothing are no proof yet, a line each: histories that nobody could judge (I-503), more late
-  // leaders than one in a thousand runs (I-401) and, if asked for, goals that were missed.
+  // Returns one line for each reason why a campaign without violations is inconclusive: undecided histories (I-503),
+  // late elections in more than one run in a thousand (I-401) and, if `judges_goals` is set, missed coverage goals.
   [[nodiscard]] std::vector<std::string> shortfalls(bool judges_goals) const;
 };
 
-// Rare states cannot be asked of a few runs: goals are judged from so many on, of all profiles.
+// A few runs cannot reach every rare state. By default, coverage goals are therefore checked only in campaigns of at
+// least this many runs over all profiles.
 inline constexpr std::uint64_t goals_runs_min = 1000;
 
-// A plan that still fails, with fewer faults and less time: halves of the faults are left out, then quarters, and so on
-// (delta debugging; Zeller and Hildebrandt 2002). `fails` runs a plan; it is called `trials` times at most.
+// shrink() looks for a shorter plan with fewer faults that still fails. It removes halves of the faults, then quarters,
+// and so on (delta debugging; Zeller and Hildebrandt 2002). `fails` runs a plan, and is called at most `trials` times.
 struct Shrunk {
   Plan plan;
   std::vector<std::size_t> kept;  // Positions of the faults in the original plan.
@@ -46,10 +47,10 @@ struct Shrunk {
 };
 [[nodiscard]] Shrunk shrink(const Plan& plan, const std::function<bool(const Plan&)>& fails, std::size_t trials);
 
-// What gives the shrunk plan for the same seed; `options` gave the plan that it was made of.
+// Returns the options that reproduce the shrunk plan from the same seed. `options` are those of the original plan.
 [[nodiscard]] PlanOptions options_of(const Shrunk& shrunk, const PlanOptions& options);
 
-// The arguments of `quorate sim` that give the plan of this seed and these options (F-006).
+// Returns the arguments of `quorate sim` that replay this seed with these options (F-006).
 [[nodiscard]] std::string replay_arguments(std::uint64_t seed, const PlanOptions& options);
 
 }  // namespace quorate::sim

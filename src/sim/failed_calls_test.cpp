@@ -1,6 +1,5 @@
-// Fails each single call on the disks of all members in turn, and restarts them without the fault. The
-// invariant checkers see to it that every acknowledged write is there. StorageJournal has the same test for the
-// history.
+// Makes each disk call fail in turn on all members, and then restarts them without the fault. The
+// invariant checkers verify that no acknowledged write is lost. StorageJournal has the same test for the history.
 
 #include <cstdlib>
 #include <gtest/gtest.h>
@@ -13,7 +12,8 @@
 namespace quorate::sim {
 namespace {
 
-// Three members with snapshots and a compacted log, which `cause` stops at once. Each then starts and scrubs its files.
+// A plan for three members with snapshots and a compacted log. The fault `cause` stops all of them together, and each
+// then restarts and scrubs its files.
 Plan plan_of_restart(std::uint64_t seed, Fault::Kind cause) {
   Plan plan{.seed = seed, .profile = "disks", .knobs = {}, .servers = 3, .safety_us = 1'500'000, .faults = {}};
   plan.knobs.shorten_logs();
@@ -28,7 +28,7 @@ Plan plan_of_restart(std::uint64_t seed, Fault::Kind cause) {
 
 void fail_each_call(Plan plan) {
   const std::size_t stride = std::getenv("QUORATE_EVERY_CALL") != nullptr ? 1 : 13;  // `./check --long crash` sets it.
-  std::set<ErrorCode> tried;  // EACCES and EMFILE have the same one.
+  std::set<ErrorCode> tried;  // EACCES and EMFILE map to the same ErrorCode.
   for (std::size_t error = 0; error < passing_errnos.size(); ++error) {
     if (!tried.insert(storage::code_of_errno(passing_errnos.at(error))).second) {
       continue;

@@ -1,4 +1,5 @@
-// The programs that `quorate sim` runs in a World. They are apart from it, so that quorate::rsm links none of them.
+// The programs that `quorate sim` runs in a World. They are kept out of world.cpp, so that quorate::rsm can use World
+// without linking them.
 
 #include <memory>
 #include <utility>

@@ -19,11 +19,11 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t converge_step_us = 100'000;
-constexpr std::int64_t elections_max = 50;       // In time-outs, until somebody leads (I-401),
-constexpr std::int64_t elections_usual = 10;     // and in all but one in a thousand runs.
-constexpr std::int64_t catch_up_max = 10;        // In time-outs, until who lags comes closer (I-404).
-constexpr std::uint64_t installations_max = 10;  // To catch up once.
-constexpr std::int64_t quiet_us = 5'000'000;     // After the last answer (I-405).
+constexpr std::int64_t elections_max = 50;       // A leader must emerge within this many election timeouts (I-401).
+constexpr std::int64_t elections_usual = 10;     // The tighter limit, which only one run in a thousand may exceed.
+constexpr std::int64_t catch_up_max = 10;        // Election timeouts in which a lagging member must advance (I-404).
+constexpr std::uint64_t installations_max = 10;  // The most snapshots that a member may install to catch up.
+constexpr std::int64_t quiet_us = 5'000'000;     // How long the cluster must stay idle at the end (I-405).
 
 std::vector<raft::Member> founders(const Knobs& knobs) {
   std::vector<raft::Member> members;
@@ -38,15 +38,16 @@ std::vector<raft::Member> founders(const Knobs& knobs) {
   return members;
 }
 
-// who has what its leader has lost cannot follow it, and says so instead of staying behind for ever.
+// a server with committed entries that the leader has lost cannot follow that leader. It must report the
+// divergence instead of lagging forever.
 void judge_loss(const Server* leading, const std::vector<std::unique_ptr<Server>>& servers, Judges& judges) {
-  constexpr std::uint64_t under_way_max = 100;  // Entries: a second's.
+  constexpr std::uint64_t under_way_max = 100;  // The tolerated lag in entries, about one second of writes.
   for (const auto& server : servers) {
     const bool follows = leading != nullptr && server->is_serving() && server->core().leader() == leading->id();
     if (follows && judges.checks("R-907") &&
         raw(server->core().commit_index()) + under_way_max < raw(leading->core().commit_index())) {
-      judges.violate("R-907", fmt::format("{} stays behind {}, and says nothing", raft::describe(server->core()),
-                                          raft::describe(leading->core())));
+      judges.violate("R-907", fmt::format("{} keeps lagging behind {} without reporting a divergence",
+                                          raft::describe(server->core()), raft::describe(leading->core())));
     }
   }
 }
@@ -132,7 +133,7 @@ Report World::run() {
     workload_->judge();
   }
   if (plan_.profile == "calm" && plan_.faults.empty() && judges_.checks("I-403") && judges_.leaders() > 1) {
-    judges_.violate("I-403", "leadership changed hands, and nothing had happened");
+    judges_.violate("I-403", "the leader changed in a run without faults");
   }
   if (!judges_.violation() && !plan_.faults.empty()) {
     workload_->go_on_after_loss(is_ended_, [this](std::int64_t microseconds) { run_for(microseconds); });
@@ -140,7 +141,7 @@ Report World::run() {
   return report();
 }
 
-// I-403: one bad server or link costs one change of leader at most, however long and often it fails.
+// I-403: one bad server or link causes at most one change of leader, however long and often it fails.
 void World::judge_episode() {
   const std::size_t changes = judges_.successions() - successions_;
   if (judges_.checks("I-403") && changes > 1) {
@@ -149,17 +150,18 @@ void World::judge_episode() {
   successions_ = judges_.successions();
 }
 
-// I-401, I-402: with machines and links well, somebody leads, everybody follows, and every call gets its answer.
+// Heals the faults and waits for convergence: a leader is elected, all members catch up, and every call is answered
+// (I-401, I-402).
 void World::heal() {
   trace_.event(NodeId{}, "heal");
   leaders_before_healing_ = judges_.leaders();
   nemesis_->heal();
   judges_.excuses("I-401", unless("faulty-minority", plan_.knobs.outcasts != 0));
-  // Pauses that began before may still last; then fifty longest election time-outs (I-401). And whoever was joining
-  // when it lost its disk is waited for.
+  // The deadline allows for pauses that are still in progress, plus fifty of the longest election timeouts (I-401). The
+  // leader may also be waiting for a joining server that has lost its disk.
   std::int64_t deadline_us = 100 * plan_.knobs.timing.election_us + 10'000'000;
   deadline_us += plan_.knobs.spares > 0 ? plan_.knobs.timing.catch_up_us : 0;
-  // A user's change of members may be queued behind that wait, and then wait for the same server.
+  // A client's reconfig may be queued behind the leader's wait for a joining server, and then wait for it again.
   deadline_us += workload_->changes_members() ? plan_.knobs.timing.catch_up_us : 0;
   constexpr std::int64_t asking_us = 3'000'000;  // A server that is not a member asks to join within this time.
   MonoTime awake{};
@@ -170,7 +172,7 @@ void World::heal() {
     }
   }
   const std::vector<std::uint64_t> installed = installations();
-  // What the faults delayed goes first on its link, before all that is sent now.
+  // Links deliver in order, so the network counts as healed only when all delayed messages have arrived.
   healed_ = std::max(scheduler_.now(), network_.empty_at());
   led_ = scheduler_.now();
   const MonoTime settled = std::max(after_us(scheduler_.now(), 2 * plan_.knobs.timing.election_us), healed_);
@@ -186,7 +188,8 @@ void World::heal() {
          !judges_.excuses("I-401", unless("beyond-repair", nemesis_->is_beyond_repair()))) {
     if (judges_.checks("I-401", unless("time-to-converge", scheduler_.now() < deadline))) {
       const std::string why = why_not_converged();
-      judges_.violate("I-401", "after everything was healed: " + (why.empty() ? "a change of members goes on" : why));
+      judges_.violate("I-401",
+                      "after everything was healed: " + (why.empty() ? "a membership change is pending" : why));
       return;
     }
     run_for(converge_step_us);
@@ -198,17 +201,18 @@ void World::heal() {
     const Server* leading = nemesis_->leader();
     if (leading != nullptr && leading->core().configuration_id().index > members_changed) {
       members_changed = leading->core().configuration_id().index;
-      awake = std::max(awake, after_us(scheduler_.now(), asking_us));  // The next one may wait for its turn.
+      awake = std::max(awake, after_us(scheduler_.now(), asking_us));  // Another server may be waiting to join.
     }
   }
   is_ended_ = nemesis_->is_beyond_repair();
   if (is_ended_ && !judges_.violation()) {
-    run_for(elections_max * plan_.knobs.timing.election_us);  // Nobody may go on without what is lost (F-004).
+    // Keep running, to check that no server continues without the lost data (F-004).
+    run_for(elections_max * plan_.knobs.timing.election_us);
   }
   judge_installations(installed);
 }
 
-// This number changes when another server, or another incarnation, comes to wait for its admission.
+// Returns a fingerprint of the servers that wait for admission. It changes when a new server or incarnation is waiting.
 std::uint64_t World::joiners() const {
   std::uint64_t sum = 0;
   for (const auto& server : servers_) {
@@ -217,7 +221,7 @@ std::uint64_t World::joiners() const {
   return sum;
 }
 
-// I-401: whoever is well elects somebody, and nearly always soon.
+// I-401: a healthy quorum must elect a leader, and must do so quickly in nearly all runs.
 void World::watch_leadership() {
   const Server* leading = nemesis_->leader();
   const bool is_led = leading != nullptr && !plan_.knobs.is_outcast(leading->id());
@@ -229,7 +233,7 @@ void World::watch_leadership() {
   const std::int64_t waited_us = elapsed_us(led_, scheduler_.now());
   is_led_late_ = is_led_late_ || waited_us > elections_usual * plan_.knobs.timing.election_us;
   if (waited_us > elections_max * plan_.knobs.timing.election_us) {
-    std::string words = "a quorum is well, and nobody leads:";
+    std::string words = "a quorum is healthy, but there is no leader:";
     for (const auto& server : servers_) {
       words += "\n  " + (server->is_serving() ? raft::describe(server->core()) + ", members " +
                                                     raft::describe(server->core().configuration())
@@ -243,7 +247,8 @@ bool World::is_sound(const Server& server) const {
   return server.is_serving() && !server.is_paused() && !server.waits_for_disk() && !plan_.knobs.is_outcast(server.id());
 }
 
-// By the newest configuration that any of those who are well goes by, and by that of each of its voters.
+// Returns whether the healthy servers can elect a leader. They must form a quorum in the newest configuration that any
+// of them has, and also in the configuration that each healthy member of it is using.
 bool World::may_elect() const {
   const auto is_well = [this](NodeId id) {
     const Server& server = *servers_[raw(id) - 1];
@@ -270,7 +275,7 @@ bool World::may_elect() const {
          std::ranges::all_of(newest->configuration().members, has_quorum, &raft::Member::id);
 }
 
-// I-404: a member that is well and lags comes closer all the time, so it needs no longer than it has missed.
+// I-404: a healthy member that lags must make steady progress, so that its catch-up time depends only on its lag.
 void World::watch_catch_up() {
   const Server* leading = nemesis_->leader();
   catch_ups_.resize(servers_.size());
@@ -300,9 +305,9 @@ void World::watch_catch_up() {
                       .snapshot_bytes = std::max(now.snapshot_bytes, known.snapshot_bytes),
                       .moved = now.moved};
     } else if (elapsed_us(known.moved, now.moved) > catch_up_max * plan_.knobs.timing.election_us) {
-      judges_.violate("I-404", fmt::format("{} lags and comes no closer; {}, to which it is {}",
+      judges_.violate("I-404", fmt::format("{} lags and makes no progress; the leader is {} and tracks it as {}",
                                            raft::describe(server->core()), raft::describe(leading->core()),
-                                           peer != peers.end() ? raft::describe(*peer) : "nobody"));
+                                           peer != peers.end() ? raft::describe(*peer) : "unknown"));
     }
   }
 }
@@ -314,7 +319,7 @@ std::vector<std::uint64_t> World::installations() const {
   return counts;
 }
 
-// I-404: who lags catches up, and does not get one snapshot after the other.
+// I-404: a lagging member must catch up without being sent one snapshot after another.
 void World::judge_installations(const std::vector<std::uint64_t>& before) {
   const std::vector<std::uint64_t> now = installations();
   for (std::size_t position = 0; position < now.size(); ++position) {
@@ -325,7 +330,7 @@ void World::judge_installations(const std::vector<std::uint64_t>& before) {
   }
 }
 
-// Operators replace whom they have to until then, and nobody any more afterwards.
+// Once the members have caught up, this also stops the simulated operators from replacing any more servers.
 bool World::has_converged() {
   if (!why_not_converged().empty()) {
     return false;
@@ -339,10 +344,10 @@ bool World::has_converged() {
 std::string World::why_not_converged() const {
   const Server* leading = nemesis_->leader();
   if (leading == nullptr) {
-    return "nobody leads";
+    return "there is no leader";
   }
   if (plan_.knobs.is_outcast(leading->id())) {
-    return "an outcast leads";
+    return "the leader is a server that stays faulty";
   }
   const raft::Core& leader = leading->core();
   if (const std::string waits = workload_->what_waits(); !waits.empty()) {
@@ -351,20 +356,20 @@ std::string World::why_not_converged() const {
   for (const raft::Member& member : leader.configuration().members) {
     const Server& server = *servers_[raw(member.id) - 1];
     if (plan_.knobs.is_outcast(member.id)) {
-      // A term that it has reached before deposes a leader once, when it is heard of (K-29).
+      // If this faulty server has a higher term, it will depose the leader when its messages get through (K-29).
       if (!server.is_serving() || server.core().term() > leader.term()) {
-        return "an outcast may still have a term that nobody knows";
+        return "a server that stays faulty may have a higher term than the leader";
       }
       continue;
     }
     if (!server.is_serving()) {
       return fmt::format("server {} is down", raw(member.id));
     }
-    if (server.is_paused()) {  // A leader that stands still may have been voted out when it wakes.
-      return fmt::format("server {} stands still", raw(member.id));
+    if (server.is_paused()) {  // A paused leader may find itself deposed when it resumes.
+      return fmt::format("server {} is paused", raw(member.id));
     }
     if (!server.takes_clients()) {
-      return fmt::format("server {} has no word yet that it has caught up", raw(member.id));
+      return fmt::format("server {} has not yet confirmed that it has caught up", raw(member.id));
     }
     const bool is_current = server.incarnation() == member.incarnation_high && server.core().term() == leader.term() &&
                             server.core().applied_index() == leader.log().last().index;
@@ -381,7 +386,7 @@ std::string World::why_not_converged() const {
   return {};
 }
 
-// Those who have to do without the outcasts.
+// Returns the members, except for those that stay faulty after healing.
 std::vector<NodeId> World::company() const {
   std::vector<NodeId> members;
   for (const raft::Member& member : nemesis_->leader()->core().configuration().members) {
@@ -392,39 +397,39 @@ std::vector<NodeId> World::company() const {
   return members;
 }
 
-// I-402: who asks now is answered, and soon: a write where somebody leads, a read everywhere.
+// I-402: after healing, a write at the leader and a read at every member must be answered promptly.
 void World::judge_answers() {
   judges_.excuses("I-402", unless("faulty-minority", plan_.knobs.outcasts != 0));
   workload_->ask_all(nemesis_->leader()->id(), company());
   run_for(plan_.knobs.answer_max_us() + workload_->answer_lag_us());
   const std::vector<std::string> open = workload_->unanswered();
   if (!judges_.violation() && judges_.checks("I-402") && !open.empty()) {
-    judges_.violate("I-402", fmt::format("with everything well nobody answers {}", fmt::join(open, ", ")));
+    judges_.violate("I-402", fmt::format("the healed cluster does not answer {}", fmt::join(open, ", ")));
   }
 }
 
-// I-405, I-403: nothing is asked for, and nothing happens. But who had asked a server that stood still may have got a
-// session after all, and left long ago.
+// I-405, I-403: without requests, the cluster must be idle and keep its leader. The check first waits for abandoned
+// sessions to expire, because a paused server may have created one long after its client gave up.
 void World::judge_quiet() {
   constexpr std::int64_t latecomers_us = 15'000'000;
   run_while(latecomers_us,
             [this] { return judges_.excuses("I-405", unless("late-session", !workload_->what_waits().empty())); });
-  // A snapshot that was begun before may walk the tree a single znode at a time.
+  // Wait for snapshots in progress, which may be as slow as one znode per step.
   constexpr std::int64_t walk_us = 60'000'000;
   run_while(walk_us, [this] {
     return nemesis_->leader() != nullptr && judges_.excuses("I-405", unless("slow-snapshot", !disk_work().empty()));
   });
-  // Who was asked last tells the others, and a heartbeat finds out what was lost.
+  // Allow time for the last commits to reach all members, and for heartbeats to detect lost messages.
   judges_.excuses("I-405", unless("last-answers", true));
   run_for(3 * plan_.knobs.timing.heartbeat_us + plan_.knobs.answer_max_us());
-  // A member that has just been admitted repeats the read with which it starts to serve, if the first one was refused.
+  // A newly admitted member needs a read index before it serves clients, and retries if its request was refused.
   const auto is_starting = [](const auto& server) {
     return server->is_serving() && server->core().leader() != NodeId{} && !server->takes_clients();
   };
   run_while(2 * plan_.knobs.timing.election_us,
             [&] { return judges_.excuses("I-405", unless("new-member", std::ranges::any_of(servers_, is_starting))); });
   if (judges_.checks("I-403") && nemesis_->leader() == nullptr) {
-    judges_.violate("I-403", "with everything well the leader is gone");
+    judges_.violate("I-403", "the healed cluster has lost its leader");
     return;
   }
   const Server& leader = *nemesis_->leader();
@@ -434,7 +439,7 @@ void World::judge_quiet() {
   judges_.expect_quiet(company());
   run_for(quiet_us);
   judges_.expect_quiet({});
-  // A snapshot that was due and put off for some seconds may have begun meanwhile.
+  // A postponed snapshot may have begun during the idle period.
   run_while(walk_us, [this] {
     return nemesis_->leader() != nullptr &&
            judges_.excuses("I-405", unless("slow-snapshot", disk_work().ends_with("writes a snapshot")));
@@ -448,18 +453,18 @@ void World::judge_quiet() {
   } else if (judges_.checks("I-405") && leader.core().log().last().index != last) {
     judges_.violate("I-405", "the log grew without a request");
   } else if (const std::string left = unrest(); judges_.checks("I-405") && !left.empty()) {
-    judges_.violate("I-405", "nobody asks for anything, and " + left);
+    judges_.violate("I-405", "there are no requests, but " + left);
   }
 }
 
-// What is left in queues and windows.
+// Describes any work that is still queued or in flight. Returns an empty string if the cluster is idle.
 std::string World::unrest() const {
   const raft::Core& leader = nemesis_->leader()->core();
   if (leader.uncommitted_bytes() > 0) {
-    return "something is left uncommitted";
+    return "the leader has uncommitted entries";
   }
   if (leader.unconfirmed_reads() > 0) {
-    return "reads wait for a round";
+    return "reads wait for confirmation by a quorum";
   }
   for (const NodeId id : company()) {
     const auto peer = std::ranges::find(leader.peers(), id, &raft::Progress::id);
@@ -468,7 +473,7 @@ std::string World::unrest() const {
         (peer->inflight_messages() > 0 || peer->inflight_bytes() > 0 || peer->snapshot ||
          peer->state() != raft::ProgressState::replicate || peer->match() != leader.log().last().index);
     if (is_open) {
-      return "the leader has something under way: " + raft::describe(*peer);
+      return "replication to a follower is unfinished: " + raft::describe(*peer);
     }
   }
   return disk_work();
@@ -524,8 +529,9 @@ Report World::report() {
 
 void World::count_faults(Report& report) const {
   for (std::size_t kind = 0; kind < nemesis_->counts().size(); ++kind) {
-    // Registers' clients need no descriptors, and their operators let nobody in who asks. A relapse would make the
-    // chronicle of the replica's state untrue.
+    // Skip the faults that this program never has. In `registers`, clients need no file descriptors, and servers are
+    // not admitted on request. In the other programs, restoring old disks (`relapse`) would invalidate the reference
+    // model.
     const auto fault = static_cast<Fault::Kind>(kind);
     const bool is_for_replicas = fault == Fault::Kind::crowded || fault == Fault::Kind::twin ||
                                  (fault >= Fault::Kind::edit_files && fault <= Fault::Kind::relocate);

@@ -1,7 +1,7 @@
 #pragma once
 
-// One simulated run: servers, clients, faults, judges, from a plan to a verdict. First a phase with faults, in which
-// nothing bad may happen, then one without, in which something good must (F-003, RAFT-39).
+// World executes one simulated run, with its servers, clients, faults and invariant checkers. The first phase injects
+// faults and checks safety. The second phase heals the faults and also checks liveness (F-003, RAFT-39).
 
 #include <cstdint>
 #include <functional>
@@ -72,20 +72,20 @@ class World {
   std::unique_ptr<Nemesis> nemesis_;
   std::uint64_t steps_max_ = UINT64_MAX;
 
-  // A member that lags: how far it has come, and when it came closer last (I-404).
+  // The position of a lagging member, and the time of its last progress (I-404).
   struct CatchUp {
     Index last{};
     Index applied{};
     std::uint64_t snapshot_bytes = 0;
     MonoTime moved{};
   };
-  std::vector<CatchUp> catch_ups_;  // By server.
-  MonoTime healed_{};               // Once what the faults delayed has arrived.
-  MonoTime led_{};                  // When there was a leader last, or a reason for having none (I-401).
+  std::vector<CatchUp> catch_ups_;  // One element per server.
+  MonoTime healed_{};               // The time by which all messages that faults delayed have arrived.
+  MonoTime led_{};                  // The last time at which there was a leader, or none was required (I-401).
   std::size_t leaders_before_healing_ = 0;
   bool is_led_late_ = false;
-  bool is_ended_ = false;        // By damage that was beyond repair.
-  std::size_t successions_ = 0;  // Before the newest fault of a run with one at a time (I-403).
+  bool is_ended_ = false;        // Damage beyond repair has stopped the cluster.
+  std::size_t successions_ = 0;  // The number of leader changes before the latest fault of `episodes` (I-403).
 };
 
 // Runs a plan from its beginning to its end.

@@ -16,7 +16,7 @@
 namespace quorate::lab::migration {
 namespace {
 
-// A campaign must see each of these crash after each of these steps (I-505).
+// A campaign must see each of the `victims` crash after each of these steps (I-505).
 constexpr std::array<std::string_view, 16> switch_steps{"the proposed snapshot",
                                                         "the stored snapshot",
                                                         "the proposed attempt",
@@ -68,7 +68,7 @@ class SwitchRun {
             {.seed = plan.seed, .servers = plan.servers == 0 ? 3 : plan.servers, .variant = {}, .parameters = {}}, {},
             nullptr),
         trace_(clock_, sink) {}
-  // A link refers to a node of a higher number.
+  // Quorate's servers are stopped first, because their links refer to LinkEnd nodes, which must outlive them.
   ~SwitchRun() {
     for (Id number = 1; number <= stage().servers; ++number) {
       simulation_.crash(stage().server(number));
@@ -93,7 +93,7 @@ class SwitchRun {
     if (cluster().checks("M-604") && !is_complete()) {
       simulation_.violate("M-604", "after healing, the switch does not finish: " + obstacles());
     }
-    run_until(simulation_.now() + seconds(1), [] { return false; });  // ZooKeeper gets its chance to come back.
+    run_until(simulation_.now() + seconds(1), [] { return false; });  // Give ZooKeeper time to restart.
     return report();
   }
 
@@ -145,8 +145,8 @@ class SwitchRun {
     });
   }
 
-  // Every sealer reports a server as stopped that goes on running. The link is the only protection then, and it would
-  // be none if it broke at that moment, so there are no other faults meanwhile (M-314).
+  // Makes every sealer report its ZooKeeper server as stopped although it keeps running. Only Quorate's link to
+  // ZooKeeper can then prevent a wrong take-over. That link must not break, so no other faults are injected (M-314).
   void deceive_sealers() {
     is_calm_ = cluster().spares("deceived-sealers", true);
     for (Machine& machine : stage().machines) {
@@ -161,7 +161,7 @@ class SwitchRun {
     for (Machine& machine : stage().machines) {
       machine.stop_effect = StopEffect::right;
     }
-    is_calm_ = !has_noticed();  // An attempt may still rest on such reports.
+    is_calm_ = !has_noticed();  // A switch attempt may still be relying on the false reports.
   }
 
   void stop_zookeeper(Id voter) {
@@ -203,7 +203,7 @@ class SwitchRun {
     QuorateNode* server = cluster().server(pick(stage().servers));
     const wire::MigrationPhase phase =
         server != nullptr ? server->replica().migration().phase : wire::MigrationPhase::none;
-    // Before the first reset, only the closed client port keeps clients away.
+    // Until the copy begins, the replica would accept writes. In production the closed client port prevents them.
     if (server != nullptr &&
         cluster().checks("M-602", sim::unless("before-first-copy", phase == wire::MigrationPhase::none)) &&
         server->try_write()) {
@@ -253,7 +253,7 @@ class SwitchRun {
     }
   }
 
-  // A process reads its epoch first, and gets its ports later.
+  // A start takes time: ZooKeeper reads its epoch file first, where a seal stops it, and opens its ports later.
   void start_zookeeper(Id voter) {
     Machine& machine = stage().machines[voter - 1];
     if (simulation_.is_up(voter) || machine.is_starting) {
@@ -277,8 +277,13 @@ class SwitchRun {
     tell(node, "kill", "");
     simulation_.crash(node);
     const Time down = node <= stage().voters && has_supervisors_ ? 0 : pick_length();
-    simulation_.after(down,
-                      [this, node] { node <= stage().voters ? start_zookeeper(node) : simulation_.restart(node); });
+    simulation_.after(down, [this, node] {
+      if (node <= stage().voters) {
+        start_zookeeper(node);
+      } else {
+        simulation_.restart(node);
+      }
+    });
   }
 
   // `voter` is the machine at which the step was taken, or 0.
@@ -298,7 +303,7 @@ class SwitchRun {
   void after_step(std::string_view step, Id voter) {
     ensure(std::ranges::count(switch_steps, step) == 1, "every step is among the goals");
     tell(voter == 0 ? 0 : stage().sealer(voter), "client", std::string(step));
-    // The link stalls when it is too late for the checks, so the last writes are only in the logs.
+    // Stall the link after the switch has passed its checks, so that the last writes are only in ZooKeeper's logs.
     if (step == "the kill" && has_faults() && quorate_leader() != 0 && random_.chance(1, 3)) {
       isolate(stage().link_end(quorate_leader(), 0), ZabLink::silence_limit / 2);
     }
@@ -344,7 +349,7 @@ class SwitchRun {
     }
   }
 
-  // Every fault ends by itself within a second.
+  // Only slow disks need resetting. The other faults end by themselves within a second.
   void heal() {
     is_healed_ = true;
     tell(0, "heal", "");
@@ -409,10 +414,10 @@ class SwitchRun {
   Prng random_;
   const Protocol protocol_ = switch_protocol();
   Simulation simulation_;
-  sim::Scheduler clock_;  // Of the trace.
+  sim::Scheduler clock_;  // Supplies the trace's timestamps.
   sim::Trace trace_;
   std::uint64_t crashes_per_thousand_ = 0;
-  bool has_supervisors_ = false;  // They start ZooKeeper whenever it is down.
+  bool has_supervisors_ = false;  // Supervisors restart ZooKeeper whenever it is down.
   bool takes_majority_ = false;
   bool has_bad_layouts_ = false;
   bool is_calm_ = false;

@@ -1,7 +1,7 @@
 #pragma once
 
 // `quorate sim --program migration`: a Quorate cluster follows the lab's Zab and takes over from it, with a crash at
-// every step (docs/internals/simulator.md). It is here because the simulator itself may not include the lab.
+// every step (docs/internals/simulator.md). The program is in src/lab because src/sim may not include the lab.
 
 #include "sim/checkers/report.hpp"
 #include "sim/cluster/trace.hpp"

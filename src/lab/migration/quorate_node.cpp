@@ -31,7 +31,7 @@ replica::Restored restore_from(const QuorateDisk& disk, Id servers) {
       ensure(length && restored.tree.load(item), "a snapshot's items decode");
       rest.remove_prefix(*length);
     }
-    ensure(restored.tree.finish_loading().has_value(), "a snapshot of a copy holds together");
+    ensure(restored.tree.finish_loading().has_value(), "a snapshot of the copied tree is consistent");
     const formats::SnapshotHeader& header = decoded->first;
     restored.log.snapshot = header.point;
     restored.log.time = restored.tree.last_time();
@@ -50,7 +50,7 @@ void QuorateNode::start() {
   replica::ReplicaConfig config;
   config.raft.self = node_id(number_);
   config.raft.timing = {.heartbeat_us = ms(25), .election_us = ms(150)};
-  // One entry at a time, so that a crash can come between a tail and its take-over.
+  // Sometimes replicate one entry at a time, so that a crash can separate the tail entry from the take-over entry.
   if (random().chance(1, 3)) {
     config.raft.limits.message_entries_max = config.raft.limits.inflight_messages_max = 1;
   }
@@ -176,7 +176,8 @@ void QuorateNode::carry_out(const node::Output& output) {
   }
 }
 
-// The leader has proposed these entries, or a follower has stored them, which commits them.
+// Reports the migration steps among `entries`: as proposed when the leader appends them, and as stored when a follower
+// has made them durable, which commits them.
 void QuorateNode::note_steps(const raft::Entries& entries, bool is_durable) {
   using Kind = wire::MigrationStep::Kind;
   if (is_durable == (replica_->core().role() == raft::Role::leader) && stage_.servers > 1) {
@@ -213,11 +214,14 @@ void QuorateNode::read_log(const raft::LogRead& read) {
       entries.push_back(entry);
     }
   }
-  entries.empty() ? replica_->node().mutable_core().log_unavailable(read.peer)
-                  : replica_->node().mutable_core().log_read(read.peer, before, std::move(entries));
+  if (entries.empty()) {
+    replica_->node().mutable_core().log_unavailable(read.peer);
+  } else {
+    replica_->node().mutable_core().log_read(read.peer, before, std::move(entries));
+  }
 }
 
-// It is slow, so that a reset sometimes replaces the tree under it.
+// Snapshots are slow on purpose, so that a reset of the copy sometimes replaces the tree during one.
 void QuorateNode::step_snapshot() {
   constexpr std::size_t ticks = 10;
   const std::size_t items_a_tick = 4 + replica_->tree().znode_count() / ticks;

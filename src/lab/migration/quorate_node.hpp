@@ -1,7 +1,7 @@
 #pragma once
 
-// QuorateNode is one Quorate server in a simulated migration: the real Replica and, while it leads, the real
-// migrate::Coordinator. Its disk keeps the whole log, and now and then a snapshot, from which the next start goes on.
+// QuorateNode is one Quorate server in a simulated migration. It runs the real Replica and, while it leads, the real
+// migrate::Coordinator. Its disk keeps the whole log and an occasional snapshot, which the next start loads.
 
 #include <cstdint>
 #include <map>
@@ -20,7 +20,7 @@ namespace quorate::lab::migration {
 struct QuorateDisk {
   raft::HardState hard_state;
   std::vector<raft::Entry> log;
-  std::string snapshot;  // Its header and items; empty if there is none.
+  std::string snapshot;  // The encoded header and items, or empty if there is no snapshot.
   std::uint64_t starts = 0;
 };
 
@@ -34,7 +34,7 @@ class QuorateNode final : public Node {
   void on_timer(std::string_view name, std::uint64_t key) override;
   void describe(NodeState& /*state*/) const override {}
 
-  // These are for a node that is up.
+  // The following functions require that the node is up.
   [[nodiscard]] const replica::Replica& replica() const { return *replica_; }
   [[nodiscard]] migrate::Coordinator* coordinator();
   // Submits a client's write, and returns whether the server takes it.
@@ -55,9 +55,9 @@ class QuorateNode final : public Node {
   replica::Mailbox mail_;
   std::unique_ptr<replica::Replica> replica_;
   std::unique_ptr<migrate::Coordinator> coordinator_;
-  Term term_{};                                                 // Of the coordinator.
-  std::map<Id, std::pair<migrate::SealerReport, Time>> polls_;  // By sealer, each with its deadline.
-  std::optional<std::string> snapshot_;                         // While one is being taken.
+  Term term_{};                                                 // The term in which `coordinator_` was created.
+  std::map<Id, std::pair<migrate::SealerReport, Time>> polls_;  // Unanswered polls and their deadlines, by sealer.
+  std::optional<std::string> snapshot_;                         // The snapshot that is being written, if any.
 };
 
 }  // namespace quorate::lab::migration

@@ -20,7 +20,7 @@ class SimulatedHost final : public migrate::VoterHost {
     return is_alive();
   }
   Result<void> check_absence() override { return {}; }
-  // Every layout gets through, as one that the real checks do not recognize would.
+  // The rehearsal always passes, which models a bad deployment that the real checks fail to detect.
   Result<void> rehearse() override { return {}; }
   bool is_alive() override { return stage_.world.is_up(voter_) && machine_.process == process_; }
   Result<void> stop() override {
@@ -100,7 +100,7 @@ SealerNode::SealerNode(Stage& stage, Id voter, std::uint64_t instance)
       host_(std::make_unique<SimulatedHost>(stage, voter)),
       sealer_(*host_, voter, instance) {}
 
-// A late answer to an earlier report is taken too, although HTTP would lose it.
+// A late reply to an earlier report is accepted too, although it would be lost over real HTTP.
 void SealerNode::on_payload(Id /*from*/, const Payload& payload) {
   const std::string& bytes = static_cast<const OrderMessage&>(payload).content;
   if (bytes.empty()) {

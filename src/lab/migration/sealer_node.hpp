@@ -1,7 +1,7 @@
 #pragma once
 
-// SealerNode runs the real migrate::Sealer on the simulated machine of one Zab server. Time passes between any two of
-// its steps, so a crash can come there.
+// SealerNode runs the real migrate::Sealer on the simulated machine of one Zab server. Time passes between the sealer's
+// steps, so it can crash between any two of them.
 
 #include <cstdint>
 #include <memory>
@@ -24,7 +24,7 @@ class SealerNode final : public Node {
   Stage& stage_;
   std::unique_ptr<migrate::VoterHost> host_;
   migrate::Sealer sealer_;
-  Id asked_ = 1;  // Which of Quorate's servers it takes for the leader.
+  Id asked_ = 1;  // The Quorate server that this sealer believes to be the leader.
 };
 
 }  // namespace quorate::lab::migration

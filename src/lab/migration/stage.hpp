@@ -1,7 +1,7 @@
 #pragma once
 
-// What the nodes of a simulated migration share: their numbers, the state of ZooKeeper's machines, and the hook by
-// which a step of the switch may be followed by a crash.
+// The state that the nodes of a simulated migration share: their ids, ZooKeeper's machines, and a hook that can inject
+// a crash after each step of the switch.
 
 #include <cstdint>
 #include <functional>
@@ -15,28 +15,29 @@
 
 namespace quorate::lab::migration {
 
-// What happens when a sealer stops its server.
+// The effect of a sealer's attempt to stop its ZooKeeper server.
 enum class StopEffect : std::uint8_t {
   right,
-  late,          // The stop command takes longer than the attempt.
-  nothing,       // As a SIGKILL to a container's first process from inside.
+  late,          // The stop command takes longer than the switch attempt.
+  nothing,       // No effect, like a SIGKILL to a container's PID 1 from inside the container.
   other_server,  // The stop command names another container.
-  with_sealer,   // The sealer is in the server's container.
-  look_alike,    // The sealer watches a proxy, and takes its end for the server's.
+  with_sealer,   // The sealer dies too, because it runs in the server's container.
+  look_alike,    // The sealer watches a proxy process, and mistakes the proxy's exit for the server's.
 };
 
 // One of ZooKeeper's machines. It outlives the processes on it.
 struct Machine {
   zab::Disk disk;
   migrate::VoterHost::SealState seal;
-  zab::Epoch sealed_epoch = 0;  // When ZooKeeper stores another, it overwrites the seal.
+  zab::Epoch sealed_epoch = 0;  // The accepted epoch at sealing. Storing another epoch overwrites the seal.
   std::uint64_t process = 0;    // Counts the starts of ZooKeeper.
-  bool is_starting = false;     // A process has read its epoch, and has no port yet.
+  bool is_starting = false;     // A ZooKeeper process has read its epoch, but has not opened its ports yet.
   StopEffect stop_effect = StopEffect::right;
   bool is_stop_running = false;
 };
 
-// The nodes are ZooKeeper's voters, then a sealer for each, then Quorate's servers, then two ends of links for each.
+// Node ids are assigned in this order: ZooKeeper's voters, one sealer per voter, Quorate's servers, and two LinkEnds
+// per Quorate server.
 struct Stage {
   World& world;
   Id voters = 0;
@@ -50,7 +51,7 @@ struct Stage {
   [[nodiscard]] Id server(Id number) const { return 2 * voters + number; }
   [[nodiscard]] Id link_end(Id number, Id which) const { return 2 * voters + servers + 2 * (number - 1) + which + 1; }
   [[nodiscard]] Id size() const { return 2 * voters + 3 * servers; }
-  // As in NEWLEADER.
+  // Returns ZooKeeper's server lines in the format of a NEWLEADER packet.
   [[nodiscard]] std::string ensemble_text() const {
     std::string text;
     for (Id voter = 1; voter <= voters; ++voter) {
@@ -71,6 +72,6 @@ struct Opaque final : Payload {
   Content content;
 };
 using ReportMessage = Opaque<"report", std::string>;
-using OrderMessage = Opaque<"order", std::string>;  // Empty: the sender does not lead.
+using OrderMessage = Opaque<"order", std::string>;  // An empty order means that the sender is not the leader.
 
 }  // namespace quorate::lab::migration

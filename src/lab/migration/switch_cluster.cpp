@@ -55,7 +55,11 @@ void SwitchCluster::check(Id id) {
     check_zookeeper(id);
   } else if (id > stage_.server(0) && id <= stage_.server(stage_.servers) && stage_.world.is_up(id)) {
     const replica::Replica& replica = server(id - stage_.server(0))->replica();
-    replica.migration().phase == wire::MigrationPhase::done ? check_take_over(replica) : check_copy(replica);
+    if (replica.migration().phase == wire::MigrationPhase::done) {
+      check_take_over(replica);
+    } else {
+      check_copy(replica);
+    }
   }
 }
 

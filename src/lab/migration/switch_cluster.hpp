@@ -1,7 +1,7 @@
 #pragma once
 
 // SwitchCluster builds the nodes of a simulated migration, keeps their disks, and checks the invariants after each step
-// (M-601 to M-603). It trusts none of the migration's code: what ZooKeeper has committed, it reads off the Zab servers.
+// (M-601 to M-603). It does not trust the migration code, and reads ZooKeeper's commits directly from the Zab servers.
 
 #include <cstdint>
 #include <memory>
@@ -22,11 +22,11 @@ class SwitchCluster final : public Cluster, public sim::CheckCounter {
   [[nodiscard]] std::vector<NodeInfo> nodes() const override { return std::vector<NodeInfo>(stage_.size()); }
   [[nodiscard]] std::unique_ptr<Node> boot(Id id) override;
   void check(Id id) override;
-  // ZooKeeper's; 0 if there is none.
+  // Returns ZooKeeper's leader, or 0 if there is none.
   [[nodiscard]] Id leader() const override;
 
   [[nodiscard]] Stage& stage() { return stage_; }
-  // Null if it is down.
+  // Returns the Quorate server with this number, or null if it is down.
   [[nodiscard]] QuorateNode* server(Id number) const;
   [[nodiscard]] bool has_taken_over() const { return taken_over_ > 0; }
   [[nodiscard]] const zab::History& committed() const { return committed_; }
@@ -40,9 +40,9 @@ class SwitchCluster final : public Cluster, public sim::CheckCounter {
   zab::Options options_;
   std::vector<QuorateDisk> disks_;
   std::uint64_t instances_ = 0;
-  zab::History committed_;                // All that any Zab server has delivered.
+  zab::History committed_;                // Every transaction that any Zab server has delivered.
   std::int64_t taken_over_ = 0;           // The zxid after which Quorate took over.
-  std::vector<std::string> taken_paths_;  // Its znodes then, sorted.
+  std::vector<std::string> taken_paths_;  // The paths in Quorate's tree at the take-over, sorted.
 };
 
 }  // namespace quorate::lab::migration

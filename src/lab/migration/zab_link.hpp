@@ -1,7 +1,7 @@
 #pragma once
 
-// The lab's Zab in ZooKeeper's bytes. Each of Zab's transactions creates one znode, and a ZabLink turns what a Zab
-// leader sends to an observer into the packets that the real migrate::Observer reads.
+// Translates the lab's Zab into ZooKeeper's wire format. Each Zab transaction creates one znode. A ZabLink turns the
+// messages from a Zab leader to an observer into the packets that the real migrate::Observer reads.
 
 #include <optional>
 #include <string>
@@ -13,12 +13,12 @@ namespace quorate::lab::migration {
 
 [[nodiscard]] std::string path_of(const zab::Transaction& transaction);
 [[nodiscard]] wire::Stamp stamp_of(const zab::Transaction& transaction);
-// Without a digest, as from ZooKeeper 3.5, so that no mistake is hidden by that check.
+// Encodes a transaction without a digest, as ZooKeeper 3.5 does, so that the digest check cannot mask other bugs.
 [[nodiscard]] std::string encode(const zab::Transaction& transaction);
 
 class ZabLink;
 
-// A node that only lends its address to one link at a time.
+// A network node that passes its packets on to a ZabLink. It serves one link at a time.
 class LinkEnd final : public Node {
  public:
   using Node::Node;
@@ -28,7 +28,7 @@ class LinkEnd final : public Node {
   ZabLink* link = nullptr;
 };
 
-// The answer to LinkRequest::asks_position, which is read off the leader at once.
+// A link for LinkRequest::asks_position. It reads the position directly from the Zab leader, without messages.
 class PositionLink final : public migrate::Link {
  public:
   explicit PositionLink(Stage& stage) : stage_(stage) {}
@@ -40,7 +40,7 @@ class PositionLink final : public migrate::Link {
 
 class ZabLink final : public migrate::Link {
  public:
-  // It is longer than an election, so a link can miss one.
+  // This timeout is longer than a Zab election takes, so a link can miss a change of leader.
   static constexpr Time silence_limit = ms(1500);
 
   ZabLink(Stage& stage, LinkEnd& end, const migrate::LinkRequest& request);
@@ -53,16 +53,16 @@ class ZabLink final : public migrate::Link {
 
  private:
   void send(zab::Message message);
-  // Appends the packets that stand for the message, and sends Zab's answer to it.
+  // Appends the ZooKeeper packets that correspond to `message`, and sends the reply that the Zab leader expects.
   void translate(const zab::Message& message, std::string& packets);
 
   Stage& stage_;
   LinkEnd& end_;
   const migrate::LinkRequest request_;
-  std::string answers_;  // The observer's own, which Zab does not read.
+  std::string answers_;  // The observer's replies. They are discarded, because translate() replies to Zab.
   migrate::Observer observer_;
   Id leader_ = 0;
-  std::optional<std::uint64_t> process_;  // The leader's, unless its end is going to be noticed only by its silence.
+  std::optional<std::uint64_t> process_;  // The leader's process. If unset, only a timeout detects its exit.
   zab::Channel channel_;
   Time heard_;
   bool has_sync_kind_ = false;  // DIFF or SNAP has been passed on.

@@ -65,7 +65,7 @@ void LogChecker::loaded(NodeId member, Index index, const StateMachine& machine)
   }
 }
 
-// Only hashes are kept, so the expected state is made again to say what differs.
+// Only hashes of past states are kept, so on a mismatch the expected state is rebuilt to describe the difference.
 void LogChecker::compare(const std::string& who, std::size_t commands, const StateMachine& machine) {
   try {
     const Appearance found = Appearance::of(machine, subject_);

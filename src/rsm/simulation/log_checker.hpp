@@ -1,7 +1,7 @@
 #pragma once
 
-// LogChecker holds the members and the clients of one simulated run against the committed log. That log is the order of
-// all writes, so no search for a linearization is needed.
+// LogChecker checks the members and the clients of one simulated run against the committed log. That log is the order
+// of all writes, so no search for a linearization is needed.
 
 #include <cstdint>
 #include <map>
@@ -19,31 +19,32 @@ class LogChecker {
  public:
   explicit LogChecker(const Subject& subject);
 
-  // A member has applied this entry. `command` and `reply` are null unless the user's machine has run.
+  // Call it when a member has applied an entry. `command` and `reply` are null if the entry did not go to the user's
+  // state machine.
   void applied(NodeId member, Index index, const Command* command, const std::string* reply,
                const StateMachine& machine);
   // A member has loaded a snapshot that ends at `index`.
   void loaded(NodeId member, Index index, const StateMachine& machine);
 
-  // The newest entry that any member has applied. A call that begins now comes after it.
+  // The newest entry that any member has applied. A call that begins now must be ordered after that entry.
   [[nodiscard]] Index newest() const { return newest_; }
-  // `floor` is newest() when the call began.
+  // These report the clients' calls and their outcomes. `floor` is the value of newest() when the call began.
   void submitted(const std::string& bytes) { ++unapplied_[bytes]; }
   void refused(const std::string& bytes);
   void answered(const std::string& bytes, const std::string& reply, Index floor);
   void read(NodeId member, Index applied, Index floor);
 
-  // Applies the log again, to notice a state machine that has come to another result meanwhile.
+  // Applies the log again, to detect a state machine whose results change as real time passes.
   void repeat();
 
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
-  // The failure, with the fewest commands that show it without a cluster, if there are such.
+  // Describes the failure. If it can be reproduced without a cluster, a shrunk list of commands for that is included.
   [[nodiscard]] std::string explain() const;
   [[nodiscard]] std::uint64_t commands() const { return log_.size(); }
   [[nodiscard]] std::uint64_t loads() const { return loads_; }
 
  private:
-  // What the reference has done with the command at the same position of the log.
+  // The reference state machine's result for one command. `outcomes_` is parallel to `log_`.
   struct Outcome {
     std::string reply;
     std::uint64_t state = 0;  // Appearance::hash().
@@ -61,7 +62,7 @@ class LogChecker {
   std::vector<LoggedCommand> log_;
   std::vector<Outcome> outcomes_;
   Index newest_{};
-  std::map<std::string, std::int64_t> unapplied_;  // By command: how often it may still be applied.
+  std::map<std::string, std::int64_t> unapplied_;  // How many more times each command may be applied.
   std::uint64_t loads_ = 0;
   std::optional<std::string> failure_;
 };

@@ -18,7 +18,7 @@ constexpr std::int64_t save_us = 10'000;
 void MachineServer::set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor) {
   checker_ = &checker;
   const auto schedule = [this] {
-    // Commands are applied meanwhile, which the view must not see.
+    // Delay the save, so that more commands are applied first. The frozen view must not reflect them.
     later(save_us * static_cast<std::int64_t>(1 + raw(node().applied()) % 8), [this] {
       host_->save();
       turn();
@@ -28,7 +28,8 @@ void MachineServer::set_subject(const Subject& subject, LogChecker& checker, std
 }
 
 void MachineServer::boot(host::StartOptions& options, sim::Counters& /*counters*/) {
-  options.cluster.is_told_to_found = true;  // Nobody would add the listed voters to a sole one, so it does not wait.
+  // A sole voter must not wait for the other listed voters, because nothing in this program adds them.
+  options.cluster.is_told_to_found = true;
   if (host_->has_files()) {
     set_version(formats::attachments_level);
     host_->forget();
@@ -41,7 +42,8 @@ void MachineServer::configure(host::PeerOptions& options) {
   }
 }
 
-// Both would disturb the quiet at the end of a run.
+// A pending feature level and unnoticed damage both count as unfinished work, because they would cause activity when
+// the cluster must be idle at the end of a run.
 std::string MachineServer::unfinished_membership_work() const {
   if (machine_->awaits_feature_level() && around().knobs.outcasts == 0) {
     return fmt::format("member {} waits for the feature level of attachments", raw(id()));

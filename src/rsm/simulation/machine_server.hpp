@@ -16,12 +16,12 @@ class MachineServer final : public sim::Server {
  public:
   using sim::Server::Server;
 
-  // Before the first start. The checker outlives this object.
+  // Call it before the first start. `checker` must outlive this object.
   void set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor);
   [[nodiscard]] bool takes_calls() const { return is_serving() && !is_paused(); }
   // The call's callback runs unless the process ends first.
   void submit(Call&& call, std::int64_t timeout_us);
-  // Tells the judges of a failure that the checker has found, which ends the run.
+  // Reports a failure of the checker or the state machine as a violation, which ends the run.
   void pass_on_failure();
 
  private:
@@ -45,8 +45,8 @@ class MachineServer final : public sim::Server {
 
   LogChecker* checker_ = nullptr;
   std::optional<SimulatedHost> host_;
-  std::unique_ptr<LoadedState> loaded_;  // What the start is loading.
-  std::optional<CallQueue> waiting_;     // This and the next exist while a process runs.
+  std::unique_ptr<LoadedState> loaded_;  // The state that is loaded from a snapshot at startup.
+  std::optional<CallQueue> waiting_;     // `waiting_` and `machine_` exist only while a process runs.
   std::optional<ReplicatedMachine> machine_;
 };
 

@@ -11,7 +11,8 @@ namespace {
 constexpr int clients = 6;
 constexpr std::int64_t pause_us_max = 120'000;
 constexpr std::int64_t call_timeout_us = 2'000'000;
-// Ten seconds of faults become four months, stay as they are, or become a quarter of an hour or a day.
+// Speed factors for Command::time. Ten simulated seconds appear as four months, ten seconds, a quarter of an hour or a
+// day.
 constexpr std::array<std::int64_t, 4> time_factors{1'000'000, 1, 100, 10'000};
 
 }  // namespace
@@ -34,7 +35,7 @@ void MachineWorkload::call_later() {
   around_.scheduler.after(prng_.between(1, pause_us_max), [this] { call(); });
 }
 
-// The writes of a server that stays faulty could arrive at any time, also when the cluster has to be quiet (I-405).
+// Servers that stay faulty get no calls, because their writes could arrive when the cluster must be idle (I-405).
 void MachineWorkload::call() {
   if (is_stopped_) {
     return;
@@ -46,7 +47,11 @@ void MachineWorkload::call() {
     return;
   }
   const Then go_on = [this](bool /*has_succeeded*/) { call_later(); };
-  prng_.chance(1, 4) ? read(server, go_on) : write(server, go_on);
+  if (prng_.chance(1, 4)) {
+    read(server, go_on);
+  } else {
+    write(server, go_on);
+  }
 }
 
 void MachineWorkload::write(MachineServer& server, Then then) {

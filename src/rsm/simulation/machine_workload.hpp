@@ -42,7 +42,7 @@ class MachineWorkload final : public sim::Workload {
   const Subject& subject_;
   LogChecker& checker_;
   Prng prng_;
-  Random random_;  // The user's.
+  Random random_;  // Passed to the user's next_command().
   std::uint64_t seed_;
   std::vector<MachineServer*> servers_;
   std::size_t open_calls_ = 0;

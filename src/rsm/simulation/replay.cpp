@@ -84,7 +84,8 @@ std::optional<std::string> Replay::apply(const Command& command) {
   std::optional<std::string> wrong;
   try {
     wrong = step(command);
-    wrong = wrong ? check_attachments().value_or(*wrong) : wrong;  // That would explain any difference.
+    // If an attached file has changed, report that instead, because it would explain any other difference.
+    wrong = wrong ? check_attachments().value_or(*wrong) : wrong;
   } catch (...) {
     wrong = "the state machine or a function of the test threw: " + describe_exception();
   }
@@ -113,7 +114,7 @@ std::optional<std::string> Replay::step(const Command& command) {
   return std::nullopt;
 }
 
-// It also makes the object that the next command finds reloaded.
+// Checks the current state, and then saves it and loads it into `reloaded_` for the next command.
 std::optional<std::string> Replay::check_state() {
   constexpr std::uint64_t always_reloaded = 32;  // Opening a database takes too long for every command.
   constexpr std::uint64_t reload_interval = 16;

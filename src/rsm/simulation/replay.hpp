@@ -1,8 +1,8 @@
 #pragma once
 
-// Replay applies a log to three objects of a user's state machine, and says how they differ. Two differ only in their
-// clocks, which a deterministic apply() does not read. The third is saved and loaded before each command. A frozen view
-// of the first is saved only after that command.
+// Replay applies a log to three instances of a user's state machine, and reports any difference between them. The first
+// is the reference. The second sees skewed clocks, which a deterministic apply() does not read. The third is saved and
+// loaded before each command. In addition, a view of the reference is frozen before each command and saved after it.
 
 #include <cstdint>
 #include <functional>
@@ -26,20 +26,20 @@ struct LoggedCommand {
   [[nodiscard]] Command view() const { return {.bytes = bytes, .index = index, .time = time}; }
 };
 
-// All that can be seen of a state.
+// Everything that can be observed of a state machine's state.
 struct Appearance {
-  std::vector<std::string> records;  // None for a state on disk.
+  std::vector<std::string> records;  // The output of save(). Empty if the state is kept on disk.
   std::string observed;
   std::uint64_t digest = 0;
 
-  // It passes on the exceptions of the user's code.
+  // Exceptions from the user's code propagate to the caller.
   [[nodiscard]] static Appearance of(const StateMachine& machine, const Subject& subject);
   [[nodiscard]] std::uint64_t hash() const;
-  // The first thing that differs, as the end of a sentence about this state. Empty: nothing does.
+  // Describes the first difference, such as "has the digest 1 instead of 2". Returns an empty string if there is none.
   [[nodiscard]] std::string difference_from(const Appearance& expected) const;
 };
 
-// Bytes of the user's in quotes, printable and shortened.
+// Returns the bytes escaped, shortened and in quotes, for use in a message.
 [[nodiscard]] std::string quote(std::string_view bytes);
 
 class Replay {
@@ -47,10 +47,10 @@ class Replay {
   explicit Replay(const Subject& subject)
       : subject_(subject), host_(subject.maker, std::filesystem::temp_directory_path()) {}
 
-  // Checks the empty state. It and apply() return what is wrong, if anything.
+  // begin() checks the empty state. Both functions return a description of the failure, if any.
   [[nodiscard]] std::optional<std::string> begin();
   [[nodiscard]] std::optional<std::string> apply(const Command& command);
-  // Those of the object that is never reloaded.
+  // The last reply and the current state of the reference instance.
   [[nodiscard]] const std::string& reply() const { return reply_; }
   [[nodiscard]] const Appearance& appearance() const { return appearance_; }
 
@@ -75,11 +75,12 @@ class Replay {
   std::uint64_t commands_ = 0;
   std::unique_ptr<FrozenState> view_;
   Appearance frozen_as_;
-  formats::AttachedFiles attached_;  // Of the last save, and the checksums that they had then.
+  // The files that the last save attached. `checksums_` has their checksums from then.
+  formats::AttachedFiles attached_;
   std::vector<std::uint64_t> checksums_;
 };
 
-// Leaves out as many commands of a log that fails a Replay as it can, so that the rest still fails.
+// Given a log that fails a Replay, removes as many commands as possible while the rest still fails.
 [[nodiscard]] std::vector<LoggedCommand> shrink_log(const Subject& subject, std::vector<LoggedCommand> log);
 
 }  // namespace quorate::rsm

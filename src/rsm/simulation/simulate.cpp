@@ -14,12 +14,12 @@ namespace {
 constexpr std::int64_t fault_seconds = 10;
 constexpr std::chrono::milliseconds coarsest_clock{1050};  // time() counts seconds.
 
-// The faults are those that the simulator's registers meet, except for one that makes a majority forget its data.
+// Uses the same faults as the simulator's `registers` program, except for the one that makes a majority lose its data.
 sim::Plan plan_of(std::uint64_t seed, bool has_files) {
   sim::Plan plan = sim::make_plan(seed, {.profile = "all", .seconds = fault_seconds});
   plan.knobs.has_leases = false;
   plan.knobs.snapshot_entries = std::min<std::uint64_t>(plan.knobs.snapshot_entries, 100);
-  // Members then often need each other's files, and die while they write them.
+  // With short logs and frequent crashes, members often fetch each other's files and crash while writing them.
   if (has_files && !plan.knobs.is_calm && seed % 3 != 0) {
     plan.knobs.shorten_logs();
     plan.knobs.fatal_per_mille =

@@ -64,7 +64,7 @@ quorate::Result<void> SimulatedHost::link_from_disk(const formats::AttachedFile&
   if (!(std::ofstream(to, std::ios::binary) << bytes << std::flush)) {
     return failure(ErrorCode::busy, "cannot write " + to.string());
   }
-  // The file has just verified, whereas an earlier twin may be damaged.
+  // Replace any earlier twin, which may be damaged. This file has just been verified.
   std::string& twin = twins_[{file.name, checksum(bytes)}];
   if (!twin.empty()) {
     disk_.erase(twin);

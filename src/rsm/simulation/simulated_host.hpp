@@ -1,7 +1,7 @@
 #pragma once
 
-// SimulatedHost is the MachineHost of a simulated member. The user's files are real, so each attached one has a twin on
-// the simulated disk. Snapshots link to the twin, which loses power and suffers damage as the real file would.
+// SimulatedHost is the MachineHost of a simulated member. The user's files are real, so each attached file gets a copy
+// on the simulated disk, called its twin. Snapshots link to the twin, which is subject to power failures and damage.
 
 #include <cstdint>
 #include <functional>
@@ -28,7 +28,7 @@ class SimulatedHost final : public MachineHost {
         time_factor_(time_factor) {}
 
   void save();
-  // The process has ended, or begins.
+  // Discards the pending save and all twins. Call it when a process ends or starts.
   void forget();
 
   void move_to_disk(formats::AttachedFiles& attached) override;
@@ -37,7 +37,8 @@ class SimulatedHost final : public MachineHost {
   [[nodiscard]] WallTime time_of_command(WallTime time) const override;
 
  private:
-  using Twins = std::map<std::pair<std::string, std::uint64_t>, std::string>;  // By name and checksum of the contents.
+  // Paths, by file name and content checksum.
+  using Twins = std::map<std::pair<std::string, std::uint64_t>, std::string>;
 
   [[nodiscard]] std::string next_path();
 

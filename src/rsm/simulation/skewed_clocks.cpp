@@ -34,7 +34,7 @@ SkewedClocks::~SkewedClocks() {
 
 }  // namespace quorate::rsm
 
-// They take the place of the C library's in the program, and are weak so that a program's own ones win.
+// These functions override the C library's. They are weak symbols, so a program's own definitions take precedence.
 extern "C" {
 
 [[gnu::weak]] int clock_gettime(clockid_t clock, timespec* now) noexcept {

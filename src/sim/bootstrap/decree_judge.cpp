@@ -74,17 +74,19 @@ void DecreeJudge::send(const Seats& seats, const paxos::Message& message) {
   }
 }
 
-// L-106, R-118: who is in another founding by now, or comes back without its disk, has no voice in this one.
+// L-106, R-118: a reply must belong to the bootstrap attempt that asked for it. A server that has moved to another
+// attempt, or has lost its disk, no longer takes part in the old one.
 void DecreeJudge::judge_answer(const std::set<Ballot>& asked, Ballot ballot) {
   if (checks("L-106") && !asked.contains(ballot)) {
-    violate("L-106", fmt::format("ballot {} is answered in a founding in which nobody has asked", name_of(ballot)));
+    violate("L-106", fmt::format("ballot {} is answered in a bootstrap attempt that never used it", name_of(ballot)));
   }
 }
 
-// L-104: a majority has promised this ballot, and of what it had accepted before the value is the newest, if there was
-// any.
+// L-104: a majority must have promised this ballot. If any of them had accepted a value before, the proposal must carry
+// the newest such value.
 void DecreeJudge::judge_proposal(const Seats& seats, const paxos::Proposal& proposal) {
-  std::vector<std::pair<Ballot, Blob>> before;  // What each of those accepted last below this ballot.
+  // For each acceptor that has promised, the last proposal that it accepted below this ballot.
+  std::vector<std::pair<Ballot, Blob>> before;
   for (const auto& [id, acceptor] : decrees_[seats].acceptors) {
     if (acceptor.promised >= proposal.ballot) {
       const auto next = acceptor.accepted.lower_bound(proposal.ballot);
@@ -96,17 +98,17 @@ void DecreeJudge::judge_proposal(const Seats& seats, const paxos::Proposal& prop
     }
   }
   std::ranges::sort(before, {}, &std::pair<Ballot, Blob>::first);
-  // There is a majority of which each of these is the newest one, but for the first ones.
+  // After sorting, an element is the newest of some majority if at least (majority - 1) elements precede it.
   const auto others = static_cast<std::ptrdiff_t>(std::min(majority_of(seats) - 1, before.size()));
   const bool is_safe = std::any_of(before.begin() + others, before.end(),
                                    [&proposal](const auto& newest) { return newest.second == proposal.value; });
   if (checks("L-104") && !is_safe) {
-    violate("L-104", fmt::format("ballot {} proposes a value that no majority has left open to it: {} have promised",
+    violate("L-104", fmt::format("ballot {} proposes a value that no majority's promises allow: {} have promised",
                                  name_of(proposal.ballot), before.size()));
   }
 }
 
-// L-105: a majority has accepted it, all in one ballot.
+// L-105: a chosen value must have been accepted by a majority in a single ballot.
 void DecreeJudge::judge_chosen(const Seats& seats, const Blob& value) {
   std::map<Ballot, std::size_t> votes;
   for (const auto& [id, acceptor] : decrees_[seats].acceptors) {
@@ -116,7 +118,7 @@ void DecreeJudge::judge_chosen(const Seats& seats, const Blob& value) {
   }
   if (checks("L-105") &&
       std::ranges::none_of(votes, [&](const auto& each) { return each.second >= majority_of(seats); })) {
-    violate("L-105", "a cluster is taken for chosen that no majority has accepted in one ballot");
+    violate("L-105", "a cluster counts as chosen, but no majority has accepted it in one ballot");
   }
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// The founders' decrees as Basic Paxos wants them (L-104 to L-106), by their disks and messages alone. Two values are
-// chosen only by the rarest of chances, however broken the rules are that forbid it: so each step has to be right.
+// DecreeJudge checks the bootstrap protocol against the rules of Basic Paxos (L-104 to L-106), using only the servers'
+// disks and messages. It checks every step, because even a broken implementation very rarely chooses two values.
 
 #include <map>
 #include <optional>
@@ -15,23 +15,23 @@ namespace quorate::sim {
 
 class DecreeJudge : public CheckCounter {
  public:
-  // Keeps the reference.
+  // `world` must outlive this object.
   explicit DecreeJudge(const paxos::FoundingWorld& world) : world_(world) {}
 
-  // Everything that happens there, from the beginning on.
+  // Call it for every event of the world, starting with the first.
   void see(const paxos::FoundingEvent& event);
   [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
 
  private:
-  // What one server's disk has ever held of a decree.
+  // Everything that one server has ever stored for a decree.
   struct Acceptor {
     paxos::Ballot promised;
     std::map<paxos::Ballot, Blob> accepted;
   };
   struct Decree {
     std::map<NodeId, Acceptor> acceptors;
-    std::set<paxos::Ballot> prepared;  // Asked for by their proposers,
-    std::set<paxos::Ballot> proposed;  // with a value.
+    std::set<paxos::Ballot> prepared;  // The ballots for which a Prepare was sent.
+    std::set<paxos::Ballot> proposed;  // The ballots for which an Accept was sent.
   };
 
   void store(NodeId server);
@@ -42,8 +42,8 @@ class DecreeJudge : public CheckCounter {
   void violate(std::string rule, std::string words);
 
   const paxos::FoundingWorld& world_;
-  std::map<paxos::Seats, Decree> decrees_;  // By their foundings.
-  std::set<paxos::ClusterId> restored_;     // Created by an election, not by a decree.
+  std::map<paxos::Seats, Decree> decrees_;  // One per bootstrap attempt, keyed by its participants.
+  std::set<paxos::ClusterId> restored_;     // Clusters that restored servers created by election, without Paxos.
   std::optional<Violation> violation_;
 };
 

@@ -30,7 +30,7 @@ constexpr std::array founding_marks{"left a founding for another",
                                     "joined the cluster of its backup",
                                     "took back a vote for a backup"};
 
-// Tells the trace what happens in that world, and what each server has to say to its operator.
+// Writes the events of a FoundingWorld to the trace, along with each server's status reports for the operator.
 class FoundingTale {
  public:
   FoundingTale(const paxos::FoundingWorld& world, const Trace::Sink& sink) : world_(world), trace_(clock_, sink) {}
@@ -73,7 +73,7 @@ class FoundingTale {
     }
   }
 
-  // Whatever reports say now that they did not say before.
+  // Traces each server's status report if it has changed.
   void tell_reports() {
     (void)clock_.step(world_.now());
     for (const NodeId id : world_.ids()) {
@@ -112,10 +112,14 @@ class FoundingTale {
     }
     const std::uint32_t id = sent.in_flight.front();
     sent.in_flight.erase(sent.in_flight.begin());
-    event.kind == Kind::receive ? trace_.receive(from, to, message, id) : trace_.drop(from, to, message, id, "loss");
+    if (event.kind == Kind::receive) {
+      trace_.receive(from, to, message, id);
+    } else {
+      trace_.drop(from, to, message, id, "loss");
+    }
   }
 
-  // But for those between it and others who are cut off.
+  // Traces that the links of `id` are cut or restored. Links to other isolated servers are skipped, as they stay cut.
   void tell_links(NodeId id, bool is_cut) {
     for (const NodeId other : world_.ids()) {
       if (other != id && !world_.is_cut(other)) {
@@ -178,7 +182,7 @@ Report run_founding(const Plan& plan, const Trace::Sink& sink) {
     report.violation = judge.violation();
   } else if (judge.checks("I-401") && !is_healed) {
     report.violation =
-        Violation{.invariant = "I-401", .words = "with everybody well there is no cluster\n" + world.describe()};
+        Violation{.invariant = "I-401", .words = "no cluster has formed after healing\n" + world.describe()};
   }
   report.checks = judge.counts();
   report.goals = goals_of(world, storm);

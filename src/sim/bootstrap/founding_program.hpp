@@ -1,6 +1,6 @@
 #pragma once
 
-// The founding of a cluster under `quorate sim`, in a world of its own, which has no log yet.
+// Simulates the bootstrap of a cluster for `quorate sim`. It uses paxos::FoundingWorld, which has no Raft log.
 
 #include "sim/checkers/report.hpp"
 #include "sim/cluster/trace.hpp"
@@ -8,7 +8,7 @@
 
 namespace quorate::sim {
 
-// First a storm, as long as the plan says; then everybody is well, and all have to belong to one cluster (R-119,
+// Injects faults for as long as the plan says, and then heals them. All servers must end up in the same cluster (R-119,
 // I-401).
 [[nodiscard]] Report run_founding(const Plan& plan, const Trace::Sink& sink);
 

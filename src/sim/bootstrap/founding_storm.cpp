@@ -34,7 +34,8 @@ std::uint64_t FoundingStorm::amount_of(Kind kind) const {
   return newest == lasting_.rend() ? 0 : static_cast<std::uint64_t>(newest->amount);
 }
 
-// Whom the plan leaves open is the first one who belongs to a cluster: others may have to hear of it from there.
+// Returns the target of a fault. If the plan names no server, this picks the first one that belongs to a cluster,
+// because the others may depend on it to learn of that cluster.
 NodeId FoundingStorm::chosen(NodeId id) const {
   if (raw(id) != 0) {
     return id;
@@ -95,9 +96,9 @@ void FoundingStorm::strike(const Fault& fault) {
     case Kind::loss:
     case Kind::repeat:
     case Kind::reorder:
-      return;  // Each delivery asks for them.
+      return;  // deliver_any() applies these faults.
     default:
-      fail("founders have no other faults");
+      fail("a bootstrap plan has an unsupported kind of fault");
   }
 }
 
@@ -105,7 +106,7 @@ void FoundingStorm::deliver_any() {
   if (world_.packets() <= late_) {
     return;
   }
-  // Any packet is next, however old; or one of the first.
+  // A reordering fault may pick any packet. Otherwise one of the four oldest is delivered.
   const std::size_t packets = world_.packets() - late_;
   const bool is_any = prng_.below(1000) < amount_of(Kind::reorder);
   const std::size_t packet = late_ + prng_.below(is_any ? packets : std::min<std::size_t>(packets, 4));

@@ -1,7 +1,8 @@
 #pragma once
 
-// All that can befall founders (R-118, R-119, PAXOS-11): a plan's faults, each at its time, and between them what
-// happens in the best of worlds too, by chance: messages arrive, writes end, time passes, operators start what is down.
+// FoundingStorm drives the fault phase of a simulated bootstrap (R-118, R-119, PAXOS-11). It injects the plan's faults
+// at their times. In between it draws normal events at random: message deliveries, completed writes, clock ticks and
+// restarts of stopped servers.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,10 +19,10 @@ namespace quorate::sim {
 
 class FoundingStorm {
  public:
-  // Draws how busy everybody is. Keeps references.
+  // Draws the rate of each kind of event. `world` and `trace` must outlive this object.
   FoundingStorm(paxos::FoundingWorld& world, const Plan& plan, Trace& trace);
 
-  // The next event, or a few at once; before it the faults whose time has come.
+  // Injects the faults that are due, and then executes one random event or a small burst of them.
   void step();
   // How often each kind of fault has struck.
   [[nodiscard]] const std::map<Fault::Kind, std::uint64_t>& counts() const { return counts_; }
@@ -32,20 +33,20 @@ class FoundingStorm {
   void strike(const Fault& fault);
   void deliver_any();
   void start_any();
-  // Whether a fault of one of these kinds holds this server.
+  // Returns whether a fault of one of these kinds is active on this server.
   [[nodiscard]] bool is_held(NodeId id, std::initializer_list<Fault::Kind> by) const;
-  // Of the newest fault of this kind that is not over.
+  // Returns the `amount` of the newest active fault of this kind, or 0 if there is none.
   [[nodiscard]] std::uint64_t amount_of(Fault::Kind kind) const;
   [[nodiscard]] NodeId chosen(NodeId id) const;
 
   paxos::FoundingWorld& world_;
   Trace& trace_;
   Prng prng_;
-  std::uint64_t deliveries_, writes_, ticks_, admissions_, starts_;  // In a thousand.
+  std::uint64_t deliveries_, writes_, ticks_, admissions_, starts_;  // Probabilities per step, in thousandths.
   std::vector<Fault> faults_;
   std::size_t next_ = 0;
-  std::vector<Fault> lasting_;  // As they struck.
-  std::size_t late_ = 0;        // So many packets, the oldest, are overtaken by all the others.
+  std::vector<Fault> lasting_;  // The active faults, in the order of their injection.
+  std::size_t late_ = 0;        // This many of the oldest packets are held back, so that newer ones overtake them.
   std::map<Fault::Kind, std::uint64_t> counts_{
       {Fault::Kind::loss, 0},    {Fault::Kind::repeat, 0},    {Fault::Kind::reorder, 0},
       {Fault::Kind::isolate, 0}, {Fault::Kind::kill, 0},      {Fault::Kind::wipe, 0},

@@ -73,7 +73,11 @@ void HistoryActor::read_from(const std::string& top, zk::Position from, std::int
     for (zk::Change& change : page->changes) {
       changes_.add(std::move(change));
     }
-    page->state == at_end ? done() : read_from(top, page->next, through, std::move(done));
+    if (page->state == at_end) {
+      done();
+    } else {
+      read_from(top, page->next, through, std::move(done));
+    }
   });
 }
 

@@ -9,7 +9,7 @@
 
 namespace quorate::sim {
 
-// A loop of pausing and acting, with the steps that several roles share.
+// The base class of clients that alternate between a pause and an action. It has the steps that several roles share.
 class HistoryActor : public Role {
  public:
   HistoryActor(HistoryStage& stage, client::Session& session, Prng prng) : stage_(stage), prng_(prng), scope_(session) {
@@ -19,11 +19,11 @@ class HistoryActor : public Role {
   [[nodiscard]] std::string what_waits() const override { return is_acting_ ? "waits for an answer" : ""; }
 
  protected:
-  // It ends with pause(), sooner or later.
+  // Performs one action, and must eventually call pause().
   virtual void act() = 0;
 
   void pause();
-  // A completion that pauses, whatever the outcome.
+  // Returns a completion callback that counts the result and then pauses, whatever the outcome.
   auto then_pause() {
     return [this](const auto& result) {
       ++(result || !result.error().is_transient() ? stage_.answered : stage_.unanswered);
@@ -31,10 +31,10 @@ class HistoryActor : public Role {
     };
   }
 
-  // It looks at the committed tree, so that most writes succeed.
+  // Makes a random write within `top`. The paths are taken from the committed tree, so that most writes succeed.
   void write_below(const std::string& top, bool with_ephemerals);
-  // Reads the changes after `zxid` into `changes_`, up to `through` at least. It pauses instead if the server lacks
-  // some.
+  // Reads the changes after `zxid` into `changes_`, at least up to `through`, and calls `done`. If the server lacks
+  // some of them, it calls pause() instead.
   void read_changes(const std::string& top, std::int64_t zxid, std::int64_t through, client::Task done);
   [[nodiscard]] std::int64_t draw_past();
   [[nodiscard]] std::string draw_data();

@@ -34,7 +34,7 @@ zk::ZnodeImage image_of_model(const tree::testing::ModelZnode& znode) {
   return image;
 }
 
-// The counter is left out, because other changes of the same transaction may have moved it.
+// The sequence counter is not compared, because other changes of the same transaction may have advanced it.
 bool shows_image(const std::optional<zk::ZnodeImage>& shown, const zk::ZnodeImage* truth) {
   if (!shown || truth == nullptr) {
     return !shown && truth == nullptr;
@@ -48,7 +48,7 @@ bool shows_image(const std::optional<zk::ZnodeImage>& shown, const zk::ZnodeImag
     expected.is_null = shown->is_null;
     expected.data_length = shown->data_length;
     if (shown->acl.empty() && shown->data_length == 0) {
-      expected.acl.clear();  // It is withheld, with the data and its length (H-413).
+      expected.acl.clear();  // The ACL is withheld, along with the data and its length (H-413).
     }
   }
   for (std::size_t i = 0; i < std::min(expected.acl.size(), shown->acl.size()); ++i) {
@@ -161,7 +161,8 @@ bool HistoryChecker::is_true(const zk::Change& change) {
          truth.is_cleanup == (change.cause == zk::ChangeCause::cleanup) && has_true_images(change);
 }
 
-// The model knows a znode only between transactions.
+// The model has no states inside a transaction. So only the image before a znode's first change in the transaction, and
+// the one after its last change, can be checked.
 bool HistoryChecker::has_true_images(const zk::Change& change) const {
   const auto [zxid, ordinal] = change.position;
   const std::vector<Change>& all = entry(zxid).changes;
@@ -257,7 +258,7 @@ void HistoryChecker::check_erasures(const zk::ChangePage& page, std::int64_t app
   }
 }
 
-// A time may lead to any place between the last change up to it and the first one after it.
+// A query by time may start anywhere between the last change up to that time and the first change after it.
 void HistoryChecker::check_start(const zk::ChangeQuery& query, const zk::ChangePage& page, std::int64_t applied) {
   bool is_right = !query.from || page.start == *query.from;
   for (std::int64_t zxid = 1; !query.from && zxid <= applied; ++zxid) {
@@ -271,7 +272,8 @@ void HistoryChecker::check_start(const zk::ChangeQuery& query, const zk::ChangeP
   }
 }
 
-// Data needs the ACL of its time, the last ACL of its znode, and that of the znode that has the path now.
+// Old data may be shown only if three ACLs allow it: the ACL at the time of the change, the last ACL of that znode, and
+// the ACL of the znode that has the path now.
 void HistoryChecker::check_permissions(const zk::Change& change, tree::CredentialsView credentials,
                                        std::int64_t applied) {
   for (const std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
@@ -295,7 +297,7 @@ void HistoryChecker::check_permissions(const zk::Change& change, tree::Credentia
     if (judges_.checks("H-412") && ((shown.has_data && !is_allowed(zk::permission::read)) ||
                                     (!shown.acl.empty() && !is_allowed(zk::permission::read | zk::permission::admin)) ||
                                     (change.author && !is_allowed(zk::permission::admin)))) {
-      judges_.violate("H-412", fmt::format("the change {} of {} shows data, an ACL or an author against an ACL",
+      judges_.violate("H-412", fmt::format("the change {} of {} shows data, an ACL or an author without permission",
                                            position_text(change.position), change.path));
     }
   }

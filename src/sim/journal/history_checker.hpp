@@ -15,21 +15,21 @@
 
 namespace quorate::sim {
 
-// Compares what servers and clients say about the past with the chronicle's model of the tree (H-701).
+// Compares the history that servers and clients report with Chronicle, the reference model of the tree (H-701).
 class HistoryChecker {
  public:
   HistoryChecker(Judges& judges, const Chronicle& chronicle);
 
-  // After the chronicle has carried out the entry.
+  // Call it after Chronicle has applied the entry.
   void committed(const raft::Entry& entry, const Written& written);
 
-  // A page as it leaves a server that has applied everything up to `applied`.
+  // Checks a page that a server is about to send. The server has applied everything up to `applied`.
   void check_page(const wire::ChangesRequest& request, const zk::ChangePage& page, tree::CredentialsView credentials,
                   std::int64_t applied);
   // `changes` must be all changes that match the request from `start` to just before `end`, oldest first.
   void check_all(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                  zk::Position start, zk::Position end);
-  // `subtree` must have the znodes, data, ACLs and kinds that `top` had at `zxid`, and no lower counter.
+  // `subtree` must have the znodes, data, ACLs and kinds that `top` had at `zxid`. Its sequence counters may be higher.
   void check_subtree(RuleId rule, const history::Subtree& subtree, const std::string& top, std::int64_t zxid);
 
   [[nodiscard]] std::int64_t last() const { return static_cast<std::int64_t>(entries_.size()) - 1; }
@@ -43,25 +43,27 @@ class HistoryChecker {
   struct Change {
     zk::ChangeType type{};
     std::string path{};
-    bool has_place = true;  // The end of a session deletes in any order, and the first server to show it decides.
+    // Whether the change's position within its entry is known. The end of a session deletes its ephemerals in any
+    // order, so the first server that reports them fixes the order.
+    bool has_place = true;
   };
   struct Entry {
     std::int64_t time = 0;
-    std::int64_t session = 0;  // Of a client's request, else 0.
+    std::int64_t session = 0;  // The session of a client's request, or 0 for other entries.
     bool is_cleanup = false;
     std::vector<Change> changes{};
   };
   [[nodiscard]] const Entry& entry(std::int64_t zxid) const { return entries_.at(static_cast<std::size_t>(zxid)); }
-  // Null if there was no such znode.
+  // Returns the znode as of `zxid`, or null if it did not exist then.
   [[nodiscard]] const zk::ZnodeImage* image_at(const std::string& path, std::int64_t zxid) const;
 
  private:
-  using Versions = std::map<std::int64_t, std::optional<zk::ZnodeImage>>;  // By the zxid from which each holds.
+  using Versions = std::map<std::int64_t, std::optional<zk::ZnodeImage>>;  // Keyed by each version's first zxid.
 
   void remember(const std::string& path);
   [[nodiscard]] bool is_true(const zk::Change& change);
   [[nodiscard]] bool has_true_images(const zk::Change& change) const;
-  // Empty if `changes` has every matching change of the range.
+  // Describes the first matching change in the range that `changes` lacks. Returns an empty string if none is missing.
   [[nodiscard]] std::string find_missing(const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                                          zk::Position start, zk::Position end) const;
   void check_changes(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
@@ -72,8 +74,8 @@ class HistoryChecker {
 
   Judges& judges_;
   const Chronicle& chronicle_;
-  std::vector<Entry> entries_;                     // By zxid.
-  std::map<std::int64_t, std::int64_t> erasures_;  // The time before which the entry with this zxid erases.
+  std::vector<Entry> entries_;                     // Indexed by zxid.
+  std::map<std::int64_t, std::int64_t> erasures_;  // Maps the zxid of each erasure to its cutoff time.
   std::map<std::string, Versions> znodes_;
 };
 

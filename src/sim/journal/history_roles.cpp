@@ -31,7 +31,7 @@ class PastReader final : public HistoryActor {
   using HistoryActor::HistoryActor;
 
  private:
-  // The live tree comes from the model: only the way back is under test.
+  // The current tree is taken from the model, because only rewinding it is under test.
   void act() override {
     const std::int64_t now = stage_.checker.last();
     const std::int64_t past = draw_past();
@@ -45,7 +45,7 @@ class PastReader final : public HistoryActor {
   }
 };
 
-// Only it writes to its subtree, apart from the servers' cleanup.
+// This client is the only writer of /own, apart from the servers' cleanup of containers and TTL znodes.
 class Undoer final : public HistoryActor, private subtree::Host {
  public:
   using HistoryActor::HistoryActor;
@@ -75,7 +75,13 @@ class Undoer final : public HistoryActor, private subtree::Host {
     plan_ = history::plan_undo(changes_);
     context_.emplace(scope_.session(), static_cast<subtree::Host&>(*this));
     undo_.emplace(*context_, plan_, /*is_forced=*/false);
-    undo_->start([this](const zk::Result<void>& undone) { undone ? finish() : give_up(undone.error()); });
+    undo_->start([this](const zk::Result<void>& undone) {
+      if (undone) {
+        finish();
+      } else {
+        give_up(undone.error());
+      }
+    });
   }
 
   void give_up(const zk::Error& error) {
@@ -141,7 +147,8 @@ class FeedFollower final : public Role {
         scope_.after(delay, [this] { ask(); });
         return;
       }
-      if (batch.error().code == zk::Code::history_gap) {  // As a user would, it reads the tree and starts from there.
+      // After a gap, resume from the present, as a real application would after rereading the tree.
+      if (batch.error().code == zk::Code::history_gap) {
         stage_.count(HistoryGoal::feed_gap);
         bookmark_ = zk::Position{stage_.checker.last() + 1};
       }

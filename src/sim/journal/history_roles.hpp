@@ -1,6 +1,6 @@
 #pragma once
 
-// What a simulated client does with the history. A role lives as long as its process.
+// The roles of the simulated clients that use the history. A role lives as long as its client's process.
 
 #include <cstdint>
 #include <memory>
@@ -15,10 +15,10 @@ namespace quorate::sim {
 enum class HistoryRoleKind : std::uint8_t {
   writer,            // Makes changes of every kind below /shared.
   follower,          // Reads /shared through a feed.
-  past_reader,       // Reads /shared as it was.
-  undoer,            // Changes /own, and takes it back.
+  past_reader,       // Reads past states of /shared.
+  undoer,            // Changes /own, and undoes those changes.
   subtree_operator,  // Copies, moves, imports, deletes and undoes subtrees of /work, and changes their ACLs.
-  competitor,        // Changes /work meanwhile.
+  competitor,        // Changes /work concurrently with the subtree operator.
 };
 
 // `bookmark` outlives the process: a follower stores its position there, and resumes from it.

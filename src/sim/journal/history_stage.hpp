@@ -12,7 +12,7 @@
 
 namespace quorate::sim {
 
-// What a campaign must have reached (I-505).
+// The coverage goals that a campaign must reach (I-505).
 enum class HistoryGoal : std::uint8_t {
   from_files,
   in_gap,
@@ -65,7 +65,7 @@ inline constexpr std::array subtree_goal_names{"subtrees copied",
                                                "undos beside another writer",
                                                "subtree operations that lost a reply"};
 
-// What the subtree operator and its competitor share.
+// The state that the subtree operator and its competitor share.
 struct SubtreeStage {
   std::vector<std::string> busy{};  // The subtrees of the operation that is under way.
   std::array<std::uint64_t, subtree_goal_names.size()> goals{};
@@ -73,7 +73,7 @@ struct SubtreeStage {
   void count(SubtreeGoal goal) { ++goals.at(std::to_underlying(goal)); }
 };
 
-// What the servers and the clients of a run have in common.
+// The state that the servers and the clients of a run share.
 struct HistoryStage {
   Surroundings around;
   HistoryChecker& checker;

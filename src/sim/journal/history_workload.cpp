@@ -59,7 +59,8 @@ void HistoryWorkload::start(Client& client) {
   options.renew_session = true;
   options.credentials = {{"digest", std::string(operator_secret)}};
   if (client.kind == HistoryRoleKind::undoer || client.kind == HistoryRoleKind::subtree_operator) {
-    options.max_request_bytes = static_cast<std::size_t>(prng_.between(1024, 2500));  // So that one is seldom enough.
+    // With such a small limit, most operations need several requests.
+    options.max_request_bytes = static_cast<std::size_t>(prng_.between(1024, 2500));
   }
   if (client.kind == HistoryRoleKind::subtree_operator && prng_.chance(1, 3)) {
     options.credentials = {{"digest", std::string(tenant_secret)}};
@@ -69,8 +70,8 @@ void HistoryWorkload::start(Client& client) {
   client.driver.turn();
 }
 
-// The undoer does not crash, because a write of its old session could land within an undo of the new one. Nor does the
-// subtree operator, whose writes are checked when an operation has ended.
+// Injects a client fault. The undoer never crashes, because a write of its old session could commit during an undo by
+// its new session. The subtree operator never crashes either, because it checks its writes when an operation ends.
 void HistoryWorkload::strike(Client& client) {
   if (stage_.is_over) {
     return;

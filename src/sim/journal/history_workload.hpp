@@ -12,8 +12,9 @@
 
 namespace quorate::sim {
 
-// The whole replica with a journal on each server. Clients of the real library write, follow a feed, read the past and
-// undo, while they pause, crash and lose replies. A run ends when every feed has reached the last change.
+// A workload that runs the full replica with a journal on each server. Clients of the real library write, follow a
+// feed, read past states and undo changes, while they pause, crash and lose replies. A run ends when every feed has
+// reached the last change.
 class HistoryWorkload final : public Workload {
  public:
   HistoryWorkload(const Surroundings& around, std::uint64_t seed);
@@ -28,7 +29,7 @@ class HistoryWorkload final : public Workload {
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override { return unanswered_of(visitors_); }
   [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * stage_.around.knobs.loop_lag_us; }
-  void judge() override {}  // The checker has seen everything as it happened.
+  void judge() override {}  // All checks are made during the run.
   void add_to(Report& report) const override;
 
  private:

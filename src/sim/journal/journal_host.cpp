@@ -17,7 +17,7 @@ JournalHost::JournalHost(HistoryStage& stage, Prng prng) : stage_(stage), prng_(
   journal_config_.age_ms_max = prng_.chance(1, 2) ? prng_.between(2'000, 30'000) : journal_config_.age_ms_max;
   journal_config_.bytes_max = static_cast<std::uint64_t>(prng_.between(20'000, 400'000));
   recorder_config_.block_bytes = static_cast<std::size_t>(prng_.between(1, 2000));
-  journal_config_.page_bytes = 16;  // So that some of these blocks are padded.
+  journal_config_.page_bytes = 16;  // A small page size makes the journal pad some blocks.
   recorder_config_.memory_bytes = static_cast<std::size_t>(prng_.between(0, 4000));
   recorder_config_.unwritten_bytes_max = prng_.chance(1, 8) ? 6000 : recorder_config_.unwritten_bytes_max;
   fault_odds_ = prng_.chance(1, 3) ? 50 + prng_.below(400) : 0;
@@ -32,7 +32,8 @@ void JournalHost::start(replica::Replica& replica, const formats::StreamId& proc
   const std::int64_t kept = replica.core().repair().is_active() ? journal::Journal::keep_all : log_end;
   const Result<std::optional<wire::JournalSpan>> stored = journal_.emplace(disk_, journal_config_).recover(kept);
   const std::int64_t reached = stored && *stored ? (*stored)->last : 0;
-  // Nothing is left if all that was synced has been erased or has expired, and the log has lost what followed it.
+  // The journal may rightly be empty if all synced blocks were erased or have expired, and the Raft log has lost the
+  // entries of the later blocks.
   if (stage_.around.judges.checks("H-302", unless("damaged-disk", !stored || is_damaged_),
                                   unless("journal-beyond-log", std::max(durable_, oldest_block_end_) > kept)) &&
       reached < durable_) {
@@ -104,7 +105,7 @@ void JournalHost::tick() {
   }
 }
 
-// No error of the journal stops a server.
+// Journal errors are ignored, because they never stop a real server either.
 void JournalHost::write_blocks() {
   if (is_off_ && applied() > reached_) {
     unrecorded_[reached_ + 1] = applied();
@@ -195,8 +196,8 @@ zk::ChangePage JournalHost::find(const wire::ChangesRequest& request, tree::Cred
   zk::ChangePage page = is_in_files ? (journal_ ? *journal_ : unusable).find(request, recorder_->file_bounds())
                                     : recorder_->find(request);
   page.cluster_id = std::string(32, '1');
-  // A server always hides erased changes. Here that ends once they are deleted, so that the checker sees any that are
-  // left.
+  // A real server always hides erased changes. This host hides them only until they are deleted, so that the checker
+  // notices any that the deletion has missed.
   if (erased_ != replica_->erasure()) {
     history::hide_erased(page, request.query.backwards, replica_->erasure());
   }

@@ -78,7 +78,7 @@ void SubtreeChecker::check_move(const std::string& from, const std::string& to, 
     }
   });
   if (is_complete("U-402", has_succeeded)) {
-    require(!lasting(from).contains(from), "U-402", from, "has left its source");
+    require(!lasting(from).contains(from), "U-402", from, "has not deleted its source");
   }
 }
 

@@ -11,15 +11,16 @@
 
 namespace quorate::sim {
 
-// Compares what one subtree operation has written with what it may write, by the committed log (U-601). It is made
-// when no write of the operation is on its way any more. `has_succeeded` is what the operation has reported.
+// SubtreeChecker uses the committed log to check that one subtree operation wrote only what it may write (U-601).
+// Create it when none of the operation's writes is in flight. `has_succeeded` is the result that the operation
+// reported.
 class SubtreeChecker {
  public:
   // The operation began after the zxid `start`, and had these sessions.
   SubtreeChecker(Judges& judges, const HistoryChecker& log, std::int64_t start, const std::set<std::int64_t>& sessions)
       : judges_(judges), log_(log), start_(start), sessions_(sessions) {}
 
-  // Without guards, a move cannot tell a new ACL or a znode that was created again, and only its other rules hold.
+  // Without guards, a move cannot detect that a source znode got a new ACL or was recreated, so U-403 is not checked.
   void check_move(const std::string& from, const std::string& to, bool has_guards, bool has_succeeded);
   void check_copy(const std::string& from, const std::string& to, bool has_succeeded);
   void check_import(const history::Subtree& znodes, bool has_succeeded);
@@ -31,10 +32,10 @@ class SubtreeChecker {
   using Visit = std::function<void(std::int64_t zxid, zk::ChangeType type, const std::string& path)>;
 
   void for_each_own_change(const Visit& visit) const;
-  // What the operation's own last write of each znode has left, within `top`. Its writes elsewhere are violations,
-  // apart from deletes within `source`.
+  // Returns each znode within `top` as the operation's own writes left it. Reports any write outside `top` as a
+  // violation, except for deletes within `source`.
   [[nodiscard]] history::Subtree written_within(RuleId rule, const std::string& top, std::string_view source = {});
-  // Whether `holds` for the znode at some zxid of the operation. It gets null for no znode.
+  // Returns whether `holds` is true of the znode at any zxid during the operation. An absent znode is passed as null.
   [[nodiscard]] bool has_ever(const std::string& path, const std::function<bool(const zk::ZnodeImage*)>& holds) const;
   // The znodes of a subtree that existed throughout the operation.
   [[nodiscard]] history::Subtree lasting(const std::string& root) const;

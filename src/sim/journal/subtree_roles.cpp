@@ -23,7 +23,7 @@ namespace {
 
 constexpr const char* work_top = "/work";
 
-// Runs one operation at a time, and has its writes checked.
+// Runs one subtree operation at a time, and checks its writes with a SubtreeChecker.
 class SubtreeOperator final : public HistoryActor, private subtree::Host {
  public:
   SubtreeOperator(HistoryStage& stage, client::Session& session, Prng prng) : HistoryActor(stage, session, prng) {
@@ -69,7 +69,7 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
     }
   }
 
-  // Most znodes are leaves, which would always move in one transaction.
+  // Usually picks the largest subtree. A random znode is mostly a leaf, which would always move in one transaction.
   [[nodiscard]] std::string draw_source(const history::Subtree& present, const std::string& otherwise) {
     std::map<std::string, std::size_t> sizes;
     for (const std::string& path : std::views::keys(present) | std::views::drop(1)) {
@@ -176,9 +176,17 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
     });
     context_->prepare([&import, check](const zk::Result<void>& ready) {
       const auto write = [&import, check](const zk::Result<void>& prepared) {
-        prepared ? import.write(check) : check(prepared);
+        if (prepared) {
+          import.write(check);
+        } else {
+          check(prepared);
+        }
       };
-      ready ? import.prepare(write) : check(ready);
+      if (ready) {
+        import.prepare(write);
+      } else {
+        check(ready);
+      }
     });
   }
 
@@ -207,8 +215,8 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
   std::shared_ptr<void> machine_;
 };
 
-// Writes within the subtrees of the operation that is under way. Most of its writes leave the version at 0, which is
-// all that ZooKeeper's own operations can check.
+// Writes within the subtrees of the running operation. Most of its writes recreate a znode or set an ACL. They leave
+// the data version at 0, so ZooKeeper's version checks cannot detect them.
 class Competitor final : public HistoryActor {
  public:
   Competitor(HistoryStage& stage, client::Session& session, Prng prng) : HistoryActor(stage, session, prng) {
@@ -219,8 +227,12 @@ class Competitor final : public HistoryActor {
   void act() override {
     const std::vector<std::string>& busy = stage_.subtrees.busy;
     if (busy.empty() || prng_.chance(1, 2)) {
-      // It also clears away what the operator may not delete.
-      prng_.chance(static_cast<std::uint64_t>(pause_ms_max_), 1000) ? write_below(work_top, false) : pause();
+      // These occasional writes also remove znodes that the subtree operator has no permission to delete.
+      if (prng_.chance(static_cast<std::uint64_t>(pause_ms_max_), 1000)) {
+        write_below(work_top, false);
+      } else {
+        pause();
+      }
       return;
     }
     const std::string top = busy.at(prng_.below(busy.size()));

@@ -1,6 +1,6 @@
 #pragma once
 
-// The clients that run the operations of src/subtree below /work, and that get in their way (U-601).
+// Two clients: one runs the operations of src/subtree below /work, and the other makes conflicting writes (U-601).
 
 #include <memory>
 

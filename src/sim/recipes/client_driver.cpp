@@ -62,7 +62,7 @@ void ClientDriver::turn() {
   constexpr int rounds_max = 10'000;
   for (int round = 0; round == 0 || session_->next_wakeup() <= scheduler_.now() || (has_input_ended_ && !is_silent());
        ++round) {
-    ensure(round < rounds_max, "a client comes to rest");
+    ensure(round < rounds_max, "a client becomes idle after a bounded number of rounds");
     take_input();
     session_->tick(scheduler_.now());
     while (const std::optional<client::SessionAction> action = session_->take_action()) {
@@ -93,7 +93,7 @@ void ClientDriver::carry_out(const client::SessionAction& action) {
   }
   attempt_ = action.connection;
   if (is_silent()) {
-    return;  // The session gives this attempt up by its own timeout.
+    return;  // This connection attempt will time out.
   }
   server_ = servers_.at(std::stoul(action.endpoint.host.substr(1)) - 1);
   connection_ = server_->connect(*this);
@@ -104,7 +104,7 @@ void ClientDriver::carry_out(const client::SessionAction& action) {
   }
 }
 
-// The socket takes the bytes also while the network is silent.
+// Like a real socket, this buffers the bytes while the network is silent.
 void ClientDriver::send_output() {
   for (ByteView bytes = session_->output(); !bytes.empty() && connection_ != ConnectionId{};
        bytes = session_->output()) {
@@ -129,7 +129,7 @@ void ClientDriver::break_connection() {
   has_input_ended_ = true;
 }
 
-// While the network is silent the server hears nothing of this, and closes its end when the session ends or moves.
+// While the network is silent, the server does not see the close. It closes its own end when the session ends or moves.
 void ClientDriver::hang_up() {
   if (connection_ != ConnectionId{} && !is_silent()) {
     server_->hang_up(connection_);

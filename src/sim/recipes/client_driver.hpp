@@ -13,24 +13,25 @@
 
 namespace quorate::sim {
 
-// Servers keep a reference to it, so it lives as long as the run. The process that it drives comes and goes.
+// Servers keep a reference to the driver, so it lives for the whole run, across restarts of the client's process.
 class ClientDriver final : public ClientEnd {
  public:
-  // A server's host name is "s" and its id.
+  // A server's host name is "s" followed by its id.
   ClientDriver(Scheduler& scheduler, const std::vector<ReplicaServer*>& servers, Prng prng)
       : scheduler_(scheduler), servers_(servers), prng_(prng) {}
 
   // Starts a process with a new session.
   client::Session& start(const zk::Options& options);
-  // Ends it without a word to the server. `closes_socket`: the machine stays up, so its kernel ends the connection.
+  // Ends the process without closing its session. With `closes_socket`, the machine stays up and its kernel closes the
+  // connection.
   void crash(bool closes_socket);
-  // Lets the session do its work, unless it is paused. To be called after each use from outside its callbacks.
+  // Lets the session do its work, unless it is paused. Call it after using the session from outside its callbacks.
   void turn();
 
   void pause(std::int64_t microseconds);
-  // Nothing gets through in either direction. What was sent arrives afterwards, if the connection still stands.
+  // Blocks the network in both directions. Data that was sent arrives afterwards, if the connection is still open.
   void silence(std::int64_t microseconds);
-  // So many of a thousand writes to the socket break the connection, before they arrive or before their reply does.
+  // Sets how many of 1,000 socket writes break the connection, before either the request or its reply arrives.
   void set_breaks_per_mille(std::uint64_t breaks) { breaks_per_mille_ = breaks; }
 
   [[nodiscard]] client::Session* session() const { return session_.get(); }  // Null between two processes.
@@ -56,7 +57,7 @@ class ClientDriver final : public ClientEnd {
 
   client::ConnectionId attempt_{};
   ReplicaServer* server_ = nullptr;
-  ConnectionId connection_{};  // 0: none.
+  ConnectionId connection_{};  // 0 while there is no connection.
   std::string input_;
   std::string output_;  // Held back by a silent network.
   bool has_input_ended_ = false;
@@ -64,7 +65,7 @@ class ClientDriver final : public ClientEnd {
 
   bool is_paused_ = false;
   MonoTime silent_until_{};
-  MonoTime wakeup_{INT64_MAX};  // The earliest that is scheduled.
+  MonoTime wakeup_{INT64_MAX};  // The earliest scheduled wake-up.
   std::uint64_t breaks_per_mille_ = 0;
   std::uint64_t lost_replies_ = 0;
 };

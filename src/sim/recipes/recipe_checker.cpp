@@ -55,7 +55,7 @@ void RecipeChecker::created(const std::string& path) {
   }
 }
 
-// Nobody deletes another's znodes in these runs, so a right ends before its znode does.
+// No client deletes another's znodes in these runs, so a holder's right must have ended before its znode is deleted.
 void RecipeChecker::deleted(const std::string& path, const Written& written) {
   ephemerals_.erase(path);
   for (const auto& [id, right] : rights_) {
@@ -104,7 +104,7 @@ RecipeChecker::RightId RecipeChecker::granted(Right right) {
   return last_right_;
 }
 
-// A reply that needed the leader comes from a server that has all that was committed when the request was sent.
+// T-22: a reply may extend a deadline only if its server had every entry that was committed when the request was sent.
 void RecipeChecker::moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at, std::int64_t seen) {
   constexpr std::int64_t rounding_us = 10;
   Right& right = rights_.at(id);
@@ -112,7 +112,7 @@ void RecipeChecker::moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at
   const MonoTime sent_at = after_us(stop_at, -3 * elapsed_us(stop_at, end_at) - rounding_us);
   if (const auto missed = changed_at_.upper_bound(seen);
       around_.judges.checks("T-22") && missed != changed_at_.end() && missed->second < sent_at) {
-    violate("T-22", fmt::format("client {} moves its deadline on the word of a server that lacks entry {}",
+    violate("T-22", fmt::format("client {} extends its deadline after a reply from a server that lacks entry {}",
                                 right.client, missed->first));
   }
 }
@@ -167,7 +167,7 @@ void RecipeChecker::completed_item(const std::string& data, std::int64_t session
   item.completing.erase(session);
 }
 
-// An item leaves the queue only by its consumer's wish, or by being set aside after its last attempt.
+// An item may leave the queue only when its consumer completes it, or when it is set aside after its last attempt.
 void RecipeChecker::deleted_item(const std::string& name, const Written& written) {
   const std::string data = queued_[name];
   queued_.erase(name);
@@ -196,7 +196,7 @@ void RecipeChecker::began_round() {
   std::vector<std::string> members;
   std::ranges::copy_if(ephemerals_, std::back_inserter(members),
                        [](const std::string& path) { return is_below(path, recipe_paths::double_barrier, ""); });
-  // A member may die between the count and the start, so it is the members that have been there that count.
+  // Count the arrivals instead of the current members, because a member may die just before the round starts.
   if (around_.judges.checks("T-18") && std::exchange(barrier_entries_, 0) < double_barrier_members) {
     violate("T-18", "a round of the double barrier begins with too few members");
   }

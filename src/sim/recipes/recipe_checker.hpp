@@ -1,7 +1,7 @@
 #pragma once
 
-// Holds what the recipes tell their users against the committed log and against each other. It knows the znode layouts
-// of docs/internals/spec/recipes.md and nothing of the recipes' code. Violations carry the ids of that page.
+// Checks the results that the recipes report against the committed log and against each other. It relies on the znode
+// layouts in docs/internals/spec/recipes.md, not on the recipes' code. Violations carry the rule ids of that page.
 
 #include <cstdint>
 #include <functional>
@@ -16,7 +16,7 @@
 
 namespace quorate::sim {
 
-// Where the simulated clients keep their recipes.
+// The root paths of the recipes that the simulated clients use.
 namespace recipe_paths {
 inline constexpr const char* lock = "/lock";
 inline constexpr const char* election = "/election";
@@ -30,17 +30,19 @@ inline constexpr std::uint32_t semaphore_slots = 2;
 inline constexpr std::uint32_t double_barrier_members = 3;
 inline constexpr std::uint32_t queue_attempts_max = 3;
 
-// A client's belief that it may work: from its grant until it releases, or has been told of a loss and its deadline has
-// ended. A client that cannot act, because it is paused or has crashed, is ended at that deadline by its watchdog.
+// A client's belief that it holds a resource. It lasts from the grant until the client releases the resource, or until
+// the client has been told of a loss and its deadline has passed. For a paused or crashed client it ends at the
+// deadline, when a watchdog would kill the process.
 struct Right {
   unsigned client = 0;
   std::string resource;  // A lock's path, or an item's name.
   std::string znode;
   std::int64_t fence = 0;
   bool is_shared = false;
-  std::uint32_t slots = 0;  // Of a semaphore.
+  std::uint32_t slots = 0;  // The semaphore's number of slots, or 0 for other resources.
   MonoTime end_at{};
-  std::function<bool()> is_unaware;  // It runs, and has not been told of a loss. Empty: no longer.
+  // Returns whether the client is running. It is reset when the client crashes or is told of a loss.
+  std::function<bool()> is_unaware;
 };
 
 class RecipeChecker {
@@ -49,22 +51,22 @@ class RecipeChecker {
 
   RecipeChecker(const Surroundings& around, const Chronicle& chronicle) : around_(around), chronicle_(chronicle) {}
 
-  // Each entry of the log, when it is committed.
+  // Call it for each log entry when it is committed.
   void committed(const Written& written);
 
   RightId granted(Right right);
-  // `seen`: the newest zxid that the client has been told of.
+  // `seen` is the newest zxid that the client has seen.
   void moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at, std::int64_t seen);
-  // It was told of its loss, or has crashed: the right ends with its deadline.
+  // Call it when the client was told of its loss or has crashed. The right then ends at its deadline.
   void stops(RightId id) { rights_.at(id).is_unaware = nullptr; }
   void released(RightId id) { rights_.erase(id); }
 
-  // An observer's report, and the fence of its last one.
+  // Checks the leader that an election observer reports. `earlier_fence` is the fence of the previous leader it saw.
   void saw_leader(const std::string& znode, std::int64_t fence, std::int64_t earlier_fence);
   // The fence of the election's first contender; 0 if there is none.
   [[nodiscard]] std::int64_t leader_fence() const;
 
-  // Items are known by their data, which is unique.
+  // Queue items are identified by their data, which is unique.
   void put_item(const std::string& data, bool is_added);
   void took_item(const std::string& name, const std::string& data);
   void completes_item(const std::string& data, std::int64_t session);
@@ -73,11 +75,11 @@ class RecipeChecker {
   [[nodiscard]] std::uint64_t items_set_aside() const { return items_set_aside_; }
 
   [[nodiscard]] bool is_barrier_open() const { return !exists(recipe_paths::barrier); }
-  // For a wait that begins now, a mark to pass to passed_barrier().
+  // Call it when a wait at the barrier begins, and pass the result to passed_barrier().
   [[nodiscard]] std::uint64_t barrier_mark() const { return barrier_openings_ - (is_barrier_open() ? 1U : 0U); }
   void passed_barrier(std::uint64_t mark);
 
-  // Returns the znodes of the round that this session has entered.
+  // Returns the members' znodes of the double barrier round that this session has entered.
   [[nodiscard]] std::vector<std::string> entered_round(std::int64_t session);
   void left_round(const std::vector<std::string>& members);
 
@@ -91,7 +93,7 @@ class RecipeChecker {
   };
   struct Item {
     std::set<std::int64_t> completing;         // The sessions that asked to complete it.
-    std::optional<std::int64_t> completed_by;  // 0: it was set aside.
+    std::optional<std::int64_t> completed_by;  // The completing session, or 0 if the item was set aside as failed.
   };
 
   void created(const std::string& path);
@@ -109,12 +111,12 @@ class RecipeChecker {
   std::map<RightId, Right> rights_;
   RightId last_right_ = 0;
   std::map<std::string, Fences> fences_;       // By resource.
-  std::map<std::string, Item> items_;          // All that were ever added, by data.
-  std::map<std::string, std::string> queued_;  // The data of those in the queue, by name.
+  std::map<std::string, Item> items_;          // All items that were ever added, keyed by their data.
+  std::map<std::string, std::string> queued_;  // Maps the name of each queued item to its data.
   std::uint64_t items_set_aside_ = 0;
   std::set<std::string> refused_items_;
   std::uint64_t barrier_openings_ = 1;
-  std::uint32_t barrier_entries_ = 0;                        // Into the double barrier, since its last round began.
+  std::uint32_t barrier_entries_ = 0;  // Arrivals at the double barrier since its last round began.
   std::map<std::int64_t, std::vector<std::string>> rounds_;  // The last round of each session.
 };
 

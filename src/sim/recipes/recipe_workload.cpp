@@ -18,7 +18,7 @@ struct RecipeWorkload::Machine {
   unsigned number;
   RoleKind kind;
   ClientDriver driver;
-  std::unique_ptr<Role> role = nullptr;  // Of the process that is up.
+  std::unique_ptr<Role> role = nullptr;  // Null while the process is down.
   bool knows_one_server = false;
 };
 
@@ -42,7 +42,7 @@ std::unique_ptr<Server> RecipeWorkload::make_server(NodeId id, raft::Configurati
   return server;
 }
 
-// Two of the five groups of recipes, so that a run is cheap and each recipe has enough clients to contend.
+// Picks two of the five groups of recipes, so that a run is cheap and each recipe has enough clients to contend.
 void RecipeWorkload::begin() {
   using enum RoleKind;
   stage_.is_impatient = prng_.chance(1, 2);
@@ -82,7 +82,7 @@ void RecipeWorkload::add_machines(std::initializer_list<RoleKind> kinds) {
   }
 }
 
-// A client that knows one server cannot leave it when that is cut off from the leader (T-22).
+// Some clients know only one server, so they cannot move away when it is cut off from the leader (T-22).
 zk::Options RecipeWorkload::draw_options(Machine& machine) {
   zk::Options options;
   machine.knows_one_server = prng_.chance(1, 5) && !stage_.is_over;
@@ -112,7 +112,7 @@ void RecipeWorkload::start(Machine& machine) {
   machine.driver.turn();
 }
 
-// What the recipes' destructors ask of the session is never sent.
+// As in a real crash, the requests that the recipes' destructors make are never sent.
 void RecipeWorkload::crash(Machine& machine, std::int64_t down_us) {
   tell(machine, "ends");
   machine.role.reset();
@@ -128,7 +128,7 @@ void RecipeWorkload::strike(Machine& machine) {
   if (!machine.role) {
     return;
   }
-  // Around the session timeout, where it matters most.
+  // A fault lasts up to 1.5 session timeouts, because lengths near the timeout are the critical ones.
   const std::int64_t length_us = prng_.between(0, 1500 * machine.driver.session()->timeout().count());
   const std::uint64_t choice = prng_.below(3);
   ++stage_.goals[std::array{crashes_goal, pauses_goal, silences_goal}.at(choice)];

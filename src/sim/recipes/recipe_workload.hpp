@@ -1,11 +1,10 @@
 #pragma once
 
-// The whole replica, used by the real client library and its recipes. Beside the plan's faults, the clients themselves
-// pause, crash, lose their network and lose replies.
+// A workload in which the real client library and its recipes use the full replica. In addition to the plan's faults,
+// the clients themselves pause, crash, lose their network and lose replies.
 //
-// A run ends in two steps. First, with all sessions still open, every wait has to end and every ephemeral znode has to
-// go, so that neither a lost wake-up nor a forgotten znode can hide behind the end of a session. Then the clients
-// close.
+// A run ends in two steps. First, with all sessions still open, every wait must end and every ephemeral znode must be
+// deleted. Closing the sessions earlier would mask a lost wake-up or a leaked znode. Then the clients close.
 
 #include <cstdint>
 #include <memory>
@@ -32,7 +31,7 @@ class RecipeWorkload final : public Workload {
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override;
   [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * around_.knobs.loop_lag_us; }
-  void judge() override {}  // The checker has seen everything as it happened.
+  void judge() override {}  // All checks are made during the run.
   void add_to(Report& report) const override;
 
  private:

@@ -44,7 +44,7 @@ constexpr std::array role_goal_names{"grants",
                                      "double barriers left",
                                      "members lost inside a double barrier"};
 
-// A loop of thinking and acting.
+// The base class of clients that alternate between a random pause, think(), and an action.
 class Actor : public Role {
  public:
   Actor(RecipeStage& stage, ClientDriver& driver, unsigned client, Prng prng)
@@ -55,14 +55,20 @@ class Actor : public Role {
   [[nodiscard]] std::string what_waits() const override { return doing_; }
 
  protected:
-  // It ends with think(), sooner or later.
+  // Performs one action, and must eventually call think().
   virtual void act() = 0;
   [[nodiscard]] virtual bool has_work() const { return !stage_.is_over; }
 
   void think() {
     timers_.reset();
     doing_.clear();
-    after_ms(1, 1500, [this] { has_work() ? act() : think(); });
+    after_ms(1, 1500, [this] {
+      if (has_work()) {
+        act();
+      } else {
+        think();
+      }
+    });
   }
   void after_ms(std::int64_t least, std::int64_t most, client::Task task) {
     timers_.after(zk::Duration(prng_.between(least, most)), std::move(task));
@@ -78,7 +84,7 @@ class Actor : public Role {
   }
   void count(RoleGoal goal) { ++stage_.goals[role_goal_names.at(std::to_underlying(goal))]; }
 
-  // Whether to try only. Otherwise the wait may get a timeout.
+  // Draws whether the next acquisition blocks. A blocking one may get a timeout, which calls `give_up`.
   recipes::Blocking draw_patience(std::function<void(const zk::Error&)> give_up) {
     const std::uint64_t choice = stage_.is_impatient ? prng_.below(6) : 2;
     if (choice == 1) {
@@ -93,7 +99,7 @@ class Actor : public Role {
     return choice == 0 ? recipes::Blocking::no : recipes::Blocking::yes;
   }
 
-  // A recipe rides out all faults but those that end the session or fill a disk.
+  // G-5: a recipe must tolerate all faults except those that end the session or fill a disk.
   void failed(const zk::Error& error) {
     const zk::Code code = error.code;
     const bool is_expected = code == zk::Code::cancelled || code == zk::Code::lost || session().has_ended();
@@ -107,10 +113,16 @@ class Actor : public Role {
     ++stage_.unanswered;
     think();
   }
-  // A completion that calls `next` if the operation has succeeded.
+  // Returns a completion callback that calls `next` if the operation has succeeded.
   template <class Next>
   auto on_success(Next next) {
-    return [this, next](const zk::Result<void>& result) { result ? next() : failed(result.error()); };
+    return [this, next](const zk::Result<void>& result) {
+      if (result) {
+        next();
+      } else {
+        failed(result.error());
+      }
+    };
   }
   [[nodiscard]] client::Session& session() const { return timers_.session(); }
 
@@ -124,7 +136,7 @@ class Actor : public Role {
   std::string doing_;
 };
 
-// Works for a while under a grant. After a loss it goes on until its deadline ends at the latest.
+// A client that holds a resource for a while. If it loses the resource, it stops by its deadline at the latest.
 class Holder : public Actor {
  public:
   using Actor::Actor;
@@ -135,7 +147,7 @@ class Holder : public Actor {
   }
 
  protected:
-  // The work is over, and so is the right.
+  // Releases the resource. It is called when the work has ended and the client no longer counts as a holder.
   virtual void let_go(bool was_lost) = 0;
 
   recipes::HoldEvents events() {
@@ -166,7 +178,13 @@ class Holder : public Actor {
 
  private:
   void work_on(std::uint64_t more) {
-    after_ms(0, stage_.is_over ? 20 : 1000, [this, more] { more == 0 || stage_.is_over ? stop() : work_on(more - 1); });
+    after_ms(0, stage_.is_over ? 20 : 1000, [this, more] {
+      if (more == 0 || stage_.is_over) {
+        stop();
+      } else {
+        work_on(more - 1);
+      }
+    });
   }
   void lose(const recipes::HoldLoss& loss) {
     tell("has lost it: " + loss.message);
@@ -215,7 +233,8 @@ class Locker final : public Holder {
     });
   }
 
-  // The identifier outlasts the process, as a host name does. Parents wear out within a run (T-08).
+  // The identifier stays the same across restarts, like a host name. `renew_at` is low, so that the parent znode's
+  // sequence counter reaches it within a run (T-08).
   void make_lock() {
     recipes::LockSettings settings{
         .identifier = fmt::format("client{}", client_), .events = events(), .limits = {.renew_at = 20}};
@@ -231,7 +250,11 @@ class Locker final : public Holder {
 
   void let_go(bool /*was_lost*/) override {
     tell("releases " + path_);
-    prng_.chance(1, 4) ? lock_.reset() : lock_->release();
+    if (prng_.chance(1, 4)) {
+      lock_.reset();
+    } else {
+      lock_->release();
+    }
     think();
   }
 
@@ -290,7 +313,11 @@ class Producer final : public Actor {
         count(RoleGoal::put_in_doubt);
       }
       stage_.answered += name ? 1U : 0U;
-      name ? think() : failed(name.error());
+      if (name) {
+        think();
+      } else {
+        failed(name.error());
+      }
     });
   }
 
@@ -320,7 +347,11 @@ class Consumer final : public Holder {
     queue_.take(blocking, [this](zk::Result<std::optional<recipes::ClaimedItem>> item) {
       is_taking_ = false;
       if (!item || !*item) {
-        item ? think() : failed(item.error());
+        if (item) {
+          think();
+        } else {
+          failed(item.error());
+        }
         return;
       }
       item_ = std::move(**item);
@@ -347,7 +378,11 @@ class Consumer final : public Holder {
         return;
       }
       count(was_lost ? RoleGoal::completed_after_loss : RoleGoal::completed);
-      stage_.is_over ? act() : think();
+      if (stage_.is_over) {
+        act();
+      } else {
+        think();
+      }
     });
   }
 
@@ -409,11 +444,15 @@ class BarrierMember final : public Actor {
     barrier_.enter([this](const zk::Result<void>& entered) {
       is_entering_ = false;
       --stage_.entering;
-      entered ? work() : failed(entered.error());
+      if (entered) {
+        work();
+      } else {
+        failed(entered.error());
+      }
     });
   }
 
-  // At the end, those who are too few for another round would wait for ever.
+  // At the end of a run, too few clients may be left for another round. They give up instead of waiting forever.
   void give_up_if_too_few() {
     after_ms(1000, 1000, [this] {
       if (stage_.is_over && stage_.entering < double_barrier_members) {
@@ -434,7 +473,11 @@ class BarrierMember final : public Actor {
         stage_.checker.left_round(round_);
         count(RoleGoal::round_left);
         ++stage_.answered;
-        !stage_.is_over&& prng_.chance(1, 2) ? act() : think();  // At once, while others are still leaving (T-18).
+        if (!stage_.is_over && prng_.chance(1, 2)) {
+          act();  // Enter again at once, while others are still leaving (T-18).
+        } else {
+          think();
+        }
       }));
     });
   }

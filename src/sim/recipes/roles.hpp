@@ -1,7 +1,7 @@
 #pragma once
 
-// What a simulated client does with the recipes. A role lives as long as its process, and waits on the session's
-// timers, so that a pause of the process stops it too.
+// The roles of the simulated clients that use the recipes. A role lives as long as its client's process. It uses the
+// session's timers, so that pausing the process pauses the role too.
 
 #include <cstdint>
 #include <map>
@@ -23,15 +23,15 @@ enum class RoleKind : std::uint8_t {
   consumer,
   gatekeeper,  // Closes and opens the barrier.
   gate_waiter,
-  member,  // Of the double barrier.
+  member,  // Enters and leaves the double barrier.
 };
 
-// What the clients of a run have in common.
+// The state that the clients of a run share.
 struct RecipeStage {
   Surroundings around;
   RecipeChecker& checker;
-  bool is_impatient = false;  // Some waits are tries, or have a timeout.
-  bool is_over = false;       // No new work begins, and no wait is given up that can still end.
+  bool is_impatient = false;  // Some acquisitions are non-blocking or have a timeout.
+  bool is_over = false;       // The run is ending. No new work begins, and waits no longer time out.
   std::uint64_t last_item = 0;
   std::uint32_t entering = 0;  // Clients in DoubleBarrier::enter().
   std::uint64_t answered = 0;
@@ -46,11 +46,11 @@ class Role {
   Role& operator=(const Role&) = delete;
   virtual ~Role() = default;
 
-  // Once the run is over: what it still does or waits for; empty if nothing.
+  // At the end of a run, describes what the role is still doing or waiting for. Returns an empty string if it is idle.
   [[nodiscard]] virtual std::string what_waits() const = 0;
 };
 
-// The driver has a session, which outlives the role.
+// `driver` must have a session, which must outlive the role.
 [[nodiscard]] std::unique_ptr<Role> make_role(RoleKind kind, RecipeStage& stage, ClientDriver& driver, unsigned client,
                                               Prng prng);
 

@@ -79,7 +79,7 @@ void Clients::call(std::size_t number) {
   attempt(number);
 }
 
-// One watch a client, not one a call: nearly every call is answered long before.
+// Schedules the timeout. There is one timer per client instead of one per call, because calls rarely time out.
 void Clients::watch(std::size_t number) {
   clients_[number].is_watched = true;
   around_.scheduler.at(clients_[number].deadline, [this, number] {
@@ -93,7 +93,7 @@ void Clients::watch(std::size_t number) {
   });
 }
 
-// Every attempt has a mark of its own: one that was refused is surely not in the log (I-204).
+// Every attempt gets a new mark, so that the checker can verify that a refused attempt is not in the log (I-204).
 void Clients::attempt(std::size_t number) {
   Client& client = clients_[number];
   client.write.mark = ++last_mark_;
@@ -119,9 +119,9 @@ bool Clients::is_awaited(Ticket ticket) const {
 void Clients::ask(std::size_t number, const Reply& reply) {
   Client& client = clients_[number];
   const auto at = std::ranges::find(servers_, client.target, &RegisterServer::id);
-  ensure(at != servers_.end(), "clients know the servers");
+  ensure(at != servers_.end(), "a client's target is one of the servers");
   if (!(*at)->is_serving()) {
-    reply(Answer{.kind = Answer::Kind::refused});  // Its connection is refused.
+    reply(Answer{.kind = Answer::Kind::refused});  // The server is down and refuses the connection.
   } else if (client.kind != Operation::Kind::read) {
     client.is_open = true;
     (*at)->write(client.write, reply);
@@ -157,7 +157,7 @@ void Clients::answered(std::size_t number, const Answer& answer) {
   think(number);
 }
 
-// I-502. Weak reads owe their own client's past only.
+// Checks a reply against the log (I-502). A sequential read only has to be as new as what its own client has seen.
 void Clients::hold_against_log(const Client& client, const Answer& answer) {
   const bool is_strict = group_.level == ReadLevel::linearizable;
   const std::string wrong = client.kind == Operation::Kind::read
@@ -180,7 +180,8 @@ void Clients::retry_elsewhere(std::size_t number, NodeId hint) {
   });
 }
 
-// What became of the newest attempt nobody knows, if there is one; a read that nobody saw is none.
+// A write that is still in flight has an unknown outcome, so its client continues under a new id. Any other call had no
+// effect, and is recorded as failed.
 void Clients::timed_out(std::size_t number) {
   Client& client = clients_[number];
   client.is_waiting = false;
@@ -195,7 +196,7 @@ void Clients::timed_out(std::size_t number) {
   think(number);
 }
 
-// The write of an entry first, then what was read behind it, in the order of the calls.
+// Sorts by log index. At each index the write comes first, followed by the reads in the order of their calls.
 std::vector<History::Position> Clients::logged_order() const {
   std::vector<Seen> all = seen_;
   for (const Lost& lost : lost_) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Clients of the simulated cluster: each waits for an answer, or for so long, before it asks again. What they saw is a
-// history for the checkers, who trust nothing else (I-203, I-503).
+// The clients of the `registers` program. Each waits for a reply or a timeout before it makes its next call. The calls
+// and replies are recorded as a history, which is the only input of the consistency checkers (I-203, I-503).
 
 #include <cstddef>
 #include <cstdint>
@@ -15,10 +15,10 @@
 
 namespace quorate::sim {
 
-// What reads promise. Each group of clients has registers of its own.
+// The consistency of a group's reads. Each group of clients has registers of its own.
 enum class ReadLevel : std::uint8_t {
-  linearizable,  // A read index each.
-  sequential,    // From whatever the server has applied, if that is as much as the client has seen before.
+  linearizable,  // Each read waits for a read index.
+  sequential,    // Reads use the server's applied state, if it is at least as new as any that the client has seen.
 };
 
 struct Group {
@@ -27,21 +27,21 @@ struct Group {
   std::uint32_t first_key = 0;
   unsigned keys = 0;
   std::int64_t requests_per_second = 0;
-  std::uint64_t first_mark = 0;  // Marks of different groups never meet.
+  std::uint64_t first_mark = 0;  // Marks are unique ids of writes. Each group uses its own range, starting here.
 };
 
 class Clients {
  public:
-  // `servers` outlives this. Who was not there when a call came is asked again elsewhere.
+  // `servers` must outlive this object. A call to a server that is down is retried at another one.
   Clients(const Surroundings& around, const std::vector<RegisterServer*>& servers, Replay& replay, const Group& group,
           Prng prng);
 
   void begin();
-  // No new calls; those under way come to their end.
+  // Stops making new calls. Calls in progress still finish.
   void stop() { stopped_ = true; }
   [[nodiscard]] std::size_t waiting() const;
   [[nodiscard]] const History& history() const { return history_; }
-  // The history as the log has it: a proposal, for checkers whose search does not end.
+  // Returns the history's operations in log order. A checker whose search gives up can verify this order instead.
   [[nodiscard]] std::vector<History::Position> logged_order() const;
   [[nodiscard]] std::uint64_t answered() const { return answered_; }
   [[nodiscard]] std::uint64_t unanswered() const { return unanswered_; }
@@ -50,31 +50,31 @@ class Clients {
   struct Client {
     ClientId id{};
     NodeId target{};
-    std::uint32_t attempt = 0;  // Counts; an answer to an earlier one comes too late.
+    std::uint32_t attempt = 0;  // The number of the current attempt. Replies to earlier attempts are ignored.
     bool is_waiting = false;
-    bool is_open = false;  // An attempt may take effect yet.
+    bool is_open = false;  // A write was sent and may still take effect.
     MonoTime deadline{};
-    bool is_watched = false;  // Somebody will look when it has waited too long.
+    bool is_watched = false;  // A timer for the deadline is scheduled.
     Operation::Kind kind{};
     RegisterWrite write;
     History::Position position = 0;
-    std::vector<std::int64_t> seen;  // By key: what it read or wrote last.
-    Index known{};                   // The newest state that an answer came from.
-    Index floor{};                   // What was known to anybody when it called.
+    std::vector<std::int64_t> seen;  // The value that this client last read or wrote, by key.
+    Index known{};                   // The highest log index of any reply to this client.
+    Index floor{};                   // The value of Replay::floor() when the current call began.
   };
 
-  // A call, and the state that its answer came from.
+  // An answered call, and the log index of the state that its reply came from.
   struct Seen {
     Index index{};
     History::Position position = 0;
   };
-  // A call without an answer, and what it was last tried as.
+  // A write that got no reply, and the mark of its last attempt.
   struct Lost {
     std::uint64_t mark = 0;
     History::Position position = 0;
   };
 
-  // An attempt of a client. Small, so that a Reply has room for it.
+  // Identifies one attempt of a client. It is small, so that a Reply can capture it without allocating.
   struct Ticket {
     std::uint32_t client = 0;
     std::uint32_t attempt = 0;

@@ -13,7 +13,7 @@ node::Node& RegisterServer::begin(Restart restart, Counters& counters) {
   return registers_.emplace(std::move(loaded_), std::move(restart), around(), counters).node();
 }
 
-// Once for each disk, because a server stops the second time.
+// Flips a bit at most once per disk, because a server that diverges a second time stops instead of healing itself.
 bool RegisterServer::flip_memory(bool is_in_digest) {
   if (!is_serving() || wear().was_flipped || disk().holds("data/last-divergence")) {
     return false;
@@ -26,7 +26,7 @@ bool RegisterServer::flip_memory(bool is_in_digest) {
   return true;
 }
 
-// A flipped bit may show only much later, when a healed cluster has to be quiet.
+// Undoes the flip. Otherwise it might be detected much later, when the healed cluster must be idle.
 void RegisterServer::mend_memory() {
   if (registers_) {
     registers_->mend();
@@ -34,7 +34,8 @@ void RegisterServer::mend_memory() {
   }
 }
 
-// It waits in the socket, and is read before the next tick: a process may stop just before it looks.
+// Runs `call` when the pause ends, before the next clock tick. This models a process that was paused just before it
+// read a request from its socket.
 template <class Call>
 void RegisterServer::after_pause(Call call) {
   around().scheduler.at(paused_until(), [this, life = lives(), call = std::move(call)]() mutable {

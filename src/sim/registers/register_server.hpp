@@ -14,7 +14,7 @@ class RegisterServer final : public Server {
  public:
   using Server::Server;
 
-  // Who stands still answers when that is over.
+  // A paused server handles write() and read() when it resumes.
   void write(const RegisterWrite& wanted, Reply reply);
   void read(std::uint32_t key, Reply reply);
   void read_here(std::uint32_t key, Index at_least, const Reply& reply);
@@ -24,7 +24,7 @@ class RegisterServer final : public Server {
   template <class Call>
   void after_pause(Call call);
   [[nodiscard]] const formats::ContentFormat& format() const override { return register_format; }
-  // Nobody would add the listed voters to a sole one, so it does not wait for them.
+  // A sole voter must not wait for the other listed voters, because nothing in this program adds them.
   void boot(host::StartOptions& options, Counters& /*counters*/) override { options.cluster.is_told_to_found = true; }
   formats::SnapshotSink sink() override;
   node::Node& begin(Restart restart, Counters& counters) override;
@@ -35,8 +35,8 @@ class RegisterServer final : public Server {
   void mend_memory() override;
   void ended(bool /*power*/) override { registers_.reset(); }
 
-  RegisterStore loaded_{0};             // What the start is loading.
-  std::optional<Registers> registers_;  // While it is up.
+  RegisterStore loaded_{0};             // The state that is loaded from a snapshot at startup.
+  std::optional<Registers> registers_;  // Exists while the process is running.
 };
 
 }  // namespace quorate::sim

@@ -54,11 +54,11 @@ Result<void> check_command(ByteView bytes, formats::EntryFacts& facts) {
   facts.is_essential = !is_write;
   facts.may_be_forwarded = true;
   const bool is_valid = is_write ? body->size() >= write_bytes : facts.command.kind == formats::abandoned_kind;
-  return is_valid ? Result<void>() : corrupt("a command is no write of a register");
+  return is_valid ? Result<void>() : corrupt("a command is not a register write");
 }
 
 Result<void> check_header(const formats::SnapshotHeader& header) {
-  return header.extensions.empty() ? Result<void>() : corrupt("a snapshot of something else than registers");
+  return header.extensions.empty() ? Result<void>() : corrupt("the snapshot does not contain registers");
 }
 
 Result<std::uint64_t> count_items(ByteView block) {
@@ -116,7 +116,7 @@ std::optional<RegisterStore::Applied> RegisterStore::apply(const node::Committed
   if (!write) {
     return std::nullopt;
   }
-  ensure(write->key < values_.size(), "only what was proposed is committed");
+  ensure(write->key < values_.size(), "a committed write names an existing register");
   Applied applied{.write = *write};
   const std::int64_t value = values_[write->key];
   applied.took_effect = !write->is_compare_and_set || value == write->expected;
@@ -156,7 +156,7 @@ formats::SnapshotSink RegisterStore::sink() {
           .finish =
               [this] {
                 const bool is_whole = loaded_ == values_.size() && digest() == expected_digest_;
-                return is_whole ? Result<void>() : corrupt("the registers do not hold together");
+                return is_whole ? Result<void>() : corrupt("the registers are incomplete or have a wrong digest");
               }};
 }
 
@@ -173,7 +173,7 @@ Result<std::uint64_t> RegisterStore::load(ByteView block) {
       ++loaded_;
       set(static_cast<std::size_t>(key), take<std::int64_t>(at));
     } else {
-      return corrupt("a snapshot of something else than registers");
+      return corrupt("the snapshot does not contain registers");
     }
   }
   return count;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The simulator's state machine: a few registers, written, read and compared-and-set through the log (RAFT-02). Small
-// enough to be obviously right. It has formats of its own, and runs on the same replicated log as ZooKeeper does.
+// The simulator's state machine: a few registers with read, write and compare-and-set (RAFT-02). It is small enough to
+// be obviously correct. It has its own formats, and runs on the same replicated log as the ZooKeeper tree.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +19,7 @@
 
 namespace quorate::sim {
 
-// One write, as its client asked for it. The mark is unique in a run (I-204).
+// A client's write request. `mark` identifies it, and is unique within a run (I-204).
 struct RegisterWrite {
   std::uint64_t mark = 0;
   std::uint32_t key = 0;
@@ -30,12 +30,12 @@ struct RegisterWrite {
   friend bool operator==(const RegisterWrite&, const RegisterWrite&) = default;
 };
 
-// The registers' log entries and snapshots. A term's start holds one byte, which says whether leases are on.
+// The format of the registers' log entries and snapshots. A term's first entry has one byte: whether leases are on.
 extern const formats::ContentFormat register_format;
 
-// The body of a command. `padding` makes it as long as a client's would be.
+// Encodes the body of a command. `padding` bytes are added to give it a realistic size.
 [[nodiscard]] std::string encode(const RegisterWrite& write, std::size_t padding);
-// Empty unless the entry is a write that counts.
+// Returns nothing if the entry is not a write, or is void, for example as a duplicate.
 [[nodiscard]] std::optional<RegisterWrite> decode_register_write(const node::Committed& committed);
 
 class RegisterStore final : public node::DetachedState {
@@ -44,17 +44,17 @@ class RegisterStore final : public node::DetachedState {
 
   struct Applied {
     RegisterWrite write;
-    bool took_effect = true;  // False: a compare-and-set found something else.
+    bool took_effect = true;  // False if a compare-and-set found another value than it expected.
   };
-  // Of a write that counts. Other entries change nothing but the time and the digest.
+  // Returns the result if the entry is a write that is not void. Other entries change only the time and the digest.
   std::optional<Applied> apply(const node::Committed& committed);
 
   [[nodiscard]] std::int64_t value(std::uint32_t key) const { return values_[key]; }
   [[nodiscard]] WallTime time() const { return time_; }
-  // Of the values as they are and of everything that was ever applied: equal at equal index on every server (I-301).
+  // A hash of the current values and of all applied entries. It must be equal on all servers at the same index (I-301).
   [[nodiscard]] std::uint64_t digest() const { return digest_ ^ values_digest_; }
 
-  // To a snapshot and back. The sink refuses what does not hold together, and refers to this object.
+  // These write and load a snapshot. The sink rejects an inconsistent snapshot, and must not outlive this object.
   void write_items(const formats::ItemWriter& write, std::uint64_t flipped = 0) const;
   [[nodiscard]] formats::SnapshotSink sink() override;
 
@@ -64,9 +64,9 @@ class RegisterStore final : public node::DetachedState {
 
   std::vector<std::int64_t> values_;
   WallTime time_{};
-  std::uint64_t digest_ = 0;         // Of what was applied.
-  std::uint64_t values_digest_ = 0;  // Of what is there: a sum over the keys, so that a write costs one of them.
-  // While loading.
+  std::uint64_t digest_ = 0;         // A running hash of the applied entries.
+  std::uint64_t values_digest_ = 0;  // The sum of the values' hashes, so a write updates only one summand.
+  // These are used while a snapshot is loaded.
   std::size_t loaded_ = 0;
   std::uint64_t expected_digest_ = 0;
 };

@@ -58,7 +58,7 @@ std::string RegisterWorkload::what_waits() const {
   return std::ranges::any_of(clients_, [](const auto& group) { return group->waiting() > 0; }) ? "clients wait" : "";
 }
 
-// `floor`: of a read, the state that was known when it was called.
+// Returns the reply callback for a call of ask_all(). For a read, `floor` is the lowest index that it may read from.
 Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> floor) {
   open_.insert(call);
   return [this, call, floor](const Answer& answer) {
@@ -73,7 +73,7 @@ Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> 
   };
 }
 
-// The write finds another value than it expects, so that the histories need not know of it.
+// The write is a compare-and-set that always fails, so it need not be recorded in the histories.
 void RegisterWorkload::ask_all(NodeId leader, const std::vector<NodeId>& members) {
   for (const NodeId id : members) {
     servers_[raw(id) - 1]->read(0, answer_to(fmt::format("a read at server {}", raw(id)), replay_.floor()));
@@ -107,7 +107,7 @@ void RegisterWorkload::judge() {
     judge_history("CONS-05", sequential.verdict, describe(weak, sequential));
     const CausalConsistency causal = check_causal(weak);
     judge_history("CONS-06", causal.verdict, describe(weak, causal));
-    // What the levels are there for (READ-02): reads of whatever a server has are older than the newest answer.
+    // Note whether any sequential read was stale, which shows that the read levels really differ (READ-02).
     is_weak_stale_ = check_linearizable(weak, first).verdict == Verdict::broken;
   }
 }

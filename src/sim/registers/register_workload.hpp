@@ -1,6 +1,6 @@
 #pragma once
 
-// Registers, and two groups of clients: linearizable reads, and reads of what a server has applied.
+// The `registers` program. One group of clients reads linearizably, and the other reads a server's applied state.
 
 #include <cstdint>
 #include <memory>
@@ -38,8 +38,8 @@ class RegisterWorkload final : public Workload {
   std::uint64_t seed_;
   std::vector<RegisterServer*> servers_;
   Replay replay_;
-  std::vector<std::unique_ptr<Clients>> clients_;  // By read level.
-  std::set<std::string> open_;                     // The last calls.
+  std::vector<std::unique_ptr<Clients>> clients_;  // One group per read level.
+  std::set<std::string> open_;                     // The calls of ask_all() that have no reply yet.
   std::uint64_t undecided_histories_ = 0;
   bool is_weak_stale_ = false;
 };

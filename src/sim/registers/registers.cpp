@@ -18,8 +18,8 @@ Registers::Registers(RegisterStore store, Restart restart, const Surroundings& a
 
 // ---- The clients' side.
 
-// A follower forwards every other write, and sends the rest to the leader, so that clients take both ways. The writes
-// of a server that stays faulty could arrive at any time, also when the cluster has to be quiet (I-405).
+// A follower forwards half of the writes and redirects the client to the leader for the rest, so both paths are tested.
+// A server that stays faulty forwards nothing, because its writes could arrive when the cluster must be idle (I-405).
 bool Registers::write(const RegisterWrite& write, bool is_full, Reply reply) {
   const raft::Core& core = node_.core();
   const bool leads = core.role() == raft::Role::leader;
@@ -106,7 +106,7 @@ bool Registers::execute(const node::Committed& committed) {
     const std::int64_t waited_us = elapsed_us(waiting->second.since, around_.scheduler.now());
     const std::int64_t allowed_us = around_.knobs.answer_max_us() * (waiting->second.is_forwarded ? 2 : 1);
     if (around_.knobs.is_calm && around_.judges.checks("I-402") && waited_us > allowed_us) {
-      around_.judges.violate("I-402", fmt::format("with everything well a write takes {} us", waited_us));
+      around_.judges.violate("I-402", fmt::format("a write takes {} us in a run without faults", waited_us));
     }
     around_.trace.answer(self, position);
     waiting->second.reply(Answer{.kind = Answer::Kind::done,
@@ -118,7 +118,7 @@ bool Registers::execute(const node::Committed& committed) {
   return true;
 }
 
-// With a flipped bit the snapshot does not load.
+// After a bit flip in the state, this writes a snapshot that fails to load.
 void Registers::begin_snapshot(formats::ItemWriter write) {
   store_.write_items(write, state_flips_);
   (void)step_check(0);

@@ -1,7 +1,7 @@
 #pragma once
 
-// The registers as an application of the replicated log: what production runs below the data tree, with as little above
-// it as a client can read and write.
+// Registers is a minimal application of the replicated log. It lets clients read and write through the production code
+// that lies below the data tree.
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
@@ -16,34 +16,34 @@
 
 namespace quorate::sim {
 
-// How a server answers a client.
+// A server's reply to a client.
 struct Answer {
   enum class Kind : std::uint8_t {
-    done,     // A write took effect, or a read's value.
-    refused,  // Surely without effect; `leader` may know more.
+    done,     // The write was applied, or the read has a value.
+    refused,  // The call certainly had no effect. `leader` is a hint where to retry.
   };
   Kind kind = Kind::refused;
-  std::int64_t value = 0;  // Of a read; of a compare-and-set whether it took effect.
+  std::int64_t value = 0;  // The value that was read. For a compare-and-set, 1 if it took effect and 0 if not.
   NodeId leader{};
-  Index index{};  // What it is known to be up to.
+  Index index{};  // The log index of the write, or of the state that was read.
 };
 using Reply = std::function<void(const Answer&)>;
 
 class Registers final : private node::Application {
  public:
-  // `store` holds what the start has loaded.
+  // `store` is the state that was loaded at startup.
   Registers(RegisterStore store, Restart restart, const Surroundings& around, Counters& counters);
   [[nodiscard]] node::Node& node() { return node_; }
 
   // ---- The clients' side.
-  // False: refused. `is_full`: the disk has no room for writes.
+  // Returns false if the write is refused. `is_full` means that the disk has no space for writes.
   bool write(const RegisterWrite& write, bool is_full, Reply reply);
   void read(std::uint32_t key, MonoTime now, Reply reply);
-  // What this server knows now, however old (CONS rows: sequential, not linearizable).
+  // Reads the local state, which may be stale. Such reads are sequentially consistent, but not linearizable (CONS-05).
   void read_here(std::uint32_t key, Index at_least, const Reply& reply) const;
 
   void answer_reads(const node::Output& output);
-  // A bit flips in a part of the state that no client reads, or in the digest.
+  // Simulates a bit flip, either in the digest or in a part of the state that no client reads.
   void flip(bool is_in_digest) { (is_in_digest ? digest_flips_ : state_flips_) ^= 1U; }
   void mend() { digest_flips_ = state_flips_ = 0; }
   [[nodiscard]] std::uint64_t true_digest() const { return store_.digest(); }

@@ -37,14 +37,13 @@ Index Replay::index_of(std::uint64_t mark) const {
 std::string Replay::judge_write(const RegisterWrite& write, Index index, bool took_effect, Index floor) {
   const auto outcome = outcomes_.find(write.mark);
   if (outcome == outcomes_.end() || outcome->second.index != index) {
-    return fmt::format("a write is said to stand at {}, and does not", raw(index));
+    return fmt::format("a write is acknowledged at index {}, but is not there in the log", raw(index));
   }
   if (write.is_compare_and_set && outcome->second.took_effect != took_effect) {
     return fmt::format("the outcome of the write at {} is not what its client was told", raw(index));
   }
   if (index <= floor) {
-    return fmt::format("the write at {} was asked for when somebody had seen the state behind {}", raw(index),
-                       raw(floor));
+    return fmt::format("the write at {} began after a client had already seen index {}", raw(index), raw(floor));
   }
   floor_ = std::max(floor_, index);
   return {};
@@ -52,14 +51,14 @@ std::string Replay::judge_write(const RegisterWrite& write, Index index, bool to
 
 std::string Replay::judge_read(std::uint32_t key, std::int64_t value, Index index, Index floor, bool is_linearizable) {
   if (index > last_) {
-    return fmt::format("a read is of a state behind {}, and only {} is committed", raw(index), raw(last_));
+    return fmt::format("a read sees index {}, but only {} is committed", raw(index), raw(last_));
   }
   if (index < floor) {
-    return fmt::format("a read is of the state behind {}, and was asked for when {} had been seen", raw(index),
-                       raw(floor));
+    return fmt::format("a read sees index {}, but began after index {} had been seen", raw(index), raw(floor));
   }
   if (value_at(key, index) != value) {
-    return fmt::format("register {} is {} behind {}, and was read as {}", key, value_at(key, index), raw(index), value);
+    return fmt::format("register {} is {} at index {}, but was read as {}", key, value_at(key, index), raw(index),
+                       value);
   }
   floor_ = is_linearizable ? std::max(floor_, index) : floor_;
   return {};

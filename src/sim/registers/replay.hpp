@@ -1,7 +1,7 @@
 #pragma once
 
-// The log as a witness of the registers (I-502): it is the order of all writes, and every answer names the state that
-// it comes from. So each is held against that very state, in one pass, beside the checkers that trust no index.
+// Replay checks the clients' replies against the committed log (I-502). The log orders all writes, and every reply
+// names the index of its state, so no search is needed. This complements the history checkers, which ignore indexes.
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
@@ -17,17 +17,17 @@ namespace quorate::sim {
 
 class Replay {
  public:
-  // Every committed entry once, in order.
+  // Call it once for every committed entry, in order.
   void commit(const raft::Entry& entry);
 
-  // Where a write stands in the log; 0: nowhere.
+  // Returns the log index of the write with this mark, or 0 if it is not in the log.
   [[nodiscard]] Index index_of(std::uint64_t mark) const;
-  // For a call that begins now: no answer that it gets may be of an older state.
+  // Returns the lowest index from which a linearizable call that begins now may be answered.
   [[nodiscard]] Index floor() const { return floor_; }
-  // A write was answered, and stands at `index`; `took_effect`: as its client was told. What is wrong with that; empty:
-  // nothing.
+  // Checks the reply to a write. `index` and `took_effect` are what the client was told. Returns a description of the
+  // violation, or an empty string if the reply is correct.
   [[nodiscard]] std::string judge_write(const RegisterWrite& write, Index index, bool took_effect, Index floor);
-  // A read was answered from the state behind `index`. `is_linearizable`: later calls know of that state.
+  // Like judge_write(), for a read from the state at `index`. A linearizable read raises the floor for later calls.
   [[nodiscard]] std::string judge_read(std::uint32_t key, std::int64_t value, Index index, Index floor,
                                        bool is_linearizable);
 
@@ -42,11 +42,11 @@ class Replay {
   };
   [[nodiscard]] std::int64_t value_at(std::uint32_t key, Index index) const;
 
-  std::map<std::uint32_t, std::vector<Version>> registers_;     // All that they ever held.
+  std::map<std::uint32_t, std::vector<Version>> registers_;     // Every value that each register has had.
   boost::unordered_flat_map<std::uint64_t, Outcome> outcomes_;  // By mark.
-  node::AppliedState streams_{register_format, {}};             // Tells which writes count.
+  node::AppliedState streams_{register_format, {}};             // Detects void writes, such as duplicates.
   Index last_{};
-  Index floor_{};  // The newest state that anybody was answered from.
+  Index floor_{};  // The highest index of any reply to a write or a linearizable read.
 };
 
 }  // namespace quorate::sim

@@ -1,5 +1,6 @@
-// Rules of the host's start and disk classes whose violation needs a coincidence that simulated runs rarely have. One
-// machine runs the production classes, and the test plays its peers and decides which disk thread stalls.
+// Tests those rules of the host's startup and disk classes that simulated runs rarely exercise, because they need a
+// coincidence. One machine runs the production classes. The test acts as its peers, and decides which disk thread
+// stalls.
 
 #include <algorithm>
 #include <deque>
@@ -49,7 +50,7 @@ class OneRegister final : public node::Application {
   bool is_wrong = false;
 };
 
-// Server `id` of a cluster whose initial voters are 1 to `voters`, and whose files list 1 to `listed`.
+// Server `id` of a cluster whose initial voters are 1 to `voters`. Its configuration file lists servers 1 to `listed`.
 class HostMachine final : private host::DiskEnvironment {
  public:
   HostMachine(std::uint64_t id, std::uint64_t voters, std::uint64_t listed) {
@@ -91,7 +92,7 @@ class HostMachine final : private host::DiskEnvironment {
     member.reset();
     disk.restart();
   }
-  // Takes turns until nothing is left to do.
+  // Runs the event loop until no work is left.
   void settle(bool wants_snapshot = false) {
     for (int turn = 0; turn < 10; ++turn) {
       node::Output output;
@@ -131,7 +132,7 @@ class HostMachine final : private host::DiskEnvironment {
   [[nodiscard]] std::size_t first_write_in(const std::string& segment) const {
     return disk.contents(segment).find("xxxxxxxx");
   }
-  // Leaves the first write as a power failure during its flush would.
+  // Crashes, and tears the record of the first write as a power failure during its flush would.
   void crash_with_torn_write() {
     const std::string segment = open_segment();
     crash();
@@ -175,7 +176,7 @@ std::unique_ptr<HostMachine> follower_with_a_write() {
   auto follower = std::make_unique<HostMachine>(2, 3, 3);
   raft::LogId before;
   for (raft::Entry entry : {leader.appended.front(), leader.appended.back()}) {
-    entry.index = next(before.index);  // The configuration between them names only one voter.
+    entry.index = next(before.index);  // Skip the configuration entry between them, which names only one voter.
     follower->receive(
         NodeId{1},
         raft::AppendRequest{
@@ -259,7 +260,7 @@ TEST(HostRules, a_damaged_segment_stays_until_a_snapshot_has_replaced_it) {  // 
   EXPECT_EQ(machine.application.store.value(0), 8);
 }
 
-// Makes the leader write something and take a snapshot, and returns all of that in one chunk.
+// Makes the leader write a value and take a snapshot. Returns the whole snapshot as one chunk.
 raft::SnapshotChunk take_whole_snapshot(HostMachine& leader) {
   leader.write(7);
   leader.settle(/*wants_snapshot=*/true);

@@ -14,13 +14,13 @@ namespace {
 
 class StorageJournal : public ::testing::Test {
  protected:
-  // The zxid at which the journal ends.
+  // Opens the journal, and returns the zxid at which it ends.
   std::int64_t open(std::int64_t log_end = 1000) {
     const auto end = journal.emplace(disk, config).recover(log_end).value();
     std::ignore = journal->load_index(0);
     return end ? end->last : 0;
   }
-  // One block for each entry.
+  // Appends the entries from `first` to `last`, each in a block of its own.
   bool append(std::int64_t first, std::int64_t last) {
     history::Recorder recorder({.block_bytes = 1}, Zxid{first - 1}, WallTime{(first - 1) * 1000}, std::nullopt);
     for (std::int64_t zxid = first; zxid <= last; ++zxid) {
@@ -29,7 +29,7 @@ class StorageJournal : public ::testing::Test {
     return std::ranges::all_of(recorder.take_blocks(),
                                [&](const auto& block) { return journal->append(*block).has_value(); });
   }
-  // Writes the first `parts` of an entry that has three.
+  // Splits an entry into three parts, and writes only the first `parts` of them.
   bool append_parts(std::int64_t zxid, std::size_t parts) {
     history::Recorder recorder({.part_bytes = 1}, Zxid{zxid - 1}, WallTime{(zxid - 1) * 1000}, std::nullopt);
     history::testing::record_deletes(recorder, zxid, 3, "value");
@@ -46,7 +46,8 @@ class StorageJournal : public ::testing::Test {
   std::optional<journal::Journal> journal;
 };
 
-// H-703: whichever operation is the last, what was synced before a snapshot stays, and what follows it has no hole.
+// H-703: after a power loss at any disk operation, the entries that were synced before a snapshot survive, and the
+// later ones have no gap.
 TEST_F(StorageJournal, a_power_loss_at_any_operation_keeps_what_was_synced) {
   for (std::uint64_t operation = 1; operation < 60; ++operation) {
     disk.replace();
@@ -132,7 +133,7 @@ TEST_F(StorageJournal, packs_nothing_while_more_than_its_rate_is_recorded) {
   EXPECT_LT(stored_bytes_at(12'000), 1000U);
 }
 
-// H-302: otherwise a replay of the log would record again what has expired or was dropped.
+// H-302: the journal must remember its end, or replaying the log would record expired or dropped changes again.
 TEST_F(StorageJournal, a_power_loss_after_expiry_keeps_the_end) {
   for (std::uint64_t seed = 1; seed < 60; ++seed) {
     disk.replace();
@@ -214,7 +215,7 @@ TEST_F(StorageJournal, the_files_of_another_cluster_are_never_shown) {
   EXPECT_EQ(journal->summary().other_files, 1U);
 }
 
-// H-702: a position at the border is either answered in full or refused.
+// H-702: a query at the oldest retained position is answered in full, and never in part.
 TEST_F(StorageJournal, the_oldest_position_is_whole_after_each_expiry) {
   open();
   ASSERT_TRUE(append(1, 30));
@@ -233,7 +234,7 @@ TEST_F(StorageJournal, what_was_dropped_stays_gone_after_a_restart) {
   EXPECT_EQ(open(), 30);
   EXPECT_EQ(journal->summary().oldest.value().first, 10);
   ASSERT_TRUE(journal->erase({.until = 30, .before_ms = INT64_MAX}));
-  EXPECT_EQ(open(), 30);  // So a replay of the log does not record them again.
+  EXPECT_EQ(open(), 30);  // The end is kept, so replaying the log does not record the erased changes again.
   EXPECT_FALSE(journal->summary().oldest);
 }
 

@@ -1,5 +1,5 @@
-// Each row of the start table, as an operator sees it: a directory is written and damaged, a server starts from
-// it, and the test looks at the result and the files. Every start is also compared with its dry run.
+// Tests each row of the start table. A test writes and damages a directory, starts a server from it, and checks
+// the result and the files. Every start is also compared with its dry run.
 
 #include <gtest/gtest.h>
 #include <string>
@@ -119,8 +119,8 @@ class StartTable : public ::testing::Test {
 
   Disk disk;
   host::StartOptions options;
-  MachineStart peers;  // The answers that the next start gets.
-  MachineStart seen;   // What the last start has asked.
+  MachineStart peers;  // The peers' replies to the next start.
+  MachineStart seen;   // The questions that the last start had for the peers.
 };
 
 TEST_F(StartTable, an_intact_directory_starts_with_all_entries) {

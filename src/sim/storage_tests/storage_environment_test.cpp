@@ -1,4 +1,5 @@
-// An error of the environment is neither damage nor ignored, and a diagnosis can be taken back.
+// An environmental error must be neither treated as damage nor ignored, and a diagnosis of damage must be
+// reversible.
 
 #include <cerrno>
 #include <gtest/gtest.h>
@@ -14,7 +15,7 @@ namespace {
 
 constexpr storage::WalConfig recycling_segments{.segment_bytes = 32U << 10, .recycled_segments_max = 2};
 
-// Two snapshots, which make the first segments needless.
+// Fills the log and takes two snapshots, so that the first segments can be recycled.
 bool fill_for_recycling(Life& life) {
   bool is_well = life.start();
   for (int write = 1; write <= 20; ++write) {
@@ -33,7 +34,8 @@ TEST(StorageEnvironment, a_crash_after_any_refused_call_of_the_recycling_is_no_d
       ASSERT_TRUE(fill_for_recycling(life));
       life.wal().release(Index{19});
       disk.set_passing(Disk::Passing{.code = storage::code_of_errno(number), .call = call});
-      const bool goes_on = life.keep_house() || storage::is_environmental(*life.error);  // Not after a failed sync.
+      // A server continues after an environmental error, but not after a failed sync.
+      const bool goes_on = life.keep_house() || storage::is_environmental(*life.error);
       has_failed = disk.passing()->call == 0;
       disk.set_passing(std::nullopt);
       for (int write = 0; goes_on && write < 20; ++write) {
@@ -95,7 +97,7 @@ storage::LogCut planned_cut(Disk& disk) {
   return storage::plan_cut(directory, storage::recover(directory, {}, {}).value()).value().value();
 }
 
-// The log's vote was interrupted before it was cast. The server then voted in that term while the log was hidden.
+// The log holds a vote that was never sent. While the log was unavailable, the server cast another vote in that term.
 TEST(StorageEnvironment, a_log_that_returns_changes_no_vote) {
   Disk disk;
   Promises promises;

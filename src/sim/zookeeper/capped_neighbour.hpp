@@ -12,14 +12,14 @@
 
 namespace quorate::sim {
 
-// Sets and removes caps that apply to all users, and competes with them for the tokens (S-216, S-217) and for the write
-// window (S-210).
+// A client that sets and removes rate caps that apply to all other clients. It competes with them for the caps' tokens
+// (S-216, S-217) and for the write window (S-210).
 //
-// It keeps many requests in flight until the last user is done, and the caps stay in force. So a run in which a user
-// starves does not come to rest, which violates I-402. It checks the order of its own replies (I-202).
+// It keeps many requests in flight, with the caps in force, until the last other client is done. If a client starves,
+// the run therefore never finishes, which violates I-402. It also checks the order of its own replies (I-202).
 class CappedNeighbour final : public ClientEnd {
  public:
-  // The longest that these caps delay a visitor when the cluster is at rest.
+  // The longest time by which the caps can delay a Visitor in an otherwise idle cluster.
   static constexpr std::int64_t visitor_delay_us = 1'000'000;
   [[nodiscard]] static bool is_in_run(std::uint64_t seed) { return seed % 7 == 3; }
 
@@ -27,7 +27,7 @@ class CappedNeighbour final : public ClientEnd {
 
   void receive(ConnectionId connection, ByteView bytes) override;
   void hung_up(ConnectionId connection) override;
-  // Without a session it may still be about to ask for one.
+  // Returns whether this client has finished. Having no session does not imply that, as it may be about to reconnect.
   [[nodiscard]] bool has_left() const { return has_left_; }
 
  private:
@@ -45,8 +45,8 @@ class CappedNeighbour final : public ClientEnd {
   ReplicaServer* server_ = nullptr;
   ConnectionId connection_{};
   bool has_session_ = false;
-  std::size_t answers_ = 0;  // On this connection.
-  bool was_served_ = false;  // One connection has had a whole pipeline answered. It does not leave before that.
+  std::size_t answers_ = 0;  // The number of replies on the current connection.
+  bool was_served_ = false;  // A whole pipeline was answered on one connection. The client stays until then.
   bool has_left_ = false;
   std::string unread_;
   std::int32_t last_xid_ = 0;

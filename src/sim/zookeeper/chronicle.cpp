@@ -16,7 +16,7 @@ using tree::EventType;
 using tree::Status;
 using tree::testing::ModelSession;
 
-// Sees every change of the tree: it may read everything and watches the root with all that is below.
+// The id of an internal watcher that sees every change. It is a superuser with a recursive watch on the root.
 constexpr std::uint32_t chronicler = 1;
 
 std::int64_t session_id(NodeId server, Zxid zxid) {
@@ -81,7 +81,7 @@ bool Chronicle::has_passing_znodes() const {
   return !tree_.expired(end_of_days, 0).empty();
 }
 
-// ---- What is committed.
+// ---- Applying committed entries.
 
 const Written& Chronicle::committed(const raft::Entry& entry) {
   ensure(raw(entry.index) == written_.size(), "the log is read in order");
@@ -111,7 +111,7 @@ void Chronicle::configure(const raft::Entry& entry, Written& written) {
   end_change(step.end, written);
 }
 
-// The answer to a request that was taken long before.
+// If this entry ends a membership change, records the reply to the earlier reconfig request that began it.
 void Chronicle::end_change(const std::optional<MembersModel::End>& end, Written& written) {
   if (end) {
     written.is_void = false;
@@ -149,8 +149,8 @@ void Chronicle::carry_out(const raft::Entry& entry, Written& written) {
   context_.credentials = command.credentials;
   switch (command.kind) {
     case wire::CommandKind::abandoned:
-    case wire::CommandKind::migration:     // No program with a chronicle migrates,
-    case wire::CommandKind::correct_time:  // or corrects the time.
+    case wire::CommandKind::migration:  // No program that uses Chronicle runs a migration or corrects the time.
+    case wire::CommandKind::correct_time:
       break;
     case wire::CommandKind::erase_history:
       written.erases_before_ms = level_ >= formats::corrections_level ? *wire::decode_erasure_time(command.request) : 0;
@@ -191,8 +191,8 @@ void Chronicle::clean_up(const std::string& path, Written& written) {
   written.is_void = false;
 }
 
-// the number behind the last one of the same start; a later start, or another incarnation, begins at 1. Writes
-// of who is no member have no effect.
+// each server numbers its writes, and a write takes effect only if it has the next number. The numbers begin at
+// 1 after a restart or with a new incarnation. Writes from non-members have no effect.
 bool Chronicle::is_next_in_stream(const wire::Command& command) {
   const formats::StreamId& id = command.stream;
   if (!members_.configuration().members.empty()) {
@@ -240,7 +240,7 @@ void Chronicle::check_level(Written& written) {
   }
 }
 
-// I-202, I-205: clients count on, whatever becomes of their connections.
+// I-202, I-205: a session's xids must increase in the log, because the simulated clients never reset them on reconnect.
 void Chronicle::judge_order(const wire::Command& command) {
   std::int32_t& newest = newest_xid_[raw(command.session)];
   if (judges_.checks("I-202") && judges_.checks("I-205") && command.xid <= newest) {
@@ -257,12 +257,13 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
     return;
   }
   if (level_ < wire::level_needed_by(request_)) {
-    written.status = Status::operation_timeout;  // the raise before it was abandoned.
+    // the feature level raise that preceded this write was abandoned.
+    written.status = Status::operation_timeout;
     return;
   }
   if (const auto* wanted = std::get_if<wire::ReconfigRequest>(&request_)) {
     written.status = members_.ask(command, *wanted, Index{static_cast<std::uint64_t>(raw(context_.zxid))});
-    written.is_void = written.status == Status::ok;  // It is answered when it has come to its end.
+    written.is_void = written.status == Status::ok;  // An accepted reconfig is answered when the change ends.
     return;
   }
   if (const auto* multi = std::get_if<wire::MultiRequest>(&request_)) {
@@ -279,7 +280,7 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
       },
       request_);
   if (const auto* changed = std::get_if<tree::SetAcl>(&request_); changed != nullptr && written.status == Status::ok) {
-    remember_version(std::string(changed->path), context_.zxid);  // No watch hears of it.
+    remember_version(std::string(changed->path), context_.zxid);  // setACL fires no watch, so remember() misses it.
   }
 }
 
@@ -287,7 +288,7 @@ void Chronicle::resume(const wire::Command& command, Written& written) {
   const wire::SessionRequest wanted = *wire::decode_session_request(command.request);
   const auto session = tree_.sessions.find(raw(command.session));
   if (session != tree_.sessions.end() && command.generation != 0 && session->second.generation != command.generation) {
-    return;  // It went on elsewhere meanwhile.
+    return;  // The session has been resumed elsewhere in the meantime.
   }
   written.is_void = false;
   if (session == tree_.sessions.end() || session->second.password != wanted.password) {
@@ -299,7 +300,7 @@ void Chronicle::resume(const wire::Command& command, Written& written) {
   ++session->second.generation;
 }
 
-// by the leader of the term that the entry was appended in, and not past a resume.
+// an expiry takes effect only if it was decided in the entry's term, and the session was not resumed since.
 void Chronicle::expire(const wire::Command& command, const raft::Entry& entry, Written& written) {
   const ModelSession* session = find_session(command.session);
   outlived_ += session != nullptr && session->generation != command.generation ? 1U : 0U;
@@ -312,7 +313,7 @@ void Chronicle::expire(const wire::Command& command, const raft::Entry& entry, W
   tree_.close_session(context_, command.session);
 }
 
-// ---- The past.
+// ---- Recording past states.
 
 void Chronicle::remember(Zxid zxid) {
   written_.back().history = std::exchange(*tree_.changes, {});

@@ -1,8 +1,8 @@
 #pragma once
 
-// What the log says (I-502): every committed entry carried out once more, by the dumb twin of the data tree and the
-// rules of streams and sessions written out in the most obvious way. It remembers all of its past, so whatever a client
-// is told can be held against the state of exactly that zxid. It trusts no server.
+// Chronicle is the reference state machine (I-502). It applies every committed entry to a naive model of the data tree,
+// the sessions and the servers' write streams, independently of any server. It keeps all past states, so that each
+// reply can be compared with the state at exactly its zxid.
 
 #include <cstdint>
 #include <map>
@@ -24,7 +24,7 @@
 
 namespace quorate::sim {
 
-// A znode from some zxid on, until the next one.
+// The state of a znode from the zxid `since` until its next version.
 struct ZnodeVersion {
   Zxid since{};
   bool exists = false;
@@ -33,13 +33,13 @@ struct ZnodeVersion {
   tree::Stat stat;
 };
 
-// What watches are there for. Of one zxid the first that concerns a watch counts.
+// A change that can fire a watch. If one zxid has several for the same watch, the first one fires it.
 struct PathChange {
   Zxid zxid{};
   tree::EventType type{};
 };
 
-// What happened to one znode: it was created, deleted, or its data changed.
+// A change of one znode: it was created or deleted, or its data changed.
 struct ZnodeChange {
   tree::EventType type{};
   std::string path;
@@ -47,25 +47,26 @@ struct ZnodeChange {
   friend auto operator<=>(const ZnodeChange&, const ZnodeChange&) = default;
 };
 
-// What an entry came to.
+// The result of applying one entry.
 struct Written {
   wire::CommandKind kind{};
-  bool is_void = true;  // No command, or one without effect.
+  bool is_void = true;  // The entry is not a command, or its command had no effect.
   SessionId session{};
   std::int32_t xid = 0;
   wire::Opcode opcode{};
   tree::Status status = tree::Status::ok;
   std::vector<tree::testing::ModelResult> results;  // One for each operation.
-  std::vector<wire::Opcode> opcodes;                // Of a multi.
-  std::int32_t timeout_ms = 0;                      // Of a session that expires.
-  std::int64_t ended_ttl_ms = 0;                    // Of a TTL znode that the leader deletes,
-  Zxid ended_mzxid{};                               // which was last changed then.
-  std::uint32_t level = 0;                          // What everybody is to write from now on.
-  bool is_extension = false;                        // It has one of ClickHouse Keeper's opcodes.
-  std::int64_t erases_before_ms = 0;                // Of an erasure of the history (H-311).
-  std::vector<ZnodeChange> changes;                 // In order; those of a session's end in any (protocol 7.4).
-  std::vector<std::pair<tree::ChangeType, std::string>> history;  // In the same order, with ACLs and counters.
-  // Of a write out of turn: how far its server's stream is all the same, if it has one.
+  std::vector<wire::Opcode> opcodes;                // The opcodes within a multi.
+  std::int32_t timeout_ms = 0;                      // The timeout of the session that this entry expires.
+  std::int64_t ended_ttl_ms = 0;                    // The TTL of the znode that this entry cleans up.
+  Zxid ended_mzxid{};                               // The mzxid of that TTL znode.
+  std::uint32_t level = 0;                          // The feature level that this entry raises the cluster to.
+  bool is_extension = false;                        // The request uses one of ClickHouse Keeper's opcodes.
+  std::int64_t erases_before_ms = 0;                // The cutoff time, if this entry erases history (H-311).
+  // The changes in order. A server may delete an ended session's ephemerals in any order (protocol 7.4).
+  std::vector<ZnodeChange> changes;
+  std::vector<std::pair<tree::ChangeType, std::string>> history;  // Like `changes`, plus ACL and counter changes.
+  // For an out-of-sequence write, the position at which its server's write stream must remain, if it has one.
   std::optional<formats::StreamPosition> stays;
 
   [[nodiscard]] bool ends_session() const {
@@ -77,31 +78,31 @@ class Chronicle {
  public:
   explicit Chronicle(Judges& judges);
 
-  // In order, each once.
+  // Call it once for every committed entry, in order.
   const Written& committed(const raft::Entry& entry);
   [[nodiscard]] const MembersModel& members() const { return members_; }
   [[nodiscard]] const tree::testing::TreeModel& tree() const { return tree_; }
 
-  // Expiries that came to nothing, for the session had been resumed behind the decision.
+  // The number of expiries that had no effect, because the session was resumed after the leader's decision.
   [[nodiscard]] std::uint64_t outlived() const { return outlived_; }
-  // The highest feature level that an entry has raised the cluster to; 0: none.
+  // The highest feature level that an entry has raised the cluster to, or 0 if there was no raise.
   [[nodiscard]] std::uint32_t level() const { return level_; }
   [[nodiscard]] Zxid last() const { return Zxid{static_cast<std::int64_t>(written_.size()) - 1}; }
-  // Null where nothing is committed.
+  // Returns null if no entry with this zxid is committed.
   [[nodiscard]] const Written* find(Zxid zxid) const;
-  // As of that zxid; null: it never existed until then.
+  // Returns the znode as of the zxid `at`, or null if it did not exist then.
   [[nodiscard]] const ZnodeVersion* find(std::string_view path, Zxid at) const;
   [[nodiscard]] std::vector<std::string> children(std::string_view path, Zxid at) const;
-  // The first change after `since` that a data watch, or a child watch, on the path is told of.
+  // Returns the first change after `since` that fires a data watch on `path`, or a child watch if `of_children` is set.
   [[nodiscard]] std::optional<PathChange> first_change(std::string_view path, bool of_children, Zxid since) const;
 
   [[nodiscard]] const tree::testing::ModelSession* find_session(SessionId id) const;
   [[nodiscard]] const std::map<std::int64_t, tree::testing::ModelSession>& sessions() const { return tree_.sessions; }
-  // Containers and znodes with a TTL that a leader deletes sooner or later, if nobody changes them.
+  // Returns whether there are containers or TTL znodes that a leader will eventually delete unless they are changed.
   [[nodiscard]] bool has_passing_znodes() const;
-  // A write of the session with this xid, sent in this generation of it, may be carried out yet.
+  // Returns whether the write with this xid, which was sent in this generation of the session, can still be executed.
   [[nodiscard]] bool may_come(SessionId session, std::int32_t xid, std::uint32_t generation) const;
-  // A write of the session with this xid is in the log, with or without effect.
+  // Returns whether the session's write with this xid is in the log, with or without effect.
   [[nodiscard]] bool holds(SessionId session, std::int32_t xid) const {
     return requests_.contains({raw(session), xid});
   }
@@ -137,8 +138,8 @@ class Chronicle {
   std::map<NodeId, Stream> streams_;
   std::map<std::string, Past, std::less<>> past_;
   std::vector<Written> written_;                              // By index.
-  std::set<std::pair<std::int64_t, std::int32_t>> requests_;  // Session and xid of all in the log.
-  std::map<std::int64_t, std::int32_t> newest_xid_;           // Of what was carried out, by session.
+  std::set<std::pair<std::int64_t, std::int32_t>> requests_;  // The session and xid of every request in the log.
+  std::map<std::int64_t, std::int32_t> newest_xid_;           // The xid of each session's last executed write.
   std::uint64_t outlived_ = 0;
   std::uint32_t level_ = 0;
   tree::ApplyContext context_;

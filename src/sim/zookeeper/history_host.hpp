@@ -5,16 +5,16 @@
 
 namespace quorate::sim {
 
-// The history of one simulated machine. It outlives the machine's processes, as its disk does.
+// Keeps the change history of one simulated machine. Like the disk, it outlives the machine's processes.
 class HistoryHost {
  public:
   virtual ~HistoryHost() = default;
 
-  // A process starts, and has applied nothing since its snapshot.
+  // Called when a process starts, before it applies any entry after its snapshot.
   virtual void start(replica::Replica& replica, const formats::StreamId& process) = 0;
   virtual void end(bool loses_power) = 0;
   virtual void tick() = 0;
-  // A snapshot begins, after which the log before it may go (H-302).
+  // Called before a snapshot, because the log up to the snapshot may then be deleted (H-302).
   virtual void flush() = 0;
   [[nodiscard]] virtual replica::HistoryAnswer answer(const replica::HistoryRequest& request) = 0;
 };

@@ -37,7 +37,7 @@ void put_element_header(wire::Writer& writer, Opcode opcode, bool is_last, std::
   writer.write_int(error);
 }
 
-// The server chooses the order of the names. The stats and the data must follow it.
+// The server may list the names in any order, but the stats and the data must be in that same order.
 bool is_right_list(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid, wire::Reader& reader) {
   const auto child = [&](const std::string& name) { return chronicle.find(child_path(read.path, name), zxid); };
   std::vector<std::string> expected = chronicle.children(read.path, zxid);
@@ -64,7 +64,7 @@ bool is_right_list(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid
          takes_vector(read.with_data, [&](const auto& name) { return reader.read_buffer() == child(name)->data; });
 }
 
-// Breadth first, so a reply that stops at the limit has whole levels and any part of the next one.
+// The listing is breadth-first, so a reply that stops at the limit has complete levels and any part of the next level.
 bool is_right_subtree(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid, wire::Reader& reader) {
   const std::vector<std::string> listed = take_strings(reader);
   std::size_t next = 0;
@@ -127,7 +127,7 @@ bool is_right_answer(const Chronicle& chronicle, const KeeperRead& read, Zxid zx
     case Opcode::exists:
       return wire::read_stat(reader) == znode->stat;
     default:
-      return true;  // The checks have no body.
+      return true;  // Replies to the check operations have no body.
   }
 }
 
@@ -173,7 +173,7 @@ std::optional<bool> offers_writes(ByteView flags) {
   const auto has = [flags](unsigned flag) {
     return flag / 8 < flags.size() && (static_cast<unsigned char>(flags[flag / 8]) & (0x80U >> (flag % 8))) != 0;
   };
-  const std::vector<unsigned> writes{2, 3, 4, 6, 9};  // Those of the opcodes 501 to 505.
+  const std::vector<unsigned> writes{2, 3, 4, 6, 9};  // The flag numbers of the opcodes 501 to 505.
   if (std::ranges::all_of(writes, has)) {
     return true;
   }

@@ -19,7 +19,7 @@ namespace quorate::sim {
 
 inline constexpr std::string_view keeper_flags_path = "/keeper/feature_flags";
 
-// A read that stands alone or in a multiRead. Each opcode uses only the fields that its request has.
+// A single read, or an element of a multiRead. Each opcode uses only the fields that its request has.
 struct KeeperRead {
   enum class Filter : std::uint8_t { all, persistent, ephemeral };
 
@@ -39,19 +39,19 @@ struct KeeperRead {
 // The status that `read` must have in the state at `zxid`. Users may read every znode, so it is never NoAuth.
 [[nodiscard]] tree::Status expected_status(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid);
 
-// Whether `status` and the body that `reader` is at answer `read` in the state at `zxid`. Consumes the body.
+// Returns whether `status` and the body in `reader` are the correct reply to `read` at `zxid`. Consumes the body.
 [[nodiscard]] bool is_right_answer(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid, tree::Status status,
                                    wire::Reader& reader);
 
-// The same for the body of a multiRead in Keeper's form.
+// Like is_right_answer(), for the body of a multiRead reply in Keeper's format.
 [[nodiscard]] bool are_right_answers(const Chronicle& chronicle, std::span<const KeeperRead> reads, Zxid zxid,
                                      wire::Reader& reader);
 
 // The body of the reply to a successful write with one of Keeper's opcodes, or to a multi that may contain them.
 [[nodiscard]] std::string expected_write_body(const Written& written);
 
-// Whether the content of /keeper/feature_flags offers the operations that need a feature level. Empty if it offers only
-// some of them.
+// Returns whether the content of /keeper/feature_flags offers the operations that need a feature level. Returns nothing
+// if it offers only some of them.
 [[nodiscard]] std::optional<bool> offers_writes(ByteView flags);
 
 void write_keeper_stat(wire::Writer& writer, const tree::Stat& stat);

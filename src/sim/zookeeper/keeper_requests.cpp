@@ -13,7 +13,7 @@ namespace {
 
 using wire::Opcode;
 
-// Also the body of a RemoveRecursive or a ListRecursive, whose number is a limit.
+// RemoveRecursive and ListRecursive are encoded like a delete, with a limit in place of the version.
 std::string path_and_number(const std::string& path, std::int32_t number) {
   return delete_body(path, number);
 }
@@ -67,7 +67,7 @@ std::vector<KeeperRequest> KeeperRequests::draw(Zxid seen) {
   return requests;
 }
 
-// Never /e or a register: the checkers of sequential names and of histories assume that those stay.
+// Never picks /e or a register. The checks of sequential names and of histories assume that those are never deleted.
 std::string KeeperRequests::draw_path() {
   if (prng_.chance(1, 5)) {
     const bool is_container = prng_.chance(1, 2);
@@ -158,7 +158,7 @@ KeeperRequest KeeperRequests::draw_write() {
   }
 }
 
-// A znode with all its ancestors, as ClickHouse creates them.
+// Returns a multi that creates a znode with all its ancestors, as ClickHouse does.
 KeeperRequest KeeperRequests::draw_branch() {
   wire::MultiEncoder multi;
   std::string path;
@@ -169,7 +169,7 @@ KeeperRequest KeeperRequests::draw_branch() {
   return {.opcode = Opcode::multi, .path = path, .body = multi.finish()};
 }
 
-// Checks that follow writes see their effect, and undo them if they fail.
+// Mixes writes and checks. A check must see the earlier writes of its multi, and a failed check must roll them back.
 KeeperRequest KeeperRequests::draw_multi() {
   wire::MultiEncoder multi;
   for (std::uint64_t left = 2 + prng_.below(3); left > 0; --left) {

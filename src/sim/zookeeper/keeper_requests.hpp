@@ -18,20 +18,20 @@ struct KeeperRequest {
   std::string path = {};
   std::string body = {};
   std::vector<KeeperRead> reads = {};  // Empty for writes.
-  std::int32_t mode = 0;               // Of addWatch.
+  std::int32_t mode = 0;               // The mode of an addWatch.
 };
 
-// Draws one user's requests with ClickHouse Keeper's extensions. They work on a small tree under /k, and on the znodes
-// that other requests create and watch. It has its own random numbers, so the user's other choices do not depend on it.
+// Generates one client's requests with ClickHouse Keeper's extensions. They work on a small tree under /k, and on the
+// znodes that other requests create and watch. It has its own Prng, so it does not affect the client's other choices.
 class KeeperRequests {
  public:
   KeeperRequests(const Chronicle& chronicle, Prng prng) : chronicle_(chronicle), prng_(prng) {}
 
-  // The user has a new connection.
+  // Call it when the client has a new connection.
   void connected() { has_read_flags_ = false; }
 
-  // Requests to send in a row. Like ClickHouse, it first reads the feature flags and waits for them. Versions and stats
-  // are taken from the state at `seen`.
+  // Returns a batch of requests to pipeline. As in ClickHouse, the first batch on a connection reads the feature flags.
+  // Versions and stats are taken from the state at `seen`.
   [[nodiscard]] std::vector<KeeperRequest> draw(Zxid seen);
 
  private:

@@ -16,7 +16,7 @@ void LockClient::step(Prng& prng) {
     server_ = servers_[prng.below(servers_.size())];
     connection_ = server_->connect(*this);
     xid_ = 0;
-    // Without the zxid that it has seen, only the end of its session can keep a former holder out.
+    // Send no last seen zxid, so that only the expiry of its session can keep a former lock holder out.
     send(connect_frame(timeout_ms, credentials_, Zxid{}) +
          request_frame(auth_xid, wire::Opcode::auth, auth_body("digest", operator_secret)));
   } else if (!is_waiting_) {
@@ -44,7 +44,7 @@ void LockClient::hung_up(ConnectionId connection) {
   connection_ = ConnectionId{};
   received_.clear();
   if (grant_ == 0) {
-    credentials_ = {};  // Its last create may have succeeded, and ends with the session.
+    credentials_ = {};  // Abandon the session. If the last create succeeded, its znode expires with the session.
   }
 }
 
@@ -96,15 +96,15 @@ void LockClient::take_reply(ByteView frame) {
   const auto status = static_cast<tree::Status>(reader.read_int());
   if (grant_ != 0 && around_.judges.checks("R-424") &&
       (status == tree::Status::no_node || (status == tree::Status::ok && when_asked_.grants > grant_))) {
-    around_.judges.violate("R-424",
-                           fmt::format("session {:x} lives on, and has lost its lock", raw(credentials_.session)));
+    around_.judges.violate(
+        "R-424", fmt::format("session {:x} is still alive, but has lost its lock", raw(credentials_.session)));
   }
   if (status != tree::Status::ok) {
     return;
   }
   if (around_.judges.checks("R-424") && zxid <= when_asked_.highest_zxid) {
-    around_.judges.violate("R-424",
-                           fmt::format("a fence falls: zxid {:#x} follows {:#x}", zxid, when_asked_.highest_zxid));
+    around_.judges.violate(
+        "R-424", fmt::format("a fencing token decreases: zxid {:#x} follows {:#x}", zxid, when_asked_.highest_zxid));
   }
   resource_.highest_zxid = std::max(resource_.highest_zxid, zxid);
   ++resource_.writes;

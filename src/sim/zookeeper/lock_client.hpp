@@ -1,8 +1,8 @@
 #pragma once
 
-// LockClient is an application that relies on a lock and on zxids as fences. It competes for one ephemeral znode, and
-// believes that it holds it for as long as a server takes its session back. It knows only what the replies say, so its
-// checks also hold across an accepted loss.
+// LockClient models an application that relies on a lock, with zxids as fencing tokens. It competes for one ephemeral
+// znode, and believes that it holds the lock for as long as it can resume its session. Its checks use only the replies,
+// so they also apply after an operator has accepted a loss of data.
 
 #include <cstdint>
 #include <string>
@@ -13,7 +13,7 @@
 
 namespace quorate::sim {
 
-// What the resource behind the lock has seen of all clients.
+// The resource that the lock protects. All LockClients share it.
 struct FencedResource {
   std::int64_t highest_zxid = 0;
   std::uint64_t grants = 0;
@@ -48,10 +48,10 @@ class LockClient final : public ClientEnd {
   ConnectionId connection_{};
   std::string received_;
   Credentials credentials_;
-  paxos::ClusterId cluster_;  // That has given the session.
+  paxos::ClusterId cluster_;  // The cluster that granted the session.
   MonoTime asked_{};
-  std::int32_t xid_ = 0;     // 0: the handshake is under way.
-  std::uint64_t grant_ = 0;  // Its number, if this client believes that it holds the lock.
+  std::int32_t xid_ = 0;     // 0 during the handshake.
+  std::uint64_t grant_ = 0;  // The number of this client's grant while it believes it holds the lock, otherwise 0.
   bool is_waiting_ = false;
 };
 

@@ -20,7 +20,8 @@ bool is_in_first_cluster(const Server& server) {
   return directory && *directory && (*directory)->identity().cluster_high == simulated_cluster.high;
 }
 
-// The others hear of the successor as soon as one server has recorded it, which is before that server restarts in it.
+// This reads the disk, because other servers can learn of the successor cluster as soon as one server has recorded it,
+// even before that server restarts as a member of it.
 bool has_recorded_successor(const Server* server) {
   Disk durable = server->disk().durable_copy();
   const auto directory = storage::DataDirectory::peek(server->format(), durable, machine_paths, NodeId{});
@@ -33,7 +34,7 @@ bool has_recorded_successor(const Server* server) {
   return cluster != 0 && cluster != simulated_cluster.high;
 }
 
-// It was restored from a backup, and has never joined the cluster that began with that.
+// Returns whether the server was restored from a backup and has not joined a cluster since.
 bool holds_backup(const Server& server) {
   Disk durable = server.disk().durable_copy();
   const auto directory = storage::DataDirectory::peek(server.format(), durable, machine_paths, NodeId{});
@@ -78,7 +79,7 @@ void LossTrial::run(bool is_needed, const std::function<void(std::int64_t)>& run
   const bool has_healed = pass(10, 5, [this] { return is_served(); });
   if (around_.judges.checks("R-424") &&
       std::ranges::any_of(listed_, [](const Server* each) { return departure_of(*each).has_value(); })) {
-    fail("a member leaves, and no loss was accepted");
+    fail("a member leaves although no loss was accepted");
   }
   if (has_healed || around_.judges.excuses("R-424", unless("nobody-accepts", !accept()))) {
     return;
@@ -93,11 +94,11 @@ void LossTrial::run(bool is_needed, const std::function<void(std::int64_t)>& run
   }
   are_clients_active_ = false;
   if (around_.judges.checks("R-424") && !pass(100, 30, [this] { return has_converged(); })) {
-    fail("the listed servers do not come to serve one state");
+    fail("the listed servers do not converge on the same state");
   }
 }
 
-// The operator brings the files up to date with the committed members, and switches the other machines off.
+// Acts as an operator who lists the committed members in the configuration files, and switches the other machines off.
 void LossTrial::list_members() {
   const Knobs& knobs = around_.knobs;
   const raft::Configuration& members = *around_.judges.open_configurations(servers_.front()->founding()).front();
@@ -114,7 +115,7 @@ void LossTrial::list_members() {
     are_files_original = are_files_original && !server->deployment();
   }
   if (are_files_original && files.listed == MachineSet::first(knobs.servers)) {
-    listed_.assign(servers_.begin(), servers_.end());  // With the observers.
+    listed_.assign(servers_.begin(), servers_.end());  // This includes the observers.
     return;
   }
   listed_ = voters_;
@@ -130,7 +131,7 @@ void LossTrial::stage_loss() {
   const std::size_t minority = (voters_.size() - 1) / 2;
   const std::size_t behind = prng_.below(minority + 1);
   const std::size_t absent = prng_.below(minority + 1);
-  are_clients_active_ = prng_.chance(1, 2);  // Otherwise the lock is taken in the entries that are lost.
+  are_clients_active_ = prng_.chance(1, 2);  // If the clients start later, the lock's grant is in the lost entries.
   pass(20, 2, [this] { return is_served() && (!are_clients_active_ || resource_.grants > 0); });
   for (std::size_t at = 0; at < behind; ++at) {
     away_.insert(voters_[at]->id());
@@ -154,7 +155,7 @@ void LossTrial::stage_loss() {
   }
 }
 
-// It loses its newest segment's records, or those of all segments and its snapshots.
+// Destroys either the records of the server's newest log segment, or all its log records and snapshots.
 void LossTrial::damage(Server& server) {
   Disk& disk = server.disk();
   const bool loses_all = prng_.chance(1, 3);
@@ -172,7 +173,8 @@ void LossTrial::damage(Server& server) {
   around_.trace.event(server.id(), "rot", loses_all ? "all entries are gone" : "the newest entries are gone");
 }
 
-// On one waiting member, or on several at once. False: none waits, or the command would refuse.
+// Accepts the loss on one or several members that wait for a repair. Returns false if no member is waiting, or if the
+// operator's command would be refused.
 bool LossTrial::accept() {
   std::vector<Server*> waiting = listed_;
   std::erase_if(waiting,
@@ -188,14 +190,14 @@ bool LossTrial::accept() {
     promised_ = std::min(promised_, server->core().log().last());
     server->accept_loss();
   }
-  // The servers refuse to choose between the kept data and an old backup, and tell the operator to empty one.
+  // The servers refuse to choose between the surviving data and an old backup, so the operator wipes the backup.
   for (Server* server : listed_) {
     if (holds_backup(*server) && !departure_of(*server)) {
       server->crash(false);
       server->wipe();
     }
   }
-  // As the accepting server's log says, a majority needs usable or empty directories.
+  // Follow the advice that the accepting server logs: a majority must have usable or empty data directories.
   const auto unusable = std::ranges::count_if(voters_, &Server::is_out);
   for (Server* server : listed_) {
     if (server->needs_operator() || (server->is_out() && 2 * unusable >= std::ssize(voters_))) {
@@ -218,13 +220,13 @@ void LossTrial::await_successor() {
   for (Server* server : listed_) {
     server->disk().fail_no_more();
   }
-  // A member that has returned with more entries rightly makes the operator decide again.
+  // If a member has returned with more entries, the operator has to accept the loss again. That is not a violation.
   if (!has_gone_on && around_.judges.excuses("R-424", unless("early-return", has_early_return))) {
     empty_overtaken();
     has_gone_on = accept() && pass(100, 60, is_over);
   }
   if (around_.judges.checks("R-424") && !has_gone_on) {
-    fail("the operator has accepted the loss, and nobody serves");
+    fail("the operator has accepted the loss, but no server serves clients");
   }
 }
 
@@ -259,7 +261,8 @@ bool LossTrial::pass(std::int64_t timeouts, std::int64_t seconds, const std::fun
   return is_done();
 }
 
-// A start that leaves the cluster takes about a hundred operations on the disk, and any of them may be its last.
+// Restarts a stopped server, and injects crashes. A start that leaves the old cluster takes about a hundred disk
+// operations, and may be made to fail at any of them.
 void LossTrial::supervise(Server& server) {
   if (away_.contains(server.id()) || server.is_out()) {
     return;
@@ -282,8 +285,8 @@ void LossTrial::supervise(Server& server) {
   server.disk().fail_no_more();
 }
 
-// A member that is too late for the successor follows it with whatever it has. One that leaves before must lose
-// nothing.
+// Records the voters that leave the old cluster before the successor is chosen. The successor must have all their
+// entries. A member that leaves later joins the successor even if it loses entries by that.
 void LossTrial::note_departures() {
   is_successor_chosen_ = is_successor_chosen_ || std::ranges::any_of(listed_, has_recorded_successor);
   if (!is_successor_chosen_) {

@@ -1,12 +1,14 @@
 #pragma once
 
-// LossTrial continues a run with an operator who accepts a loss. That happens where damage has ended the
-// cluster. Some other runs get a staged loss: a minority stays away with all entries, and the other voters are damaged
-// or behind.
+// LossTrial continues a run with an operator who accepts a loss of data, after which a successor cluster replaces the
+// old one. It runs when damage has stopped the cluster. In some other runs it stages a loss: a minority that
+// has all entries stays down, and the other voters are damaged or lag.
 //
-// Servers crash meanwhile, and the absent ones return early or late. LockClients check locks and fences. The trial
-// checks that only one successor starts, and only after a majority has durably left, that it keeps what the running
-// members had, and that all listed servers serve one state in the end.
+// During the trial servers crash, and the absent ones return early or late. LockClients check locks and fencing tokens.
+// The trial itself checks that:
+// - only one successor starts, and only after a majority has durably left the old cluster;
+// - the successor keeps all entries that the running members had;
+// - all listed servers serve the same state in the end.
 
 #include <cstdint>
 #include <deque>
@@ -36,7 +38,7 @@ class LossTrial {
   [[nodiscard]] bool accept();
   void await_successor();
   void empty_overtaken();
-  // Lets time pass until `is_done`, for so many election timeouts and seconds at most. Returns whether it is done.
+  // Runs until `is_done` is true, for at most `timeouts` election timeouts plus `seconds`. Returns is_done().
   bool pass(std::int64_t timeouts, std::int64_t seconds, const std::function<bool()>& is_done);
   void supervise(Server& server);
   void note_departures();
@@ -58,7 +60,7 @@ class LossTrial {
   std::deque<LockClient> clients_;
   bool are_clients_active_ = false;
   std::uint64_t crashes_left_ = 0;
-  raft::LogId promised_{};  // The accepting server had this when the operator decided.
+  raft::LogId promised_{};  // The end of the accepting server's log when the operator accepted the loss.
   std::optional<paxos::ClusterId> successor_;
   std::uint64_t late_members_ = 0;
 };

@@ -29,7 +29,8 @@ void for_each_part(std::string_view text, Take take) {
 
 }  // namespace
 
-// Who is what its line says: who is still on its way to its vote is not shown.
+// Returns the lines of the members that have the role that their line names. A learner that awaits promotion is
+// omitted.
 MembersModel::Lines MembersModel::lines_of(const raft::Configuration& configuration) {
   Lines lines;
   for (const raft::Member& member : configuration.members) {
@@ -61,7 +62,7 @@ MembersModel::Lines MembersModel::wanted_by(const wire::ReconfigRequest& request
   return wanted;
 }
 
-// Protocol 12.2, of requests that can be read; the order of the checks is ZooKeeper's.
+// Follows protocol 12.2 for well-formed requests. The checks are in the same order as in ZooKeeper.
 Status MembersModel::ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index) {
   if (change_ || raft::is_joint(configuration_)) {
     return Status::reconfig_in_progress;
@@ -103,7 +104,8 @@ MembersModel::Step MembersModel::configure(const raft::Configuration& configurat
     }
     *step.text += fmt::format("version={:x}", raw(index));
   }
-  // Whoever has come since it was asked for would have to go again, for good.
+  // The request fails if a server that it does not name has joined since, because it would remove that server
+  // permanently.
   const bool brings_stranger = change_ && std::ranges::any_of(std::views::keys(next), [&](std::uint64_t id) {
                                  return !known.contains(id) && !change_->wanted.contains(id);
                                });
@@ -113,7 +115,7 @@ MembersModel::Step MembersModel::configure(const raft::Configuration& configurat
   return step;
 }
 
-// a leader decides within its own term.
+// a refusal counts only if it was appended in the term in which the leader decided it.
 std::optional<MembersModel::End> MembersModel::refuse(const formats::ChangeRefusal& refusal, Term term) {
   const bool is_meant = change_ && refusal.decided == term && refusal.asked == change_->asked;
   return is_meant ? end(Status::new_config_no_quorum) : std::nullopt;

@@ -1,7 +1,8 @@
 #pragma once
 
-// What becomes of the members by the log alone, as clients see it (protocol 12; ): a request is taken or
-// refused where it stands; what was taken ends with the configuration that it asked for, or with a refusal.
+// The reference model of the membership as clients see it, derived from the log alone (protocol 12; ). A
+// reconfig request is accepted or refused when its entry is applied. An accepted request ends later, with either the
+// requested configuration or a refusal.
 
 #include <cstdint>
 #include <map>
@@ -19,29 +20,29 @@ namespace quorate::sim {
 
 class MembersModel {
  public:
-  // A request that was taken has come to its end, and whoever asked is told.
+  // The final reply to an accepted reconfig request.
   struct End {
     SessionId session{};
     std::int32_t xid = 0;
     tree::Status status{};
   };
   struct Step {
-    std::optional<std::string> text;  // What /zookeeper/config says from now on.
+    std::optional<std::string> text;  // The new content of /zookeeper/config, if it changes.
     std::optional<End> end;
   };
 
-  // Anything but ok is the answer.
+  // Applies a reconfig request. Returns ok if it is accepted, and otherwise the error that the client must get.
   [[nodiscard]] tree::Status ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index);
   [[nodiscard]] Step configure(const raft::Configuration& configuration, Index index);
-  // What a leader says that has given up.
+  // Applies the entry with which a leader gives up a change.
   [[nodiscard]] std::optional<End> refuse(const formats::ChangeRefusal& refusal, Term term);
 
-  // As the log has them; empty: the founders.
+  // The newest configuration in the log. It is empty until the log has one, and the initial members apply until then.
   [[nodiscard]] const raft::Configuration& configuration() const { return configuration_; }
   [[nodiscard]] bool is_changing() const { return change_.has_value(); }
 
  private:
-  using Lines = std::map<std::uint64_t, std::string>;  // Of servers, by id.
+  using Lines = std::map<std::uint64_t, std::string>;  // Server lines, by server id.
   struct Change {
     SessionId session{};
     std::int32_t xid = 0;
@@ -56,7 +57,7 @@ class MembersModel {
 
   raft::Configuration configuration_;
   Lines shown_;
-  Lines next_;  // What will be shown by the newest configuration.
+  Lines next_;  // The lines of the newest configuration, or of its target if it is joint.
   Index shown_since_{};
   std::optional<Change> change_;
 };

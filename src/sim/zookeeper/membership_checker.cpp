@@ -71,7 +71,8 @@ void MembershipChecker::after_round(const node::MembershipManager::Round& round)
   }
 }
 
-// The files are those that the running processes have read, including processes that cannot report them.
+// Checks each member that the change removes. It uses the configuration files as the running processes have read them,
+// even if a process is too old to report its file.
 void MembershipChecker::check_change(const MembershipChange& change) const {
   const bool is_retirement = change.kind == MembershipChange::Kind::retirement;
   for (const raft::Member& member : members_before_round_) {
@@ -97,7 +98,7 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
   }
 }
 
-// The files are those of check_change().
+// a role change must agree with the configuration file of every reachable member.
 void MembershipChecker::check_role_change(const MembershipChange& change) const {
   if (change.kind != MembershipChange::Kind::role) {
     return;
@@ -126,7 +127,7 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
   }
 }
 
-// F-706: a server that is not where its log says dials nothing but the addresses in its file.
+// F-706: a server whose address differs from the one in its log may dial only the addresses in its configuration file.
 void MembershipChecker::check_addresses() const {
   const raft::Member* const self = raft::find_member(current(), self_.id());
   const bool is_relocated = self != nullptr && !has_host(*self, self_.host());
@@ -144,7 +145,8 @@ void MembershipChecker::check_addresses() const {
   }
 }
 
-// after an import, either one server votes and none serves, or all listed servers vote.
+// after an import, either there is a single voter and no server serves clients, or all listed servers are
+// voters.
 void MembershipChecker::check_first_voters() const {
   counters_.forming_rounds += self_.node().is_forming() ? 1U : 0U;
   const auto voters = std::ranges::count(current().members, raft::MemberRole::voter, &raft::Member::role);
@@ -156,7 +158,7 @@ void MembershipChecker::check_first_voters() const {
   }
 }
 
-// The level that this run's settings have a use for, if every member supports `supported`.
+// Returns the feature level that this run's settings need, given that every member supports the level `supported`.
 std::uint32_t MembershipChecker::level_due(std::uint32_t supported) const {
   if (around_.knobs.has_keeper_extensions && supported >= formats::keeper_level) {
     return formats::keeper_level;
@@ -165,8 +167,8 @@ std::uint32_t MembershipChecker::level_due(std::uint32_t supported) const {
                                                    : std::min(supported, formats::extended_ids_level);
 }
 
-// a raise ends the way back to the previous release, so it needs a reason. ReplicaWorkload checks that every
-// member supports it.
+// raising the feature level prevents a downgrade, so it may rise only if a setting needs it. ReplicaWorkload
+// checks that every member supports the new level.
 void MembershipChecker::check_feature_level() const {
   const std::uint32_t level = self_.node().state().feature_level();
   const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
@@ -198,7 +200,7 @@ std::string MembershipChecker::unfinished_work() const {
     const raft::Member* const member = raft::find_member(current(), node_id(line.id));
     if (around_.knobs.scenario == Scenario::files &&
         (member == nullptr || (member->role == raft::MemberRole::voter) == line.observer)) {
-      return fmt::format("server {} lists server {}, which is no member in that role", self, line.id);
+      return fmt::format("server {} lists server {}, which is not a member in that role", self, line.id);
     }
   }
   return self_.node().state().feature_level() < level_due(supported) ? "the feature level is not raised" : "";

@@ -11,11 +11,11 @@ namespace quorate::sim {
 
 class ReplicaServer;
 
-// Checks what the membership policy of one process decides: whom it dials, admits, replaces and retires, and when the
-// feature level rises.
+// Checks the decisions of one process's membership policy: which servers it dials, admits, replaces and retires, and
+// when the feature level rises.
 class MembershipChecker {
  public:
-  // `servers` are all machines, by id. Everything that is referred to outlives the process.
+  // `servers` are all machines, in the order of their ids. All arguments must outlive the process.
   MembershipChecker(const ReplicaServer& self, const std::vector<ReplicaServer*>& servers, const Surroundings& around,
                     Counters& counters)
       : self_(self), servers_(servers), around_(around), counters_(counters) {}
@@ -25,7 +25,7 @@ class MembershipChecker {
   void before_round();
   void after_round(const node::MembershipManager::Round& round);
 
-  // Returns what the policy has yet to achieve for this member of a healed cluster, or nothing (I-401).
+  // Describes the membership work that is still due after healing. Returns an empty string if there is none (I-401).
   [[nodiscard]] std::string unfinished_work() const;
 
  private:

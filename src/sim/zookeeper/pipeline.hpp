@@ -1,6 +1,6 @@
 #pragma once
 
-// Writes of one znode with reads of every kind between them, which a client sends without waiting.
+// One request of a pipeline, in which a client sends writes and reads of one znode without waiting for replies.
 
 #include <string>
 #include <vector>
@@ -12,7 +12,7 @@ namespace quorate::sim {
 
 struct PipelineStep {
   wire::Opcode opcode{};
-  std::string path;  // Of a read.
+  std::string path;  // Set only for reads.
   std::string body;
   bool watches = false;
 };

@@ -25,13 +25,13 @@ class ReadFloor {
   }
   void on_end(Zxid applied) { applied_ = std::max(applied_, applied); }
 
-  // For the running process.
+  // Returns the lowest zxid that the running process may show.
   [[nodiscard]] Zxid zxid() const { return std::max(of_earlier_disks_, applied_); }
 
  private:
   std::uint64_t incarnation_ = 0;
   Zxid of_earlier_disks_{};
-  Zxid applied_{};  // By the processes that have ended since the last start with an intact log.
+  Zxid applied_{};  // The highest zxid that ended processes have applied since the last start with an intact log.
 };
 
 }  // namespace quorate::sim

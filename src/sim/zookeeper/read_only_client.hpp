@@ -1,7 +1,8 @@
 #pragma once
 
-// ReadOnlyClient keeps coming to one server as a new client that accepts a read-only session, and reads once. It has
-// seen no zxid, so only the server can protect it from a tree that was set back. It checks each reply for that (I-211).
+// ReadOnlyClient repeatedly connects to one server as a new client that accepts a read-only session, and reads once. It
+// checks that no reply comes from a tree that was rolled back (I-211). It sends no last seen zxid, so the server must
+// ensure that by itself.
 
 #include <cstdint>
 #include <string>
@@ -17,7 +18,7 @@ class ReadOnlyClient final : public ClientEnd {
   void receive(ConnectionId connection, ByteView bytes) override;
   void hung_up(ConnectionId connection) override;
 
-  // The reads that were answered in a read-only session, and those of them at a server that had lost data before.
+  // The number of reads in read-only sessions: in total, and at a server that had lost data before.
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   [[nodiscard]] std::uint64_t reads_after_loss() const { return reads_after_loss_; }
 
@@ -29,7 +30,7 @@ class ReadOnlyClient final : public ClientEnd {
   ReplicaServer& server_;
   Prng prng_;
   ConnectionId connection_{};
-  Zxid floor_{};  // Of the process that has the connection.
+  Zxid floor_{};  // The server's read_floor() when the connection was opened.
   std::string received_;
   std::uint64_t reads_ = 0;
   std::uint64_t reads_after_loss_ = 0;

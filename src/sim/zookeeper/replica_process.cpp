@@ -13,7 +13,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t container_check_ms = 1'000;
-constexpr std::uint64_t loops_max = 16;  // A barrier's number for the replica has its loop in it.
+constexpr std::uint64_t loops_max = 16;  // A read index request has the id `barrier id * loops_max + loop`.
 
 }  // namespace
 
@@ -28,7 +28,7 @@ ReplicaProcess::ReplicaProcess(NodeId id, const Surroundings& around, const Chro
       loaded_(0) {}
 
 formats::SnapshotSink ReplicaProcess::sink() {
-  loaded_ = tree::Tree(0);  // Without a snapshot; the log's first entry brings the secret.
+  loaded_ = tree::Tree(0);  // The tree stays empty if there is no snapshot. The first entry sets its hash secret.
   return wire::sink_of(loaded_);
 }
 
@@ -51,7 +51,8 @@ void ReplicaProcess::begin(Restart restart) {
   const Knobs& knobs = around_.knobs;
   replica::ReplicaConfig config;
   static_cast<node::NodeConfig&>(config) = restart.config;
-  config.memory_bytes = restart.prng.chance(1, 6) ? 1 : 0;  // It has to restart to load a leader's snapshot.
+  // With a limit of 1 byte, the server has to restart to load a leader's snapshot.
+  config.memory_bytes = restart.prng.chance(1, 6) ? 1 : 0;
   config.term_start = wire::TermStart{.leader = id_,
                                       .switches = {.extended_types = true,
                                                    .reconfig_enabled = knobs.scenario != Scenario::files,
@@ -59,7 +60,7 @@ void ReplicaProcess::begin(Restart restart) {
                                       .hash_secret = restart.prng.next_u64()};
   config.tick_ms = knobs.session_tick_ms;
   config.container_check_ms = container_check_ms;
-  // Servers that end sessions in slices must agree with those that do it at once (S-213).
+  // Servers that delete an ended session's ephemerals in slices must agree with those that do it in one step (S-213).
   config.ephemerals_a_slice = raw(id_) % 2 == 1 ? 1 : SIZE_MAX;
   config.tree_bytes_max = knobs.tree_bytes_max;
   replica_.emplace(config, with_loaded_tree(std::move(restart.stored)), Prng(restart.prng.next_u64()));
@@ -69,7 +70,7 @@ void ReplicaProcess::begin(Restart restart) {
   for (std::uint32_t loop = 0; loop < knobs.client_loops; ++loop) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
-    front.serves_read_only = true;  // It begins at once, because the shortest session timeout is 1 ms.
+    front.serves_read_only = true;  // Read-only mode begins at once, because the shortest session timeout is 1 ms.
     front.mail_a_call = front.events_a_call = front.event_sends_a_call = knobs.mail_a_call;
     front.carried_bytes_max = knobs.mail_a_call * 512;
     // A few writes fill such a window, so that sessions take turns (S-210).
@@ -85,7 +86,7 @@ void ReplicaProcess::begin(Restart restart) {
   }
 }
 
-// One by one, so that the judges see every state.
+// Applies one entry at a time, so that the invariant checkers see every state.
 void ReplicaProcess::apply() {
   bool has_more = true;
   while (has_more) {
@@ -105,7 +106,8 @@ void ReplicaProcess::apply() {
   }
 }
 
-// a write that is repeated, lacks one before it or is of an earlier start moves nothing on, nor back.
+// a write that is a duplicate, follows a gap or comes from an earlier start must not change the position of its
+// server's write stream.
 void ReplicaProcess::judge_stream(Index index) const {
   const Written* written = chronicle_.find(Zxid{static_cast<std::int64_t>(raw(index))});
   if (written == nullptr || !written->stays) {
@@ -118,8 +120,8 @@ void ReplicaProcess::judge_stream(Index index) const {
   });
   if (around_.judges.checks("R-715", around_.judges.unless_loss_accepted()) && !is_there) {
     around_.judges.violate("R-715",
-                           fmt::format("server {} carries out entry {}, which is out of turn: server {} had "
-                                       "come to write {} of its start {}",
+                           fmt::format("server {} executes entry {}, which is out of sequence: server {} had "
+                                       "reached write {} of its start {}",
                                        raw(id_), raw(index), raw(due.stream.server), due.number, due.stream.start));
   }
 }
@@ -136,12 +138,12 @@ void ReplicaProcess::take(std::size_t loop, const replica::FrontOutput& output, 
 
 void ReplicaProcess::answer_reads(const node::Output& output) {
   if (replica_->is_complete() && !loops_.front().mail.is_tree_complete) {
-    replica_->apply(0);  // It tells the fronts, and a repair can end without an entry to apply.
+    replica_->apply(0);  // Tell the fronts that the tree is complete. A repair can end without an entry to apply.
   }
   const auto end = [this](std::uint64_t id, bool has_passed) {
     const std::size_t loop = id % loops_max;
     loops_[loop].news.barriers.push_back({.id = id / loops_max, .has_passed = has_passed});
-    if (has_passed) {  // Who was refused asks again when the loop comes round by itself.
+    if (has_passed) {  // A refused barrier is retried at the loop's next regular wake-up.
       has_mail_(loop);
     }
   };

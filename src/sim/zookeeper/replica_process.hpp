@@ -1,6 +1,6 @@
 #pragma once
 
-// The whole replica as it runs in production: tree, sessions, streams, and one front for each of its client loops.
+// One process with the production replica (tree, sessions and write streams) and a Front for each client loop.
 
 #include <cstdint>
 #include <deque>
@@ -26,7 +26,8 @@ namespace quorate::sim {
 
 class ReplicaProcess {
  public:
-  // A loop that serves clients. The first one is the replica's own; the others hear of it later, and it of them.
+  // An event loop that serves clients. The first one shares the replica's thread. Messages between the replica and the
+  // other loops are delayed.
   struct ClientLoop {
     ClientLoop(replica::FrontConfig config, tree::Tree& tree, Prng prng) : front(std::move(config), tree, prng) {}
 
@@ -35,20 +36,20 @@ class ReplicaProcess {
     replica::FrontNews news;
   };
 
-  // `has_mail`: for the client loop of this number. `history` may be null.
+  // `has_mail` is called with a client loop's number when replies or events are queued for it. `history` may be null.
   ReplicaProcess(NodeId id, const Surroundings& around, const Chronicle& chronicle, Counters& counters,
                  HistoryHost* history, std::function<void(std::size_t loop)> has_mail);
 
-  // Takes the snapshot that a start loads, and keeps it for begin().
+  // Returns the sink that loads the snapshot at startup. begin() uses the loaded tree.
   formats::SnapshotSink sink();
   void begin(Restart restart);
   Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
   [[nodiscard]] replica::Replica& replica() { return *replica_; }
   [[nodiscard]] const replica::Replica& replica() const { return *replica_; }
   [[nodiscard]] std::deque<ClientLoop>& loops() { return loops_; }
-  // Gives the replica the writes, the touches and the barrier of a loop's front.
+  // Passes a client loop's writes, session keep-alives and read barrier to the replica.
   void take(std::size_t loop, const replica::FrontOutput& output, MonoTime now);
-  // All that is committed and durable here.
+  // Applies all entries that are committed and durable on this server.
   void apply();
   void answer_reads(const node::Output& output);
 
@@ -62,10 +63,10 @@ class ReplicaProcess {
   Counters& counters_;
   HistoryHost* history_;
   std::function<void(std::size_t loop)> has_mail_;
-  tree::Tree loaded_;  // What sink() took last.
+  tree::Tree loaded_;  // The tree that was last loaded through sink().
   std::optional<replica::Replica> replica_;
   replica::CapBudgets cap_budgets_;
-  std::deque<ClientLoop> loops_;  // They stay where they are.
+  std::deque<ClientLoop> loops_;  // A deque, because the elements must not move.
 };
 
 }  // namespace quorate::sim

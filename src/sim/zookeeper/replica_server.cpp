@@ -8,9 +8,9 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::int64_t look_us = 50'000;        // Loops wake so often without a reason.
-constexpr std::int64_t own_turn_us = 20;        // Until the replica's own loop comes to its clients.
-constexpr std::uint64_t connections_step = 16;  // Ids of different servers never meet.
+constexpr std::int64_t look_us = 50'000;        // The interval at which idle client loops wake up.
+constexpr std::int64_t own_turn_us = 20;        // The delay before the replica's own loop serves its clients.
+constexpr std::uint64_t connections_step = 16;  // Keeps the connection ids of different servers distinct.
 
 }  // namespace
 
@@ -22,7 +22,7 @@ ReplicaServer::ReplicaServer(NodeId id, const Surroundings& around, raft::Config
       chance_(seed + 1),
       last_connection_(raw(id)) {}
 
-// ---- Its life.
+// ---- The process's life cycle.
 
 const formats::ContentFormat& ReplicaServer::format() const {
   return wire::content_format;
@@ -38,14 +38,14 @@ void ReplicaServer::boot(host::StartOptions& /*options*/, Counters& counters) {
 }
 
 node::Node& ReplicaServer::begin(Restart restart, Counters& counters) {
-  // An operator who puts back a copy of the directory sets the server back to that copy (F-706).
+  // A server that an operator has restored from a copy of its directory may show that copy's older state (F-706).
   read_floor_.on_start(incarnation(), restart.stored.log.loss && !wear().is_copy);
   zookeeper_->begin(std::move(restart));
   membership_.emplace(*this, all_, around(), counters);
   return zookeeper_->replica().node();
 }
 
-// An old release neither reports its file nor acts on those of others, exactly like a server with reconfig enabled.
+// An old release neither reports its configuration file nor acts on those of others. Enabling reconfig simulates that.
 void ReplicaServer::configure(host::PeerOptions& options) {
   const bool is_old_release = deployment() && deployment()->is_old_release;
   options.supported_level = is_old_release ? formats::first_feature_level : version();
@@ -76,7 +76,7 @@ void ReplicaServer::after_installation() {
   }
 }
 
-// Where the machine stands, its system closes what the process had open; without power there is silence.
+// If only the process ends, the kernel closes its connections. After a power failure the clients are not notified.
 void ReplicaServer::ended(bool power) {
   if (membership_) {  // Otherwise the start has failed, and there is no replica.
     read_floor_.on_end(zookeeper_->replica().tree().last_zxid());
@@ -120,7 +120,8 @@ void ReplicaServer::serve(std::size_t number) {
   Loop& loop = loops_[number];
   loop.is_due = false;
   ReplicaProcess::ClientLoop& clients = zookeeper_->loops()[number];
-  clients.front.take_news(clients.news);  // Before the mail: a refusal is older than the answers to later writes.
+  // News goes before the mailbox, so that the refusal of a write precedes the replies to later writes.
+  clients.front.take_news(clients.news);
   const node::Node& state = node();
   const bool keeps_clients = !is_evicting_ && !state.is_forming();
   if (keeps_clients) {
@@ -249,7 +250,7 @@ void ReplicaServer::send(Connection& connection, Arrival&& arrival) {
   schedule_arrival(connection.newest_in, connection.id);
 }
 
-// Of whatever is the next; it waits in the socket while the process stands still.
+// Schedules the delivery of the connection's next data. While the process is paused, the data waits in the socket.
 void ReplicaServer::schedule_arrival(MonoTime when, ConnectionId id) {
   around().scheduler.at(when, [this, id] {
     if (is_paused()) {

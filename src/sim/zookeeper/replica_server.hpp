@@ -1,7 +1,7 @@
 #pragma once
 
-// A machine that serves ZooKeeper's clients: connections with their delays, and the client loops, each of which takes
-// its turns when it likes (design chapter 9).
+// A simulated machine that serves ZooKeeper clients. It models their connections with delays, and schedules each client
+// loop independently (design chapter 9).
 
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +23,7 @@
 
 namespace quorate::sim {
 
-enum class ConnectionId : std::uint64_t {};  // Never used twice in a run; 0: none.
+enum class ConnectionId : std::uint64_t {};  // Unique within a run. 0 means no connection.
 
 // The client's end of connections.
 class ClientEnd {
@@ -31,7 +31,8 @@ class ClientEnd {
   virtual ~ClientEnd() = default;
   virtual void receive(ConnectionId connection, ByteView bytes) = 0;
   virtual void hung_up(ConnectionId connection) = 0;
-  // Other clients check their replies against the first cluster's log, so they cannot connect once that has ended.
+  // Returns whether this client may connect after an accepted loss of data. Most clients may not, because they check
+  // their replies against the old cluster's log.
   [[nodiscard]] virtual bool outlives_loss() const { return false; }
 };
 
@@ -40,23 +41,23 @@ class ReplicaServer final : public Server {
   ReplicaServer(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder,
                 std::uint64_t seed, const std::vector<ReplicaServer*>& all, const Chronicle& chronicle);
 
-  // Before its first start. `history` outlives the run.
+  // Call it before the first start. `history` must outlive the run.
   void keep_history(HistoryHost& history) { history_ = &history; }
   [[nodiscard]] bool keeps_history() const { return history_ != nullptr; }
 
-  // ---- What clients do. What they send arrives later and in order, or never.
-  // 0: refused, no process listens. `client` outlives the run.
+  // ---- The clients' interface. Data arrives after a delay and in order, or not at all.
+  // Returns 0 if the connection is refused. `client` must outlive the run.
   ConnectionId connect(ClientEnd& client);
   void send(ConnectionId connection, std::string bytes);
   void hang_up(ConnectionId connection);
 
-  // Requests and new sessions that had to wait for a cap, in all of its lives.
+  // The number of requests and of new sessions that had to wait for a cap, summed over all restarts.
   [[nodiscard]] std::uint64_t delayed_requests() const { return delayed_requests_; }
   [[nodiscard]] std::uint64_t delayed_sessions() const { return delayed_sessions_; }
-  // Syncs and linearizable reads that went with a write, in all of its lives.
+  // The number of syncs and linearizable reads that relied on a write instead of a read index, over all restarts.
   [[nodiscard]] std::uint64_t barriers_saved() const { return barriers_saved_; }
 
-  // Of the process that is up.
+  // Returns the lowest zxid that the running process may show to a client.
   [[nodiscard]] Zxid read_floor() const { return read_floor_.zxid(); }
   [[nodiscard]] std::string unfinished_membership_work() const override { return membership_->unfinished_work(); }
   // Call it before the first start.
@@ -73,15 +74,15 @@ class ReplicaServer final : public Server {
     std::size_t loop = 0;
     replica::ConnectionRef ref;
     bool is_accepted = false;
-    MonoTime newest_in{};  // When the newest bytes arrive on each side.
+    MonoTime newest_in{};  // The arrival times of the last bytes that were sent in each direction.
     MonoTime newest_out{};
-    std::deque<Arrival> under_way = {};  // To the server.
+    std::deque<Arrival> under_way = {};  // Data in flight to the server.
   };
   struct Loop {
     bool is_due = false;
     bool is_handing = false;
-    MonoTime alarm{};                         // When it is woken for a capped client.
-    std::deque<replica::FrontOutput> handed;  // On their way to the replica.
+    MonoTime alarm{};                         // When the loop wakes up for a client that a cap has delayed.
+    std::deque<replica::FrontOutput> handed;  // Outputs that are on their way to the replica.
   };
 
   [[nodiscard]] const formats::ContentFormat& format() const override;
@@ -119,17 +120,17 @@ class ReplicaServer final : public Server {
   [[nodiscard]] Connection* find(std::size_t loop, replica::ConnectionRef ref);
   [[nodiscard]] std::int64_t draw_trip_us() { return chance_.between(50, 300); }
 
-  const std::vector<ReplicaServer*>& all_;  // This one, too; by id.
+  const std::vector<ReplicaServer*>& all_;  // All servers including this one, in the order of their ids.
   const Chronicle& chronicle_;
   Prng chance_;
   HistoryHost* history_ = nullptr;
   TimeChecker* time_checker_ = nullptr;
-  std::optional<ReplicaProcess> zookeeper_;      // While it is up.
-  std::optional<MembershipChecker> membership_;  // Of that process, too.
+  std::optional<ReplicaProcess> zookeeper_;      // Exists while the process is running.
+  std::optional<MembershipChecker> membership_;  // Exists once the process has started successfully.
   ReadFloor read_floor_;
   replica::FullDiskEviction eviction_;
   bool is_evicting_ = false;
-  MonoTime contact_{};  // With a leader, as the fronts are told.
+  MonoTime contact_{};  // The last contact with a leader, as reported to the client loops.
   std::vector<Loop> loops_;
   std::vector<Connection> connections_;
   std::uint64_t last_connection_ = 0;

@@ -28,27 +28,27 @@ ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
   });
 }
 
-// I-206, R-716: each leader gives every session its whole time.
+// I-206, R-716: a leader may expire a session only after it has led for the session's full timeout.
 void ReplicaWorkload::judge_expiry(Term term, const Written& written) {
   const Judges::Reign reign = around_.judges.reign(term);
   const std::int64_t waited_us = elapsed_us(reign.since, around_.scheduler.now());
   const bool has_drifted = servers_[raw(reign.leader) - 1]->clock().has_drifted();
   if (around_.judges.checks("I-206", unless("drifted-clock", has_drifted)) &&
       waited_us < std::int64_t{written.timeout_ms} * 1000) {
-    around_.judges.violate("I-206",
-                           fmt::format("server {} ends session {:x} after {} ms of its {} ms, for it leads no longer",
-                                       raw(reign.leader), raw(written.session), waited_us / 1000, written.timeout_ms));
+    around_.judges.violate(
+        "I-206", fmt::format("server {} expires session {:x} after leading for only {} ms of its {} ms timeout",
+                             raw(reign.leader), raw(written.session), waited_us / 1000, written.timeout_ms));
   }
   society_.expired.emplace(written.session, Society::Expiry{.at = around_.scheduler.now(), .by = reign.leader});
 }
 
-// nobody is to write what a member has never been able to read.
+// the feature level may rise only if every member has at some time run a version that supports it.
 void ReplicaWorkload::judge_level(std::uint32_t level) {
   for (const raft::Member& member : chronicle_.members().configuration().members) {
     const ReplicaServer& server = *servers_[raw(member.id) - 1];
     if (around_.judges.checks("R-121", unless("other-incarnation", server.incarnation() != member.incarnation_high)) &&
         server.newest_version() < level) {
-      around_.judges.violate("R-121", fmt::format("feature level {} is in force, and server {} knows {}", level,
+      around_.judges.violate("R-121", fmt::format("feature level {} is in force, but server {} supports only {}", level,
                                                   raw(member.id), server.newest_version()));
     }
   }
@@ -99,16 +99,16 @@ std::string ReplicaWorkload::what_waits() const {
     return "the capped client waits";
   }
   if (changes_members()) {
-    return "a change of the members that a user asked for goes on";
+    return "a user's reconfig is still in progress";
   }
-  // Of users who fell silent, or never heard that they had it.
+  // Look for a session whose client has crashed, or never got the reply that granted it.
   const auto left = std::ranges::find_if(chronicle_.sessions(), [this](const auto& session) {
     return std::ranges::none_of(users_, [&session](const auto& user) { return raw(user->session()) == session.first; });
   });
   if (left != chronicle_.sessions().end()) {
     return fmt::format("session {:x} lives on without a user", left->first);
   }
-  return chronicle_.has_passing_znodes() ? "znodes whose time is over are still there" : times_.what_waits();
+  return chronicle_.has_passing_znodes() ? "containers or TTL znodes await cleanup" : times_.what_waits();
 }
 
 bool ReplicaWorkload::changes_members() const {
@@ -129,7 +129,7 @@ void ReplicaWorkload::judge() {
   const bool has_read =
       std::ranges::any_of(servers_, [](const ReplicaServer* server) { return server->counters().reads_by_lease > 0; });
   if (!around_.knobs.asks_for_leases && around_.judges.checks("R-702") && has_read) {
-    around_.judges.violate("R-702", "a read rested on a leader's lease, and nobody had chosen that");
+    around_.judges.violate("R-702", "a read relied on a leader's lease, although no client asked for lease reads");
   }
   for (const auto& user : users_) {
     user->judge_refusals();

@@ -1,6 +1,6 @@
 #pragma once
 
-// The whole replica, and users who speak ZooKeeper's protocol.
+// The `replica` program: the full replica, with clients (class User) that speak ZooKeeper's protocol.
 
 #include <cstdint>
 #include <functional>
@@ -52,13 +52,13 @@ class ReplicaWorkload final : public Workload {
   Society society_;
   TimeChecker times_;
   std::vector<std::unique_ptr<User>> users_;
-  std::unique_ptr<CappedNeighbour> neighbour_;  // In runs with caps.
+  std::unique_ptr<CappedNeighbour> neighbour_;  // Null unless the run has caps.
   std::vector<std::unique_ptr<ReadOnlyClient>> readers_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
   LossTrial loss_trial_{around_, servers_, fork(seed_, 424)};
   std::uint64_t undecided_histories_ = 0;
   std::uint64_t keeper_writes_ = 0;
-  std::uint64_t subtrees_removed_ = 0;  // With more than one znode.
+  std::uint64_t subtrees_removed_ = 0;  // Recursive removals that deleted more than one znode.
 };
 
 }  // namespace quorate::sim

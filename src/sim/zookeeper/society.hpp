@@ -12,48 +12,49 @@
 
 namespace quorate::sim {
 
-// What the users of a run have in common.
+// The state that the simulated clients of a run share.
 struct Society {
   Surroundings around;
   const std::vector<ReplicaServer*>& servers;
   const Chronicle& chronicle;
-  History history = {};               // Of the registers, linearizable reads and writes alone.
-  Zxid told{};                        // The newest state that such a call was answered from.
-  std::set<SessionId> sessions = {};  // All that were ever given (I-210).
-  std::set<std::string> names = {};   // All that were given in sequence (I-304).
-  // When a session's end was committed, and whose decision it was.
+  History history = {};               // The writes and linearizable reads of the znodes that serve as registers.
+  Zxid told{};                        // The highest zxid in any reply to a User.
+  std::set<SessionId> sessions = {};  // All session ids that were ever issued (I-210).
+  std::set<std::string> names = {};   // All sequential names that were ever issued (I-304).
+  // When a session's expiry was committed, and which leader decided it.
   struct Expiry {
     MonoTime at{};
     NodeId by{};
   };
   std::map<SessionId, Expiry> expired = {};
-  // Requests for other members that are under way, or were when their connection ended.
+  // A reconfig request that is in flight, or was in flight when its connection ended.
   struct Wish {
     SessionId session{};
     std::int32_t xid = 0;
-    std::uint32_t generation = 0;  // Of the session.
+    std::uint32_t generation = 0;  // The session's generation when the request was sent.
   };
   std::vector<Wish> wishes = {};
-  bool has_caps = false;  // Servers then send pings of their own (S-217).
-  bool is_over = false;   // Nobody begins anything,
-  MonoTime calm_since{};  // since then; the faults ended before.
+  bool has_caps = false;  // With caps, servers send ping replies that no client asked for (S-217).
+  bool is_over = false;   // The run is ending, and clients begin no new work.
+  MonoTime calm_since{};  // When `is_over` was set. All faults had ended before that.
 
-  // All clocks have run alike, so that time-outs can be judged.
+  // Returns whether no server's clock has drifted, so that timeouts can be checked.
   [[nodiscard]] bool is_timed() const;
-  // A request for other members may still be carried out.
+  // Returns whether an unanswered reconfig request can still be executed.
   [[nodiscard]] bool has_wishes() const;
-  // Every disk that a change of the members may count on is there, and its promises with it: an operator looks first.
+  // Returns whether there is a leader and no member has lost its disk or any acknowledged data. A real operator would
+  // check that before a membership change.
   [[nodiscard]] bool may_change_members() const;
 
-  // For the report.
+  // Counters for the report.
   std::uint64_t answered = 0;
   std::uint64_t unanswered = 0;
   std::uint64_t resumed = 0;
-  std::uint64_t left = 0;  // By users who fell silent.
+  std::uint64_t left = 0;  // Sessions that were abandoned by crashed clients.
   std::uint64_t lost = 0;
   std::uint64_t events = 0;
   std::uint64_t refused = 0;
-  std::map<tree::Status, std::uint64_t> members_answered = {};  // Requests for other members.
+  std::map<tree::Status, std::uint64_t> members_answered = {};  // The number of reconfig replies, by status.
 };
 
 }  // namespace quorate::sim

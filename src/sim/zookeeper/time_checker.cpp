@@ -11,7 +11,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t hour_ms = 3'600'000;
-// A leader takes its own clock's word if a majority is this near to it.
+// A leader trusts its own clock if the clocks of a majority are within this distance of it.
 constexpr std::int64_t believed_error_ms = node::clock_tolerance_ms / 2;
 constexpr std::int64_t rounding_ms = 50;
 
@@ -101,7 +101,7 @@ void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
   const WallTime true_time = is_seen ? batch->second : Clock::true_time(around_.scheduler.now());
   stamps_.push_back({.term = entry.term, .true_time = true_time, .behind_ms = raw(true_time) - raw(entry.time)});
   const Stamp& stamp = stamps_.back();
-  // A sole voter also believes a step of its clock that is within the tolerance.
+  // The full tolerance is allowed, because a sole voter accepts any step of its clock within it.
   if (entry.kind == raft::EntryKind::command && is_checking("R-721") &&
       -stamp.behind_ms > node::clock_tolerance_ms + rounding_ms) {
     around_.judges.violate("R-721", fmt::format("the time of entry {} is {} ms ahead of the true time",
@@ -112,7 +112,8 @@ void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
   }
   ++checked_ttls_;
   const Stamp& changed = stamps_.at(static_cast<std::size_t>(raw(written.ended_mzxid)));
-  // Skips are not stored. A later leader may not have heard of one, such as after a restart of all servers.
+  // Forward jumps of the log's time are not stored, so a later leader may not know of one, for example after a restart
+  // of all servers.
   const std::int64_t unheard_ms =
       changed.term == entry.term ? 0 : std::max<std::int64_t>(changed.behind_ms, 0) + node::clock_tolerance_ms;
   const std::int64_t lived_ms = raw(true_time) - raw(changed.true_time);

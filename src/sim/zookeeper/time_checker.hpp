@@ -1,11 +1,11 @@
 #pragma once
 
-// TimeChecker steps the servers' wall clocks, and checks the times of entries and the lives of TTL znodes against the
-// world's true time.
+// TimeChecker steps the servers' wall clocks, and checks the timestamps of entries and the lifetimes of TTL znodes
+// against the simulation's true time.
 //
-// In half of the runs one machine has a bad time source, which steps its clock both ways, from before its first start
-// on. In a quarter, all clocks begin an hour behind and are repaired one by one. The nemesis may strike any number of
-// clocks and make them drift, which no cluster can see through, so the checks end with its first such fault.
+// In half of the runs one machine has a bad time source, which steps its clock forward and back, even before its first
+// start. In a quarter, all clocks begin an hour behind and are repaired one by one. The checks end at the first clock
+// fault of the Nemesis, because those can affect any number of clocks, and no cluster could compensate for that.
 
 #include <cstdint>
 #include <map>
@@ -34,7 +34,7 @@ class TimeChecker {
   // Call it after each turn of a replica. `ticked` is the world's time at the replica's last tick.
   void after_turn(const replica::Replica& replica, MonoTime ticked);
   void committed(const raft::Entry& entry, const Written& written);
-  // After stop(): empty once the leader's time is right.
+  // After stop(), describes how far the leader's time is behind. Returns an empty string once it is correct.
   [[nodiscard]] std::string what_waits() const;
 
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
@@ -44,7 +44,7 @@ class TimeChecker {
   struct Stamp {
     Term term{};
     WallTime true_time{};
-    std::int64_t behind_ms = 0;  // Of the time that the entry got.
+    std::int64_t behind_ms = 0;  // How far the entry's timestamp is behind the true time.
   };
 
   void step_bad_clock();
@@ -60,11 +60,11 @@ class TimeChecker {
   bool is_over_ = false;
   std::int64_t bad_error_ms_ = 0;
   MonoTime bad_stepped_{};
-  std::optional<MonoTime> bad_unknowing_since_;  // Its process does not know the time yet.
+  std::optional<MonoTime> bad_unknowing_since_;  // The last tick at which server `bad_` did not know the time yet.
   bool is_excused_ = false;
   std::map<std::pair<Term, Index>, WallTime> appended_;  // The true time of each batch, by its last entry.
-  std::vector<Stamp> stamps_{1};                         // Of the committed entries, by index.
-  std::int64_t leader_behind_ms_ = 0;                    // As of its last turn.
+  std::vector<Stamp> stamps_{1};                         // One per committed entry, by index.
+  std::int64_t leader_behind_ms_ = 0;                    // How far the leader's time was behind in its last iteration.
   bool is_leader_alone_ = false;
   std::uint64_t steps_ = 0;
   std::uint64_t checked_ttls_ = 0;

@@ -16,8 +16,9 @@ using tree::CreateMode;
 using tree::Status;
 using wire::Opcode;
 
-constexpr std::int64_t report_patience_ms = 1000;  // Until the leader hears of whom a server hears.
-constexpr std::int64_t steady_us_per_ms = 750;  // Of a session's time-out: three quarters, as clients ping at a third.
+constexpr std::int64_t report_patience_ms = 1000;  // The time for a server to report active sessions to the leader.
+// The longest gap in steady contact is 3/4 of the session timeout. Clients ping after 1/3 of it.
+constexpr std::int64_t steady_us_per_ms = 750;
 constexpr std::int64_t pulse_us = 100'000;
 constexpr std::int64_t timeout_ms_min = 2'000;
 constexpr std::int64_t timeout_ms_max = 8'000;
@@ -72,14 +73,14 @@ void User::begin() {
 
 bool User::is_waiting() const {
   const bool asks = std::ranges::any_of(requests_, [](const Request& each) { return each.opcode != Opcode::ping; });
-  // A server that was removed lets its clients go, and they come back elsewhere.
+  // A removed server disconnects its clients, which then reconnect to another server.
   const raft::Configuration& members = society_.chronicle.members().configuration();
   const bool must_move =
       phase_ == Phase::here && !members.members.empty() && raft::find_member(members, server_->id()) == nullptr;
   return phase_ != Phase::closed && (phase_ != Phase::here || asks || must_move || number_ % 2 == 1);
 }
 
-// ---- Its session.
+// ---- The session.
 
 void User::pulse() {
   society_.around.scheduler.after(pulse_us, [this] { pulse(); });
@@ -109,12 +110,12 @@ void User::move_on() {
   lose_connection();
 }
 
-// Until its session is about to expire, or a moment longer: it may be resumed when that has been decided.
+// Disconnects until about the time when the session expires, so that the resume races with the expiry.
 void User::doze() {
   tell("dozes");
   move_on();
   is_asleep_ = true;
-  const std::int64_t late_ms = prng_.between(500, 1200);  // A leader waits so long for the word of others.
+  const std::int64_t late_ms = prng_.between(500, 1200);  // About as long as a leader waits for its followers' reports.
   society_.around.scheduler.after(1000 * (timeout_ms_ + late_ms), [this] {
     is_asleep_ = false;
     if (phase_ == Phase::away) {
@@ -139,7 +140,7 @@ void User::connect() {
   server_->send(connection_, connect_frame(timeout_ms_, credentials_, witness_.seen()));
 }
 
-// What was under way has no outcome; whoever asked goes on under another name (I-503).
+// Writes in flight have an unknown outcome, so the client continues under a new id in the history (I-503).
 void User::lose_connection() {
   for (const Request& request : std::exchange(requests_, {})) {
     society_.unanswered += request.opcode == Opcode::ping ? 0U : 1U;
@@ -161,7 +162,7 @@ void User::hung_up(ConnectionId connection) {
   }
 }
 
-// Its machine dies: nobody says goodbye, and somebody else takes its place.
+// Simulates a crash of the client's machine. Nothing is closed, and this object continues as a new client.
 void User::fall_silent() {
   tell("falls silent");
   ++society_.left;
@@ -196,7 +197,7 @@ void User::connected(ByteView payload) {
     credentials_ = Credentials{.session = session, .password = std::move(password)};
     witness_.begins(session);
     tell("has a session");
-    if (prng_.chance(1, 8)) {  // Elsewhere nobody may have heard of it yet.
+    if (prng_.chance(1, 8)) {  // Move at once to a server that may not know the new session yet.
       move_on();
       connect();
     } else {
@@ -218,7 +219,7 @@ void User::connected(ByteView payload) {
   }
 }
 
-// ---- What it asks.
+// ---- Requests.
 
 void User::introduce_itself() {
   ask(Opcode::auth, "", auth_body("digest", "user:password"));
@@ -250,7 +251,7 @@ User::Request& User::ask(Opcode opcode, std::string_view path, const std::string
   return requests_.emplace_back(std::move(request));
 }
 
-// What every user finds, or makes.
+// Creates the znodes that all clients use. They may exist already.
 void User::prepare() {
   for (std::size_t key = 0; key < seen_.size(); ++key) {
     ask(Opcode::create, "", create_body(register_path(key), "0", CreateMode::persistent));
@@ -272,7 +273,7 @@ void User::think() {
   });
 }
 
-// A sync that arrives while earlier writes are in flight must see what others were told after those were sent.
+// Sends syncs while writes are in flight. Such a sync must also see what other clients saw after the writes were sent.
 void User::sync_later(std::int64_t delay_us) {
   society_.around.scheduler.after(delay_us, [this, delay_us] {
     const auto is_write = [](const Request& each) { return info_of(each.opcode).op_class == wire::OpClass::write; };
@@ -307,7 +308,7 @@ void User::act() {
   if (society_.around.knobs.sets_acls) {
     set_acls();
   }
-  // One at a time, and sometimes two who do not know of each other (F-506).
+  // A reconfig is more likely while another one is in progress, to test concurrent requests (F-506).
   const std::uint64_t rarity = society_.chronicle.members().is_changing() || society_.has_wishes() ? 10 : 100;
   const Knobs& knobs = society_.around.knobs;
   if (knobs.spares > 0 && knobs.scenario != Scenario::files && prng_.chance(1, rarity) &&
@@ -338,20 +339,20 @@ void User::act_once() {
   }
 }
 
-// Long where a record is to have several sectors.
+// In some runs the value is padded, so that its log record spans several sectors.
 std::string User::text_of(std::int64_t value) const {
   return std::to_string(value) + std::string(society_.around.knobs.padding, 'x');
 }
 
 void User::use_multi() {
-  constexpr std::uint64_t versions = 1000;  // A guess, and hardly ever the right one: most of these leave nothing.
+  constexpr std::uint64_t versions = 1000;  // A random version is rarely right, so most multis that check one fail.
   const std::int32_t version = prng_.chance(1, 3) ? static_cast<std::int32_t>(prng_.below(versions)) : -1;
   ask(Opcode::multi, "", multi_body({"/m/a", "/m/b"}, text_of(++last_value_), version));
   const std::string path = prng_.chance(1, 2) ? "/m/a" : "/m/b";
   ask(Opcode::get_data, path, read_body(path, false));
 }
 
-// Only one of these at a time: a client of a history waits for each answer.
+// Only one register operation may be in flight, because the history checkers allow each client one call at a time.
 void User::use_register() {
   if (std::ranges::any_of(requests_, [](const Request& each) { return each.recorded.has_value(); })) {
     return;
@@ -401,7 +402,7 @@ void User::use_ephemerals() {
   ask(Opcode::get_children, "/e", read_body("/e", false));
 }
 
-// Those that the leader deletes when their time is over: containers that had a child, and what has a TTL (protocol 9).
+// Creates znodes that the leader cleans up later: containers that have had a child, and TTL znodes (protocol 9).
 void User::use_passing_znodes() {
   constexpr std::uint64_t containers = 3;
   constexpr std::int64_t ttl_max_ms = 2'000;
@@ -443,7 +444,7 @@ void User::use_lasting_watches(const std::string& path) {
   ask(removes ? Opcode::remove_watches : Opcode::add_watch, path, watch_body(path, mode)).mode = mode;
 }
 
-// ---- What it is told.
+// ---- Replies and events.
 
 void User::receive(ConnectionId connection, ByteView bytes) {
   if (connection != connection_) {
@@ -484,7 +485,7 @@ void User::take(ByteView payload) {
       "I-202", unless("unasked-ping", asked == requests_.end() && reply.xid == wire::ping_xid && society_.has_caps));
   if (asked == requests_.end()) {
     if (is_checked) {
-      society_.around.judges.violate("I-202", fmt::format("user {} gets an answer to {}, and {} is the next", number_,
+      society_.around.judges.violate("I-202", fmt::format("user {} gets a reply to xid {}, but expects xid {}", number_,
                                                           reply.xid, requests_.empty() ? 0 : requests_.front().xid));
     }
     return;
@@ -495,14 +496,14 @@ void User::take(ByteView payload) {
   requests_.erase(asked);
   note_contact(request.asked);
   tell_heard(&request, reply);
-  if (request.opcode != Opcode::auth) {  // Its answer is of no state.
+  if (request.opcode != Opcode::auth) {  // The reply to an auth request does not come from a state of the tree.
     witness_.reply(request, reply);
     answered(request, reply);
   }
 }
 
-// In the order of the requests, but for pings: behind a request for other members (design chapter 10), or while many
-// events wait, they are not kept waiting.
+// Returns the request that `reply` answers, or end() if the reply is out of order. Only pings may overtake other
+// requests. They do so behind a reconfig (design chapter 10), or while many events are queued.
 std::deque<User::Request>::iterator User::answered_by(const UserReply& reply) {
   const auto first = std::ranges::find(requests_, reply.xid, &Request::xid);
   return first == requests_.begin() || reply.xid == wire::ping_xid ? first : requests_.end();
@@ -513,8 +514,8 @@ void User::note_contact(MonoTime asked) {
   contact_ = asked;
 }
 
-// who speaks to the leader and is answered keeps its session, whatever else happens. Where nothing does,
-// and once everything is well, whichever server it speaks to.
+// a client that is in steady contact with the leader must keep its session under any fault. In a run
+// without faults, and after healing, contact with any server is enough.
 void User::judge_loss() const {
   const auto end = society_.expired.find(credentials_.session);
   if (end == society_.expired.end()) {
@@ -534,14 +535,14 @@ void User::judge_loss() const {
   }
 }
 
-// a server lets go of a session in time when it may be given away elsewhere, so its client does not go on
-// believing in it. Stated for clocks that run alike.
+// a server must stop serving a session in time if the leader may have expired it, so that the client does not
+// keep relying on the session. This is checked only if no clock has drifted.
 void User::judge_service() const {
   const auto end = society_.expired.find(credentials_.session);
   const bool is_late = end != society_.expired.end() && now() - raw(end->second.at) > timeout_ms_ * 1000 / 2;
   if (society_.around.judges.checks("I-206", unless("drifted-clock", !society_.is_timed())) && is_late) {
     society_.around.judges.violate(
-        "I-206", fmt::format("server {} serves session {:x}, which was given away {} ms ago", raw(server_->id()),
+        "I-206", fmt::format("server {} serves session {:x}, which expired {} ms ago", raw(server_->id()),
                              raw(end->first), (now() - raw(end->second.at)) / 1000));
   }
 }

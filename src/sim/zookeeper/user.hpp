@@ -1,7 +1,7 @@
 #pragma once
 
-// A client of the whole replica, as ZooKeeper's libraries behave: one session, on one server at a time, resumed
-// elsewhere when that falls silent. It sends some requests in a row, waits for all of their answers, and thinks.
+// User is a simulated client that behaves like ZooKeeper's client libraries. It has one session, which it resumes on
+// another server when its server stops responding. It pipelines a few requests, waits for all replies, and then pauses.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +24,7 @@ class User final : public ClientEnd {
   User(Society& society, unsigned number, Prng prng);
 
   void begin();
-  // It waits for something.
+  // Returns whether this client has yet to get a reply, reconnect or close its session before the run can end.
   [[nodiscard]] bool is_waiting() const;
   [[nodiscard]] SessionId session() const { return credentials_.session; }
   [[nodiscard]] const Witness& witness() const { return witness_; }
@@ -37,17 +37,17 @@ class User final : public ClientEnd {
   enum class Phase : std::uint8_t { away, connecting, here, closed };
   struct Request : Call {
     std::optional<History::Position> recorded;
-    std::size_t key = 0;     // Of a register.
-    std::int64_t value = 0;  // Written there.
+    std::size_t key = 0;     // The register that the request reads or writes.
+    std::int64_t value = 0;  // The value that it writes to the register.
     MonoTime asked{};
   };
-  // A register as it was seen last.
+  // The last state of a register that this client has seen.
   struct Seen {
     std::int64_t value = 0;
     std::int32_t version = 0;
   };
 
-  // ---- Its session.
+  // ---- The session.
   void pulse();
   void connect();
   void lose_connection();
@@ -57,7 +57,7 @@ class User final : public ClientEnd {
   void doze();
   void move_on();
 
-  // ---- What it asks.
+  // ---- Requests.
   void think();
   void sync_later(std::int64_t delay_us);
   void act();
@@ -76,7 +76,7 @@ class User final : public ClientEnd {
   void use_lasting_watches(const std::string& path);
   Request& ask(wire::Opcode opcode, std::string_view path, const std::string& body);
 
-  // ---- What it is told.
+  // ---- Replies and events.
   void take(ByteView payload);
   [[nodiscard]] std::deque<Request>::iterator answered_by(const UserReply& reply);
   void judge_service() const;
@@ -95,24 +95,24 @@ class User final : public ClientEnd {
   Witness witness_;
   KeeperRequests keeper_;
   Phase phase_ = Phase::away;
-  bool is_asleep_ = false;  // Away for a while.
+  bool is_asleep_ = false;  // The client stays disconnected on purpose. See doze().
   ReplicaServer* server_ = nullptr;
   ConnectionId connection_{};
   Credentials credentials_;
   std::int32_t timeout_ms_ = 0;
-  bool reads_newest_ = false;  // It has chosen linearizable reads, for this connection.
-  MonoTime heard_{};           // The newest bytes of a server.
-  MonoTime served_{};          // The newest answer to a request, a ping included.
+  bool reads_newest_ = false;  // The client has chosen linearizable reads for this connection.
+  MonoTime heard_{};           // When the last bytes from a server arrived.
+  MonoTime served_{};          // When the last reply arrived, including replies to pings.
   MonoTime spoke_{};
-  // Of the newest connection that had a session: whose it was, the newest call there that was answered, and that no two
-  // of these were far apart.
+  // These describe the last connection that had a session. `host_` is its server, and `contact_` is when its last
+  // answered request was sent. `is_steady_` means that there was never a long gap between answered requests.
   NodeId host_{};
   MonoTime contact_{};
   bool is_steady_ = false;
   std::string unread_;
   std::int32_t last_xid_ = 0;
-  std::deque<Request> requests_;  // Without an answer, in order.
-  ClientId client_{};             // In the history.
+  std::deque<Request> requests_;  // The unanswered requests, oldest first.
+  ClientId client_{};             // This client's id in the recorded history.
   std::int64_t last_value_ = 0;
   std::uint64_t last_acl_ = 0;
   std::vector<Seen> seen_;

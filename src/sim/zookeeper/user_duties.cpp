@@ -1,4 +1,4 @@
-// What users do who look after others: who the members are, and who may do what.
+// The administrative requests of User: changes of the membership and of ACLs.
 
 #include <cstdint>
 #include <fmt/format.h>
@@ -15,7 +15,8 @@ using wire::Opcode;
 
 }  // namespace
 
-// F-501: whoever else there is joins as this or that, and somebody leaves. Nothing follows in the row: it would wait.
+// F-501: sends a random reconfig, in which servers join as voters or observers, or leave. It is the last request of its
+// batch, because later ones would have to wait for it.
 void User::change_members() {
   const std::string members(tree::members_path);
   ask(Opcode::add_watch, members, watch_body(members, 0));
@@ -44,8 +45,8 @@ void User::change_members() {
   }
 }
 
-// Protocol 6: lists that hardly anybody else has, and none for long, while snapshots are taken. What they say is no
-// matter of chance, so that the other requests stay as they are.
+// Protocol 6: sets unique, short-lived ACLs, so that ACLs come and go while snapshots are taken. It draws no random
+// numbers, so that the client's other requests stay the same.
 void User::set_acls() {
   constexpr std::uint64_t paths = 5;
   constexpr std::uint64_t deeds = 4;

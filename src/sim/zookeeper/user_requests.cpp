@@ -7,7 +7,7 @@
 namespace quorate::sim {
 namespace {
 
-// Open to everybody. That its creator is named besides makes the entry's credentials a part of the state.
+// Returns an ACL that is open to everybody. Its "auth" entry makes the tree depend on the credentials in the log entry.
 std::vector<tree::AclEntry> open_acl_with(std::string_view guest) {
   std::vector<tree::AclEntry> acl{{tree::permission::all, {"world", "anyone"}}, {tree::permission::all, {"auth", ""}}};
   if (!guest.empty()) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// ZooKeeper's protocol as a client speaks it (protocol 1 to 3): whole frames, length included.
+// Encodes a client's requests in ZooKeeper's protocol (protocol 1 to 3). Frames include their length prefix.
 
 #include <cstdint>
 #include <string>
@@ -19,38 +19,37 @@ struct Credentials {
   std::string password = std::string(16, '\0');
 };
 
-// Of ZooKeeper's opcodes and ClickHouse Keeper's.
+// Looks up an opcode of ZooKeeper or of ClickHouse Keeper.
 [[nodiscard]] const wire::OpcodeInfo& info_of(wire::Opcode opcode);
 
 [[nodiscard]] std::string connect_frame(std::int32_t timeout_ms, const Credentials& credentials, Zxid last_seen);
 
-// `body`: as the functions below make it; pings and closeSession have none.
+// `body` comes from one of the functions below. It is empty for ping and closeSession.
 [[nodiscard]] std::string request_frame(std::int32_t xid, wire::Opcode opcode, ByteView body = "");
 
-// Whoever creates has said who it is. ACLs are open to everybody, and may name a guest besides, as "name:secret".
+// The client must have authenticated. The ACL is open to everybody, and also names `guest` ("name:secret") if given.
 [[nodiscard]] std::string create_body(std::string_view path, ByteView data, tree::CreateMode mode,
                                       std::string_view guest = {});
-// A znode that may go when it has not been changed for so long, and has no children.
+// Creates a TTL znode, which may be deleted once it has no children and has been unchanged for `ttl_ms`.
 [[nodiscard]] std::string create_ttl_body(std::string_view path, std::int64_t ttl_ms);
 [[nodiscard]] std::string set_acl_body(std::string_view path, std::string_view guest, std::int32_t version);
 [[nodiscard]] std::string set_data_body(std::string_view path, ByteView data, std::int32_t version);
 [[nodiscard]] std::string delete_body(std::string_view path, std::int32_t version);
-// getData, exists, getChildren.
+// The body of a getData, exists or getChildren request.
 [[nodiscard]] std::string read_body(std::string_view path, bool watch);
 [[nodiscard]] std::string path_body(std::string_view path);
-// Sets the data of each path, whatever its version; then nothing of that stands unless the first one had `version`
-// before
-// (-1: any).
+// A multi that sets the data of each path. Unless `version` is -1, it ends with a check that rolls everything back if
+// the first path did not have that version before the multi.
 [[nodiscard]] std::string multi_body(const std::vector<std::string>& paths, ByteView data, std::int32_t version);
 
-// Who says it is super, and may change the members.
+// The superuser's credentials, which a client needs for reconfig.
 inline constexpr std::string_view operator_secret = "operator:password";
 [[nodiscard]] std::string auth_body(std::string_view scheme, ByteView data);
 
-// Other members (protocol 12.2): those who join and leave, or all of them; null_bytes: not said.
+// Pass either `joining` and `leaving`, or `all` members (protocol 12.2). null_bytes omits an argument.
 [[nodiscard]] std::string reconfig_body(ByteView joining, ByteView leaving, ByteView all, std::int64_t version);
 
-// addWatch with its mode, removeWatches with the type of watcher.
+// The body of addWatch or removeWatches. For removeWatches, `mode` is the watcher type.
 [[nodiscard]] std::string watch_body(std::string_view path, std::int32_t mode);
 
 struct WatchLists {
@@ -60,10 +59,10 @@ struct WatchLists {
   std::vector<std::string> persistent;
   std::vector<std::string> recursive;
 
-  // What setWatches cannot say.
+  // Returns whether setWatches2 is needed, because setWatches cannot carry persistent watches.
   [[nodiscard]] bool need_second_form() const { return !persistent.empty() || !recursive.empty(); }
 };
-// Of setWatches, or of setWatches2 if it is needed.
+// The body of setWatches, or of setWatches2 if need_second_form() is true.
 [[nodiscard]] std::string set_watches_body(Zxid last_seen, const WatchLists& watches);
 
 }  // namespace quorate::sim

@@ -1,6 +1,6 @@
 #pragma once
 
-// A client that comes for one session, one read, and the end of the session, to see that a server answers (I-402).
+// A client that opens a session, reads once and closes the session, to check that a server answers (I-402).
 
 #include <cstddef>
 #include <cstdint>
@@ -20,7 +20,7 @@ class Visitor final : public ClientEnd {
   Visitor(Scheduler& scheduler, ReplicaServer& server) : scheduler_(scheduler), server_(server) { come(); }
 
   void receive(ConnectionId /*connection*/, ByteView bytes) override { received_.append(bytes); }
-  // A server that has stood still sends clients away until it has caught up, and they come again.
+  // Retries, because a server that was paused disconnects clients until it has caught up.
   void hung_up(ConnectionId /*connection*/) override {
     if (!is_answered()) {
       received_.clear();
@@ -28,7 +28,7 @@ class Visitor final : public ClientEnd {
     }
   }
 
-  // A session, data, and the session's end.
+  // Returns whether all three replies have arrived: to the handshake, the read and closeSession.
   [[nodiscard]] bool is_answered() const {
     std::size_t frames = 0;
     wire::Reader reader(received_);
@@ -55,7 +55,7 @@ class Visitor final : public ClientEnd {
   std::string received_;
 };
 
-// The names of those that still wait.
+// Returns the names of the visitors that still wait for a reply.
 [[nodiscard]] inline std::vector<std::string> unanswered_of(const std::vector<std::unique_ptr<Visitor>>& visitors) {
   std::vector<std::string> names;
   for (const auto& visitor : visitors) {

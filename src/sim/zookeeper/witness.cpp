@@ -30,7 +30,7 @@ std::string name_of(Opcode opcode) {
   return std::string(info_of(opcode).name);
 }
 
-// What can be read of it, for people.
+// Returns the first 200 bytes, with unprintable ones escaped.
 std::string printable(ByteView bytes) {
   std::string text;
   for (const char byte : bytes.substr(0, 200)) {
@@ -40,7 +40,7 @@ std::string printable(ByteView bytes) {
   return text;
 }
 
-// Protocol 3.11: whether removeWatches means a registration.
+// Returns whether the removeWatches request `call` matches a watch with this path and kind (protocol 3.11).
 bool is_meant(const Call& call, std::string_view path, WatchKind kind) {
   switch (static_cast<WatcherType>(call.mode)) {
     case WatcherType::any:
@@ -80,7 +80,7 @@ void Witness::violate(const char* invariant, const std::string& words) const {
   judges_.violate(invariant, fmt::format("{}, session {:x}: {}", name_, raw(session_), words));
 }
 
-// ---- Its session.
+// ---- The session.
 
 void Witness::begins(SessionId session) {
   session_ = session;
@@ -118,16 +118,16 @@ WatchLists Witness::watch_lists() const {
 
 void Witness::is_refused() {
   if (judges_.checks("I-210") && chronicle_.find_session(session_) != nullptr) {
-    violate("I-210", "it is said to have expired, and it has not");
+    violate("I-210", "the session is reported as expired, but is still alive");
   }
 }
 
-// ---- Answers.
+// ---- Replies.
 
 void Witness::reply(const Call& call, const UserReply& reply) {
   judge_time(call, reply);
-  if (judges_.excuses("I-302",
-                      unless("refused-request", reply.is_refusal()))) {  // Refused before it had a number.
+  // A refused request never reached the log, so there is no result to compare.
+  if (judges_.excuses("I-302", unless("refused-request", reply.is_refusal()))) {
     if (is_write(call.opcode)) {
       refused_.emplace_back(session_, call.xid);
     }
@@ -168,13 +168,13 @@ void Witness::reply(const Call& call, const UserReply& reply) {
   }
 }
 
-// I-201, and the real time of I-502.
+// Checks that the session's zxids never decrease (I-201), and that linearizable calls respect real-time order (I-502).
 void Witness::judge_time(const Call& call, const UserReply& reply) {
   if (judges_.checks("I-201") && (reply.zxid < seen_ || reply.zxid > chronicle_.last())) {
     violate("I-201", fmt::format("{} is answered at zxid {} after {}; committed is {}", name_of(call.opcode),
                                  raw(reply.zxid), raw(seen_), raw(chronicle_.last())));
   }
-  // A read sees no later write of its session.
+  // A read must not see a write that its session sent after it.
   if (is_write(call.opcode) && !reply.is_refusal() && judges_.checks("I-202") && reply.zxid == read_at_) {
     violate("I-202", fmt::format("{} is executed at zxid {}, which an earlier read has seen", name_of(call.opcode),
                                  raw(reply.zxid)));
@@ -191,7 +191,7 @@ void Witness::judge_write(const Call& call, const UserReply& reply) {
   const Written* written = chronicle_.find(reply.zxid);
   if (judges_.checks("I-204") &&
       (written == nullptr || written->is_void || written->session != session_ || written->xid != call.xid)) {
-    violate("I-204", fmt::format("write {} is answered at zxid {}, where the log does not carry it out", call.xid,
+    violate("I-204", fmt::format("write {} is answered at zxid {}, but that log entry does not execute it", call.xid,
                                  raw(reply.zxid)));
     return;
   }
@@ -248,7 +248,8 @@ std::string Witness::expected_read(const Call& call, const UserReply& reply) con
     std::ranges::transform(znode->acl, std::back_inserter(acl), [](const tree::testing::ModelAclEntry& entry) {
       return tree::AclEntry{.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}};
     });
-    wire::encode_acl_reply(expected, header, acl, znode->stat, false);  // Everybody may change it (protocol 3.6).
+    // The ACL is not masked, because every client has the admin permission (protocol 3.6).
+    wire::encode_acl_reply(expected, header, acl, znode->stat, false);
   } else {
     wire::encode_stat_reply(expected, header, znode->stat);
   }
@@ -265,7 +266,7 @@ void Witness::judge_bytes(const Call& call, const UserReply& reply, const std::s
   }
 }
 
-// In whatever order.
+// Checks a getChildren reply, whose names may be in any order.
 void Witness::judge_children(const Call& call, const UserReply& reply) {
   const bool exists = chronicle_.find(call.path, reply.zxid) != nullptr;
   std::vector<std::string> names;
@@ -298,7 +299,7 @@ void Witness::check_keeper_reads(const Call& call, const UserReply& reply) {
   }
 }
 
-// a server may be late to offer the writes, but never early.
+// a server may offer Keeper's writes some time after their feature level is in force, but never before.
 void Witness::check_keeper_flags(const UserReply& reply) {
   const ByteView flags = wire::Reader(reply.body).read_buffer();
   const std::optional<bool> offers = offers_writes(flags);
@@ -352,12 +353,12 @@ void Witness::put_watch(Watch&& watch) {
   }
 }
 
-// I-207: whoever is told of a state knows of every change up to there that it watches for.
+// I-207: before a client gets a reply at `zxid`, it must have got the event of every watched change up to that zxid.
 void Witness::judge_watches(Zxid zxid) {
   for (const Watch& watch : watches_) {
     const std::optional<PathChange> change = first_change(watch);
     if (judges_.checks("I-207") && change && change->zxid <= zxid) {
-      violate("I-207", fmt::format("it is told of zxid {} before the change of {} at {}, which it watches for since {}",
+      violate("I-207", fmt::format("a reply at zxid {} precedes the event for the change of {} at {}, watched since {}",
                                    raw(zxid), watch.path, raw(change->zxid), raw(watch.since)));
     }
   }
@@ -374,8 +375,8 @@ bool Witness::Watch::hears_of(const ZnodeChange& event, Zxid zxid) const {
   return event.type != EventType::children_changed && (event.path == path || event.path.starts_with(top));
 }
 
-// What the watches that last have to tell of one entry: an event for each of its steps (protocol 7.4), however many of
-// them hear of it.
+// Returns the events that the persistent watches must deliver for one entry. Each event is due once, however many
+// watches match it (protocol 7.4).
 std::vector<ZnodeChange> Witness::lasting_events(Zxid zxid) const {
   std::vector<ZnodeChange> events;
   const auto tell = [&](ZnodeChange&& event) {
@@ -393,7 +394,8 @@ std::vector<ZnodeChange> Witness::lasting_events(Zxid zxid) const {
   return events;
 }
 
-// I-207, I-208: each change once, in order, and nothing else, before anything is told of the state that it led to.
+// I-207, I-208: persistent watches must report exactly the matching changes, once and in order, before any reply that
+// reflects them.
 void Witness::judge_lasting_watches(Zxid zxid) {
   auto heard = heard_.begin();
   const bool has_any = std::ranges::any_of(watches_, &Watch::lasts);
@@ -409,15 +411,15 @@ void Witness::judge_lasting_watches(Zxid zxid) {
     }
     if (judges_.checks("I-207") && judges_.checks("I-208") && told != due) {
       violate(told.size() < due.size() ? "I-207" : "I-208",
-              fmt::format("by its lasting watches it was told of{} and zxid {} has{} before an answer at {}",
-                          describe(told), raw(at), describe(due), raw(zxid)));
+              fmt::format("persistent watches reported{} but zxid {} requires{} before a reply at {}", describe(told),
+                          raw(at), describe(due), raw(zxid)));
     }
   }
   heard_.clear();
   judged_ = std::max(judged_, zxid);
 }
 
-// Of one that has one event: what it has it for.
+// Returns the change that fires a one-shot watch. Returns nothing if there is none yet, or if the watch is persistent.
 std::optional<PathChange> Witness::first_change(const Watch& watch) const {
   return watch.lasts() ? std::nullopt : chronicle_.first_change(watch.path, watch.of_children(), watch.since);
 }
@@ -446,12 +448,13 @@ void Witness::event(const UserReply& event) {
   if (is_of_lasting) {
     heard_.emplace_back(event.zxid, told_of);
   } else if (judges_.checks("I-208") && told == 0) {
-    violate("I-208", fmt::format("an event {} of {} at zxid {} is of no watch", std::to_underlying(type), path,
+    violate("I-208", fmt::format("an event {} of {} at zxid {} matches no watch", std::to_underlying(type), path,
                                  raw(event.zxid)));
   }
 }
 
-// Protocol 7.6: what is made up for after a reconnect says what is there now, not what has happened.
+// Protocol 7.6: an event that is sent after a reconnect reflects the znode's current state, not its first missed
+// change.
 void Witness::missed_event(EventType type, std::string_view path) {
   const auto told = std::ranges::find_if(watches_, [&](const Watch& watch) {
     const bool is_meant = type == EventType::created            ? watch.of_absent
@@ -461,13 +464,14 @@ void Witness::missed_event(EventType type, std::string_view path) {
     return is_meant && watch.path == path && first_change(watch);
   });
   if (judges_.checks("I-208") && (told == watches_.end() || !is_catching_up_)) {
-    violate("I-208", fmt::format("a missed event {} of {} is of no watch", std::to_underlying(type), path));
+    violate("I-208", fmt::format("a missed event {} of {} matches no watch", std::to_underlying(type), path));
     return;
   }
   watches_.erase(told);
 }
 
-// I-209: what was not told of is as it was. Watches that last begin anew, and owe nothing.
+// I-209: after setWatches, the znode of each one-shot watch that has not fired must be unchanged. Persistent watches
+// start afresh, and need not report missed changes.
 void Witness::judge_watches_set(Zxid zxid) {
   is_catching_up_ = false;
   judged_ = zxid;
@@ -477,7 +481,7 @@ void Witness::judge_watches_set(Zxid zxid) {
         (watch.of_absent ? znode == nullptr
                          : znode != nullptr && (watch.of_children() ? znode->stat.pzxid : znode->stat.mzxid) <= seen_);
     if (judges_.checks("I-209", unless("persistent-watch", watch.lasts())) && !is_same) {
-      violate("I-209", fmt::format("{} has changed between zxid {} and {}, and it is not told", watch.path,
+      violate("I-209", fmt::format("{} has changed between zxid {} and {}, but no event was sent", watch.path,
                                    raw(watch.since), raw(zxid)));
     }
     watch.since = zxid;

@@ -1,8 +1,8 @@
 #pragma once
 
-// What one client is told, held against the log: answers in the order of the calls, each from exactly one state, never
-// an older one than before, and no change without its event (I-201 to I-210, I-302, I-502). It believes the chronicle
-// and no server.
+// Witness checks one client's replies and watch events against Chronicle, the reference model, and trusts no server.
+// Replies must come in request order, each from exactly one state that is no older than the previous one. Every watched
+// change must have its event (I-201 to I-210, I-302, I-502).
 
 #include <cstdint>
 #include <deque>
@@ -24,24 +24,25 @@ namespace quorate::sim {
 struct Call {
   std::int32_t xid = 0;
   wire::Opcode opcode{};
-  std::string path = {};         // Of a read.
-  bool watches = false;          // It sets a one-shot watch.
-  std::int32_t mode = 0;         // Of addWatch; the type of removeWatches.
-  bool is_linearizable = false;  // A write, a sync, or a read behind a sync.
-  Zxid floor{};                  // The newest state that anybody was told of by such a call before this one.
+  std::string path = {};         // The path that a read asks for.
+  bool watches = false;          // The read sets a one-shot watch.
+  std::int32_t mode = 0;         // The mode of addWatch, or the watcher type of removeWatches.
+  bool is_linearizable = false;  // True for a write, a sync, and a read that is linearizable or follows a sync.
+  Zxid floor{};                  // The highest zxid in any client's reply before this call was sent.
 
   std::vector<KeeperRead> keeper_reads = {};  // A read of ClickHouse Keeper's, or the elements of a multiRead.
 };
 
-// A frame from a server behind its length.
+// A frame from a server, without its length prefix.
 struct UserReply {
   std::int32_t xid = 0;
   Zxid zxid{};
   tree::Status status = tree::Status::ok;
-  ByteView whole;  // With the header.
+  ByteView whole;  // The header and the body.
   ByteView body;
 
-  // The request was not executed. Unimplemented: the cluster lacks the feature level for it.
+  // Returns whether the request was refused without being executed. The status `unimplemented` means that the
+  // cluster lacks the feature level for it.
   [[nodiscard]] bool is_refusal() const {
     return status == tree::Status::operation_timeout || status == tree::Status::system_error ||
            status == tree::Status::unimplemented;
@@ -54,42 +55,42 @@ class Witness {
   Witness(const Chronicle& chronicle, Judges& judges, std::string name)
       : chronicle_(chronicle), judges_(judges), name_(std::move(name)) {}
 
-  // ---- Its connection.
+  // ---- The session.
   void begins(SessionId session);
-  // On another connection; events are made up for once its watches are set there again.
+  // Call it when the session resumes on a new connection. Missed events are due when the watches are set again.
   void resumes();
   [[nodiscard]] bool has_watches() const { return !watches_.empty(); }
   [[nodiscard]] WatchLists watch_lists() const;
-  // The server said that the session has ended.
+  // Call it when a server reports the session as expired.
   void is_refused();
 
-  // ---- What it is told.
+  // ---- Replies and events.
   void event(const UserReply& event);
   void reply(const Call& call, const UserReply& reply);
 
-  // Of its newest state.
+  // Returns the highest zxid that the client has seen.
   [[nodiscard]] Zxid seen() const { return seen_; }
 
-  // Replies to ClickHouse Keeper's extensions, for the report.
+  // Counts of the replies to ClickHouse Keeper's extensions, for the report.
   [[nodiscard]] std::uint64_t keeper_reads() const { return keeper_reads_; }
   [[nodiscard]] std::uint64_t early_keeper_writes() const { return early_keeper_writes_; }
 
-  // At the end of a run: writes that were refused are not in the log (I-204).
+  // Checks at the end of a run that no refused write is in the log (I-204).
   void judge_refusals() const;
 
  private:
   struct Watch {
     std::string path;
     tree::WatchKind kind{};
-    bool of_absent = false;  // exists() found nothing there.
+    bool of_absent = false;  // The watch was set by exists() on a znode that did not exist.
     Zxid since{};
 
     [[nodiscard]] bool of_children() const { return kind == tree::WatchKind::child; }
-    // Until it is removed or the connection is lost (protocol 7.5); the others have one event.
+    // Returns whether the watch is persistent: it fires until it is removed or the connection is lost (protocol 7.5).
     [[nodiscard]] bool lasts() const {
       return kind == tree::WatchKind::persistent || kind == tree::WatchKind::persistent_recursive;
     }
-    // Of one that lasts.
+    // Returns whether `event` at `zxid` fires this watch, which must be persistent.
     [[nodiscard]] bool hears_of(const ZnodeChange& event, Zxid zxid) const;
   };
 
@@ -117,14 +118,14 @@ class Witness {
   std::string name_;
   SessionId session_{};
   Zxid seen_{};
-  std::optional<Zxid> read_at_;  // The state that its last read has seen.
-  std::vector<Watch> watches_;   // Each path and kind once.
-  // Of the watches that last: what was told since the newest answer, and the state up to which it was judged.
+  std::optional<Zxid> read_at_;  // The zxid of the client's last read.
+  std::vector<Watch> watches_;   // At most one watch for each path and kind.
+  // The events of persistent watches since the last reply, and the zxid up to which such events have been checked.
   std::vector<std::pair<Zxid, ZnodeChange>> heard_;
   Zxid judged_{};
   bool is_catching_up_ = false;
   std::vector<std::pair<SessionId, std::int32_t>> refused_;
-  // The feature flags that it read last lack Keeper's writes, so the server may refuse them.
+  // The feature flags that the client read last do not offer Keeper's writes, so the server may refuse those.
   bool lacks_keeper_writes_ = false;
   std::uint64_t keeper_reads_ = 0;
   std::uint64_t early_keeper_writes_ = 0;
