@@ -7,10 +7,10 @@ namespace quorate::history {
 
 // Limits the journal data that waits in memory to be written (H-303).
 //
-// A tiny request can delete megabytes, so deletes can produce journal data faster than any disk writes it. But they
-// free as much memory in the tree as they add here. The limit is therefore a fixed amount plus a credit for how much
-// the tree has shrunk. Deleting and re-creating in a loop earns no further credit, so with a stalled disk the credit
-// never exceeds the tree's former size.
+// A tiny request can delete megabytes, so deletes can produce journal data faster than any disk writes it. But a delete
+// frees as much memory in the tree as its record takes in the backlog. The limit is therefore a fixed amount plus a
+// credit for how much the tree has shrunk. Deleting and re-creating in a loop earns no further credit, so even with a
+// stalled disk the credit never exceeds the tree's former size.
 class Backlog {
  public:
   Backlog(std::size_t fixed_bytes, std::size_t credit_bytes_max)
@@ -22,8 +22,9 @@ class Backlog {
     shrinkage_ -= std::min(shrinkage_, added);
     credit_ = std::max(credit_, shrinkage_);
   }
-  // Whether another block fits, given `pending` bytes that were not passed to add() yet. A block with deleted or
-  // shrunken values gets twice the fixed amount, so that deletes are still recorded after a burst of large writes.
+  // Whether the backlog can take another block. `pending` is the number of waiting bytes that were not passed to add()
+  // yet. For a block that records deleted or shrunken values (`has_removals`), the fixed part of the limit is doubled,
+  // so that deletes are still recorded after large writes have filled the backlog.
   [[nodiscard]] bool has_room(bool has_removals, std::size_t pending = 0) const {
     return bytes_ + pending < (has_removals ? 2 : 1) * fixed_bytes_ + std::min(credit_, credit_bytes_max_);
   }
@@ -39,7 +40,8 @@ class Backlog {
   std::size_t credit_bytes_max_;
   std::size_t bytes_ = 0;
   std::size_t shrinkage_ = 0;  // How many bytes smaller the tree is than at its recent peak.
-  std::size_t credit_ = 0;     // The largest shrinkage, less what the disk has written since.
+  // The bytes allowed on top of `fixed_bytes_`: the peak of `shrinkage_`, minus what has been written to disk since.
+  std::size_t credit_ = 0;
 };
 
 }  // namespace quorate::history

@@ -22,10 +22,11 @@ std::size_t character_start(std::string_view value, std::size_t at) {
   return at;
 }
 
-// Returns the lengths of the differing prefixes of two texts. They end at the nearest anchor, which is a run of bytes
-// that both texts share. If no anchor is near, they extend to the texts' common suffix.
+// Returns how many bytes at the start of each text differ from the other text. The difference ends at the nearest
+// "anchor", a sequence of `anchor_bytes` bytes that occurs in both. If no anchor is near, the difference extends to the
+// texts' common suffix.
 std::pair<std::size_t, std::size_t> differing_lengths(std::string_view one, std::string_view other) {
-  // Short enough that the context shows the whole anchor.
+  // An anchor is shorter than the context that is displayed after a difference, so the user sees the whole anchor.
   constexpr std::size_t anchor_bytes = difference_context_bytes - 4;
   const auto common_end = static_cast<std::size_t>(
       std::mismatch(one.rbegin(), one.rend(), other.rbegin(), other.rend()).first - one.rbegin());
@@ -36,7 +37,7 @@ std::pair<std::size_t, std::size_t> differing_lengths(std::string_view one, std:
   const std::string_view near = other.substr(0, difference_search_bytes);
   for (std::size_t at = 0; at < difference_search_bytes && at + anchor_bytes <= one.size(); ++at) {
     const std::size_t found = near.find(one.substr(at, anchor_bytes));
-    // In repetitive data a shifted match is easy to find, so the unshifted one is preferred.
+    // Repetitive data matches at many offsets by chance, so prefer an anchor that has the same offset in both texts.
     if (one.substr(at, anchor_bytes) == other.substr(std::min(at, other.size()), anchor_bytes) &&
         one.size() == other.size() && at <= best.first + best.second + anchor_bytes) {
       return {at, at};

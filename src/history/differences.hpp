@@ -1,6 +1,6 @@
 #pragma once
 
-// Finds where two values or two ACLs differ, for output that is too small to show both in full (H-520).
+// Finds where two values or two ACLs differ, for displays that have no space to show both in full (H-520).
 
 #include <cstddef>
 #include <quorate/types.hpp>

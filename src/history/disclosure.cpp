@@ -57,8 +57,8 @@ class Viewer {
     return known->second;
   }
 
-  // Whether the caller could list those ancestors of the change that have since been deleted (H-411). Returns nullopt
-  // if the last ACL of one of them is unknown.
+  // Checks the ancestors of the changed znode that have since been deleted. Returns whether their last ACLs all let the
+  // caller list them (H-411), or nullopt if one of those ACLs is unknown.
   [[nodiscard]] std::optional<bool> might_list(const zk::Change& change) {
     const std::int64_t zxid = change.position.zxid;
     const FinalAcls& acls = recorder_.final_acls();
@@ -79,8 +79,8 @@ class Viewer {
     return true;
   }
 
-  // Returns the permissions that the znode's last ACL and the path's current ACL both grant (H-412). Returns nullopt if
-  // the last ACL is unknown.
+  // The changed znode may since have been deleted, and another one created at its path. Returns the permissions that
+  // both the deleted znode's last ACL and the present znode's ACL grant (H-412), or nullopt if the last ACL is unknown.
   [[nodiscard]] std::optional<std::int32_t> granted_later(const zk::Change& change) {
     if (sees_all_) {
       return may::all;
@@ -121,8 +121,8 @@ class Viewer {
   std::map<const zk::Acl*, std::int32_t> by_final_acl_;
 };
 
-// Removes the parts of a change that the caller may not see. Returns whether the caller may read the data of all its
-// images.
+// Removes the parts of a change that the caller may not see. Returns whether the caller may read the znode's data both
+// before and after the change.
 bool withhold_from(zk::Change& change, std::int32_t granted_later) {
   std::int32_t by_all = may::all;
   for (std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
@@ -154,7 +154,7 @@ bool withhold_from(zk::Change& change, std::int32_t granted_later) {
 
 }  // namespace
 
-// Erased changes precede all others, so they begin a forward page and end a backward one.
+// Erased changes are older than all others, so they come first in a forward page and last in a backward page.
 void hide_erased(zk::ChangePage& page, bool is_backwards, const wire::Erasure& erasure) {
   const auto is_erased = [&](const zk::Change& change) { return erasure.covers(change.position.zxid, change.time_ms); };
   const auto kept = std::ranges::partition_point(

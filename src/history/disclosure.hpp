@@ -9,15 +9,17 @@
 
 namespace quorate::history {
 
-// Makes the erased changes in a page from search() look like a gap. This is needed because deleting them from the files
-// takes time and may fail (H-312).
+// Removes the erased changes from a page that search() returned, and reports a gap in their place. The journal files
+// may still contain such changes, because erasing them on disk takes time and may fail (H-312).
 void hide_erased(zk::ChangePage& page, bool is_backwards, const wire::Erasure& erasure);
 
-// Removes from a page of search() the changes, data, ACLs, authors and password hashes that the credentials do not
-// allow, and marks it as incomplete if a change or requested data is missing. `tree` is the present state.
+// Filters a page that search() returned. Removes the changes, data, ACLs, authors and password hashes that
+// `credentials` may not see, and marks the page as incomplete if a change or requested data was removed. `tree` is the
+// present state.
 //
-// If a znode may have been deleted within a gap, its last ACL is unknown. A forward page with data then ends before its
-// change, and the next one is not_kept, so that a feed tries another server.
+// If a znode may have been deleted within a gap of the history, its last ACL is unknown, so access cannot be checked.
+// For a forward query with data, the page then ends before that znode's change, and the next page has the state
+// not_kept. That makes a client that follows the changes try another server.
 void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::CredentialsView credentials,
               const tree::Tree& tree, const Recorder& recorder);
 

@@ -11,7 +11,7 @@ namespace quorate::history {
 namespace {
 
 constexpr std::size_t final_acl_row_max = 128;
-constexpr std::size_t final_acl_entry_bytes = 48;  // Includes the entry's share of its row's spare capacity.
+constexpr std::size_t final_acl_entry_bytes = 48;  // The memory per entry, including unused vector capacity.
 
 std::size_t final_acl_bytes(const zk::Acl& acl) {
   constexpr std::size_t node_bytes = 96;
@@ -96,7 +96,8 @@ void FinalAcls::sweep(std::int64_t zxid, std::size_t rows) {
     if (entry.deleted >= zxid) {
       return false;
     }
-    note_gap(entry.deleted);  // The znode's changes may still be in memory even though they are gone from the files.
+    // The znode's changes may still be served from memory, so record that its last ACL is now unknown.
+    note_gap(entry.deleted);
     bytes_ -= final_acl_entry_bytes;
     if (--entry.acl->second == 0) {
       bytes_ -= final_acl_bytes(entry.acl->first);
@@ -119,7 +120,7 @@ void FinalAcls::note_gap(std::int64_t through) {
 }
 
 const FinalAcls::Entry* FinalAcls::newest_up_to(const Key& key) const {
-  // A sweep may have removed the first entries of the key's row, so the row before it is searched too.
+  // After a sweep, the vector that `key` maps to may hold only higher keys. In that case, try the previous vector.
   for (auto after = rows_.upper_bound(key); after != rows_.begin(); --after) {
     const std::vector<Entry>& row = std::prev(after)->second;
     if (const auto later = std::ranges::upper_bound(row, key, {}, &Entry::key); later != row.begin()) {

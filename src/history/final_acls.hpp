@@ -14,21 +14,22 @@ namespace quorate::history {
 
 struct FinalAclsConfig {
   std::size_t bytes_max = 256U << 20;
-  std::uint64_t hash_secret = 0;  // Keys the path hash, so that no client can construct a collision.
+  std::uint64_t hash_secret = 0;  // The secret key for hashing paths, which keeps clients from constructing collisions.
 };
 
-// An index of the last ACLs of deleted znodes. A deleted znode's earlier changes, and those below it, are shown only to
-// callers that its last ACL allows (H-411, H-412). Without the index, each request would have to search the rest of the
-// journal for the deletion. A znode needs an entry only if its last ACL was not open, and it ever had children or an
-// ACL change.
+// An index of the ACLs that znodes had when they were deleted.
 //
-// Missing entries look like a gap to all but the super user, so the index must not fill up before the journal does. To
-// save memory, an entry holds a hash instead of the path, and shares its ACL with other entries. Deletions up to
-// unknown_through() may have been evicted or never seen.
+// That last ACL decides who may see the history of a deleted znode and of its descendants (H-411, H-412). Without the
+// index, each request would have to search the journal for the deletion. Two kinds of znodes need no entry: those whose
+// last ACL was open to everyone, and those that never had a child or an ACL change.
+//
+// The index may lack deletions up to the zxid unknown_through(), because they were evicted or never seen. Only the
+// super user can still read the affected history, and other callers see a gap. The index should therefore not fill up
+// before the journal does. To keep entries small, they store a hash instead of the path, and share equal ACLs.
 class FinalAcls {
  public:
   explicit FinalAcls(FinalAclsConfig config = {}) : config_(config) {}
-  FinalAcls(FinalAcls&&) = default;  // A copy would point into the original.
+  FinalAcls(FinalAcls&&) = default;  // Move-only, because the entries hold iterators into `acls_`.
   FinalAcls& operator=(FinalAcls&&) = default;
 
   // Indexes the deletions in a block's body. Those that are already indexed are ignored.
@@ -60,19 +61,20 @@ class FinalAcls {
     std::int64_t deleted = 0;
     Acls::iterator acl;
   };
-  // The entries are stored in short sorted vectors, each keyed by a lower bound of its keys. A map node per entry would
-  // take twice the memory.
+  // The entries are stored in short sorted vectors, called rows, because a map node per entry would take twice the
+  // memory. A row's key in this map is a lower bound of the keys of its entries.
   using Rows = std::map<Key, std::vector<Entry>>;
 
   void insert(const Key& key, std::int64_t deleted, const zk::Acl& acl);
   // Returns the entry with the highest key not above `key`, or null if that entry is for another path.
   [[nodiscard]] const Entry* newest_up_to(const Key& key) const;
-  // Removes the entries deleted before `zxid` from `rows` rows, starting where the last call stopped.
+  // Removes the entries of znodes that were deleted before `zxid`. One call visits `rows` of the vectors in `rows_`,
+  // starting where the previous call stopped.
   void sweep(std::int64_t zxid, std::size_t rows);
 
   FinalAclsConfig config_;
   Acls acls_;
-  Rows rows_;  // No row is empty.
+  Rows rows_;  // All entries, sorted by key. None of the vectors is empty.
   Key swept_until_{};
   std::size_t bytes_ = 0;
   std::int64_t oldest_ = INT64_MAX;  // A lower bound of Entry::deleted.

@@ -20,7 +20,7 @@ std::size_t memory_of_image(const zk::ZnodeImage* image) {
 
 template <class Pair>
 std::size_t memory_of_node(const Pair& pair) {
-  constexpr std::size_t allocation_bytes = 64;  // The links of the map, and the headers of two allocations.
+  constexpr std::size_t allocation_bytes = 64;  // The overhead of a map node's pointers and two heap allocations.
   return allocation_bytes + sizeof(pair) + pair.first.size();
 }
 
@@ -36,8 +36,8 @@ std::shared_ptr<const zk::ZnodeImage> take_image(std::optional<zk::ZnodeImage>& 
   return image ? std::make_shared<const zk::ZnodeImage>(std::move(*image)) : nullptr;
 }
 
-// Merges into `net.before` what unselected changes have written since the last selected one, so that an undo keeps it.
-// `found` is the znode after those changes.
+// An undo restores `net.before`, but must keep the writes that it does not select. This copies such writes, made since
+// the last selected change, into `net.before`. `found` is the znode after those writes.
 void keep_others_writes(NetChange& net, const std::optional<zk::ZnodeImage>& found) {
   const zk::ZnodeImage* left = net.left();
   if (!differs(left, address_of(found))) {
@@ -108,8 +108,9 @@ void NetChanges::add(zk::Change change, Selected selected) {
   forget_if_idle(found);
 }
 
-// Forgets a path whose znode was created and deleted within the range, as locks and queues do constantly. It is kept if
-// a path below it is kept, or if it may be the copy of a moved znode.
+// Saves memory by dropping the entry of a znode that was both created and deleted within the range, which is common
+// with locks and queues. The entry stays if a descendant has an entry, or if the znode may be the destination of a
+// move.
 void NetChanges::forget_if_idle(Paths::iterator path) {
   const NetChange& net = path->second;
   const auto next = std::next(path);

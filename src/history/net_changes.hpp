@@ -23,20 +23,23 @@ struct NetChange {
   std::optional<zk::ZnodeImage> after{};   // The znode after the last change.
   std::int32_t highest_counter = 0;        // The highest sequence counter of any znode at this path.
 
-  // The remaining fields matter if an undo selects only some of the changes (H-509). Unselected writes between two
-  // selected changes are merged into `before`, so that the undo keeps them.
+  // The remaining fields matter if an undo reverts only some of the changes, called the selected changes (H-509). Other
+  // writes between two selected changes are merged into `before`, so that the undo keeps them.
   bool is_selected = false;     // At least one change of this path is selected.
-  bool is_uncertain = false;    // A selected change may have been made by another session.
+  bool is_uncertain = false;    // A selected change may come from a session other than the one being undone.
   bool is_contested = false;    // An unselected change came after the last selected one.
   bool is_reaped = false;       // The last change was the servers' delete of a container or a TTL znode.
   std::int64_t first_zxid = 0;  // The zxids of the first and the last selected change.
   std::int64_t last_zxid = 0;
-  // The zxid of the last later change that left the znode with the data of `before`, or 0.
+  // The zxid of the newest change, after the selected ones, that left the znode with the same data as in `before`. It
+  // is 0 if there is no such change.
   std::int64_t restored_zxid = 0;
-  // The content_digest() at the start of the range. If empty, it equals that of `before`.
+  // The znode's content_digest() before all changes, selected or not. Empty means the same digest as `before`.
   std::optional<std::uint64_t> origin{};
-  std::shared_ptr<const zk::ZnodeImage> overwritten{};  // The result of left() if is_contested.
-  // The znode that the last change deleted. Null if that change was selected and `before` is set.
+  // If is_contested, the znode as the last selected change left it.
+  std::shared_ptr<const zk::ZnodeImage> overwritten{};
+  // If the last change was a delete, the znode just before that delete. It is not stored if the delete was selected and
+  // `before` is set.
   std::shared_ptr<const zk::ZnodeImage> deleted{};
 
   // Returns the znode as the last selected change left it, or null if that change deleted it.
@@ -59,16 +62,16 @@ class NetChanges {
 
   [[nodiscard]] const Paths& paths() const { return paths_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }  // The approximate memory use.
-  // The sequence counter, at the start and the end of the range, of a znode that gained children. `before` is empty if
-  // the znode was already in paths() when it gained the first.
+  // A parent's sequence counter before and after the child creations in the range. `before` is empty if the parent
+  // itself changed before the first creation, because its entry in paths() then has the old counter.
   struct Counters {
     std::optional<std::int32_t> before{};
     std::int32_t after = 0;
   };
   [[nodiscard]] const std::map<std::string, Counters, PathOrder>& counters() const { return counters_; }
 
-  // Restores a subtree to its state at the start of the range. Each of its znodes may have been read at any zxid within
-  // the range.
+  // Rolls `subtree` back to its state before the added changes. `subtree` need not be a consistent snapshot: each znode
+  // may have been read at a different zxid within the range of those changes.
   void rewind(Subtree& subtree) const;
 
  private:

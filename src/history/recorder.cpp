@@ -72,8 +72,8 @@ void Recorder::begin_entry(Zxid zxid, WallTime time) {
   backlog_before_entry_ = backlog_;
 }
 
-// Membership changes are recorded even below the floor. A new cluster's first entries are all of that kind, so its
-// history reaches back to its beginning.
+// The replay rules forbid recording changes up to the zxid `floor_`, except for membership changes. A new cluster
+// begins with membership changes, so this exception lets its history start at the very first entry.
 void Recorder::add(const tree::ZnodeChange& change) {
   if (applied_ <= floor_ && author_.cause != tree::ChangeCause::membership) [[unlikely]] {
     entry_.is_forbidden = true;
@@ -115,7 +115,8 @@ void Recorder::add(const tree::ZnodeChange& change) {
   }
 }
 
-// Moves the entry's changes to a block of their own. Its header stays in the body, for the next part.
+// Moves the changes that the entry has so far from `body` into a new block in `parts`. The entry's header stays in
+// `body`, so that further changes can follow it.
 void Recorder::cut_part(std::string& body, Entry& entry, Parts& parts, std::int32_t end_ordinal) const {
   auto block = std::make_shared<Block>();
   block->span = {.first = entry.zxid,
@@ -129,7 +130,7 @@ void Recorder::cut_part(std::string& body, Entry& entry, Parts& parts, std::int3
   std::vector<std::string_view> names;
   ensure(wire::take_journal_exclusions(exclusions, names), "a body begins with its exclusions");
   block->body.assign(body, 0, body.size() - exclusions.size());
-  if (body.size() > entry.changes_start) {  // The entry has no bytes here if all of its changes are excluded.
+  if (body.size() > entry.changes_start) {  // False if all of the entry's changes were in excluded subtrees.
     wire::end_journal_entry(body, entry.start);
     block->body.append(body, entry.start);
     body.resize(entry.changes_start);
@@ -253,7 +254,7 @@ void Recorder::end_entry() {
   }
 }
 
-// Ends an entry that is split into parts or cannot be recorded.
+// Ends an entry that is split over several blocks or cannot be recorded.
 void Recorder::end_unusual_entry() {
   if (!entry_.is_forbidden && finish_parts(open_.body, entry_, parts_)) {
     open_.body.resize(entry_.start);
@@ -268,7 +269,8 @@ void Recorder::end_unusual_entry() {
   if (!entry_.is_forbidden) {
     note_overflow(applied_);
   } else if (!std::exchange(is_skipping_, true) && open_.span.first == 1) {
-    // Discard the first block, so that a new member's journal simply begins later instead of containing a gap.
+    // This is the first skipped entry, and the journal has no block yet, as on a new member. Discard the open block, so
+    // that the journal begins after the skipped entries instead of containing a gap.
     open_block_after(applied_, entry_.time);
     final_acls_.note_gap(applied_);
   }
@@ -294,8 +296,8 @@ void Recorder::seal_block(bool has_room) {
     return;
   }
   if (has_room) {
-    // Copy the body if it uses little of its buffer, so that the block does not keep the spare capacity. This happens
-    // every second on a quiet server, and after a large entry has grown the buffer.
+    // Moving a mostly empty buffer into the block would waste its spare capacity, so copy a small body instead. This is
+    // the case every second on a quiet server, and after a large entry has grown the buffer.
     const bool is_small = open_.body.size() < std::max(config_.block_bytes, open_.body.capacity() / 2) / 2;
     auto block = is_small ? std::make_shared<Block>(open_) : std::make_shared<Block>(std::exchange(open_, {}));
     backlog_.add(memory_of(*block));
@@ -357,8 +359,8 @@ zk::ChangePage Recorder::find(const wire::ChangesRequest& request) {
   const SearchBounds bounds{
       .applied = applied_, .resumes = open_.span.last + 1, .read_bytes_max = 2 * config_.block_bytes};
   zk::ChangePage page = search(*this, request, bounds);
-  // A backward search from a time has reached the start of the blocks in memory. That is not a gap, because the files
-  // have the earlier changes.
+  // search() reports a gap when a backward search reaches the start of the blocks in memory. The earlier changes are in
+  // the files, so tell the caller to continue instead.
   if (request.query.backwards && page.state == zk::ChangePage::State::not_kept && page.next.zxid == 0) {
     page.state = zk::ChangePage::State::more;
     page.next = page.start;

@@ -21,18 +21,19 @@ struct Block {
   wire::JournalSpan span{};
   std::string body{};
   bool has_final_acls = false;
-  std::size_t later_parts_bytes = 0;  // In the first part of a split entry, the total size of the remaining parts.
+  // If a log entry is split over several blocks and this is the first, the total size of the other blocks.
+  std::size_t later_parts_bytes = 0;
 };
 
 struct RecorderConfig {
-  // Subtrees whose changes are not stored, although they still consume ordinals (H-306).
+  // Subtrees whose changes are not stored. Those changes still count in the numbering of an entry's changes (H-306).
   std::vector<std::string> excluded{};
   std::size_t block_bytes = 256U << 10;
   std::size_t memory_bytes = 4U << 20;  // How many bytes of the newest blocks stay in memory after they are written.
   std::size_t part_bytes = 4U << 20;    // An entry that reaches this size continues in another block.
   // New blocks are dropped while this many bytes are unwritten. Backlog raises the limit when the tree shrinks.
   std::size_t unwritten_bytes_max = 32U << 20;
-  // The journal's size limit. It caps Backlog's credit, and a larger entry is dropped.
+  // The journal's size limit. An entry larger than this is dropped, and Backlog raises its limit by at most this much.
   std::size_t journal_bytes = 1U << 30;
   FinalAclsConfig final_acls{};
 };
@@ -44,14 +45,14 @@ struct RecorderConfig {
 // or dropped together.
 class Recorder final : public tree::ChangeSink, private BlockSource {
  public:
-  // `applied` and `time` belong to the last applied entry. `stored` is the span of the last block on disk. Entries up
-  // to its end are not recorded again when the log is replayed.
+  // `applied` and `time` are the zxid and time of the last applied entry. `stored` is the zxid range of the last block
+  // on disk. When the log is replayed, entries up to the end of that range are not recorded again.
   Recorder(RecorderConfig config, Zxid applied, WallTime time, const std::optional<wire::JournalSpan>& stored);
 
   // Sets the replay rules, which further restrict what is recorded (H-313). Call it only between two entries.
   void follow(const ReplayRules& rules);
-  // A multi whose changes exceed `bytes_max` is not recorded. The tree keeps deleted data until the multi ends, so
-  // recording it doubles the memory.
+  // Sets the size above which a multi's changes are not recorded. The limit protects memory: the tree keeps the data
+  // that a multi deletes until the multi ends, so the recorded copy would double the memory that this data takes.
   void limit_multis(std::size_t bytes_max) { multi_bytes_max_ = bytes_max; }
 
   void begin_entry(Zxid zxid, WallTime time) override;
@@ -65,16 +66,16 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   void add_deferred(const tree::ZnodeChange& change) override;
   void end_deferred() override;
 
-  // Whether an applied entry still has deferred changes to report (H-309). While it does, find() and disclose() must
-  // not be called.
+  // Whether an applied entry has deferred changes that the tree has not reported yet (H-309). Do not call find() or
+  // disclose() while this is true.
   [[nodiscard]] bool is_behind() const { return !held_.empty(); }
-  // Ends the open block, if it covers an entry.
+  // Closes the current block, so that it can be written. Does nothing if the block covers no entry yet.
   void seal();
   [[nodiscard]] bool has_blocks() const { return taken_ < sealed_; }
   // Returns the sealed blocks that have not been taken yet. The caller must write them in this order.
   [[nodiscard]] std::vector<std::shared_ptr<const Block>> take_blocks();
-  // Reports the total number of taken blocks whose write has finished or failed. The caller must not read those blocks
-  // again.
+  // Tells the recorder how many blocks from take_blocks(), in total, have been written or have failed to be written.
+  // The caller must not read those blocks again, because their buffers may be reused.
   void set_written(std::uint64_t blocks);
   // Forgets the written blocks that may hold a change before this time.
   void forget_before(std::int64_t time_ms);
@@ -100,7 +101,7 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
  private:
   using Blocks = std::vector<std::shared_ptr<Block>>;
 
-  // An entry whose changes are being written to the end of a body.
+  // The state of a log entry while its changes are being appended to a block's body.
   struct Entry {
     std::int64_t zxid = 0;
     std::int64_t time_before = 0;
@@ -120,7 +121,8 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
     Blocks blocks{};
     std::size_t bytes = 0;
   };
-  // An entry whose changes are deferred, or sealed blocks that have to wait behind one.
+  // An item that cannot be written yet: either an entry that waits for its deferred changes, or a later block that must
+  // stay behind such an entry.
   struct Held {
     wire::JournalSpan span{};
     Parts parts{};
@@ -130,7 +132,8 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
 
   void append(std::string& body, Entry& entry, Parts& parts, const tree::ZnodeChange& change);
   void cut_part(std::string& body, Entry& entry, Parts& parts, std::int32_t end_ordinal) const;
-  // Cuts the entry's last part and adds all parts to the backlog. Returns false if the entry must be dropped.
+  // Moves the entry's remaining changes into a final block, and counts all of the entry's blocks in the backlog.
+  // Returns false if the entry must be dropped.
   [[nodiscard]] bool finish_parts(std::string& body, Entry& entry, Parts& parts);
   void end_unusual_entry();
   void seal_block(bool has_room);
@@ -150,8 +153,10 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   Parts parts_;
   std::size_t multi_bytes_max_ = SIZE_MAX;
   Backlog backlog_;
-  Backlog backlog_before_entry_;       // Restored if a multi fails, because its deletes then free no memory.
-  std::vector<std::string> left_out_;  // The exclusions of the configuration and of the replay rules.
+  // A copy of `backlog_` from before the current entry. It is restored if a multi fails, because deletes that are
+  // rolled back free no memory.
+  Backlog backlog_before_entry_;
+  std::vector<std::string> left_out_;  // The subtrees that the configuration or the replay rules exclude.
   std::int64_t floor_ = 0;
   bool is_skipping_ = false;  // The replay rules have forbidden an entry, so all entries up to floor_ are skipped.
   tree::ChangeAuthor author_;
@@ -159,7 +164,8 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   bool open_has_removals_ = false;
   std::deque<std::shared_ptr<Block>> blocks_;  // The sealed blocks in memory, with the unwritten ones last.
   std::deque<Held> held_;  // A deferred entry and everything recorded after it. These come after `blocks_`.
-  // The number of unfinished deferred entries that are already on disk. They precede `held_`.
+  // The number of replayed entries whose deferred changes are still arriving, but are ignored because the journal
+  // already has them. These entries are older than those in `held_`.
   std::size_t stored_deferrals_ = 0;
   // Buffers of forgotten blocks, kept for reuse. New memory would cost a page fault for every 4 KiB.
   std::vector<std::string> spare_bodies_;

@@ -23,7 +23,7 @@ void tighten_replay_rules(ReplayRules& rules, const ReplayRules& other) {
 
 ReplayGuard::ReplayGuard(const Start& start)
     : present_(start.present.rules), stored_(start.present), log_end_(start.log_end) {
-  // Bounds the list, which could grow with every restart that fails to catch up.
+  // Limits the size of `rules.excluded`, which can grow each time the server restarts before it has caught up.
   constexpr std::size_t excluded_bytes_max = 16U << 10;
   ReplayRules& rules = stored_.rules;
   const bool is_own = start.earlier && start.earlier->incarnation == stored_.incarnation;
@@ -44,8 +44,9 @@ ReplayGuard::ReplayGuard(const Start& start)
   }
 }
 
-// The journal now has everything that the stricter rules allowed, so a floor can replace them. The floor also covers
-// the whole log that existed at startup, because its last entries may be committed later.
+// If the replay used stricter rules than the configured ones, switch to the configured rules now. To keep a later
+// replay from recording what was skipped, raise `floor` to cover the applied entries. It also covers the rest of the
+// log that existed at startup, because those entries may still be committed.
 void ReplayGuard::catch_up(std::int64_t applied) {
   ReplayRules& rules = stored_.rules;
   if (rules.is_off != present_.is_off || rules.excluded != present_.excluded) {

@@ -9,8 +9,9 @@ namespace quorate::history {
 
 // Restrictions on recording the log entries that were written before the server started (H-313).
 struct ReplayRules {
-  std::int64_t floor = 0;  // No client's change up to this zxid is recorded.
-  // These two apply to the entries after `floor`, until the server has caught up with its cluster.
+  std::int64_t floor = 0;  // Clients' changes are recorded only after this zxid.
+  // Until the server has caught up with its cluster, later entries are restricted too: nothing is recorded if `is_off`
+  // is set, and nothing within the `excluded` subtrees.
   bool is_off = false;
   std::vector<std::string> excluded{};
 
@@ -32,11 +33,12 @@ struct StoredReplayRules {
 class ReplayGuard {
  public:
   struct Start {
-    StoredReplayRules present;                 // The identity and the configured settings of this start.
+    StoredReplayRules present;                 // The current run's incarnation, start number and configured rules.
     std::optional<StoredReplayRules> earlier;  // The rules found on disk.
     std::int64_t log_end = 0;
-    // The exclusions of the journal's last block, if the previous process evidently wrote the journal until it ended.
-    // They are used if that process stored no rules, as is the case with 0.2.0.
+    // A fallback for when the previous run stored no rules, as with version 0.2.0: the excluded subtrees that are
+    // listed in the journal's last block. Set only if the journal reaches about as far as the log, which shows that the
+    // previous run had the history turned on.
     std::optional<std::vector<std::string>> last_exclusions{};
   };
 

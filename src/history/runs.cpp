@@ -12,22 +12,24 @@
 namespace quorate::history {
 namespace {
 
-constexpr std::size_t run_backlog_bytes_max = 64U << 20;  // Limits the memory of the runs that wait behind an open run.
-constexpr std::size_t open_runs_max = 64;                 // The limit for each session.
+// The memory limit for queued runs. Runs are returned in order, so they pile up while the first one is still open.
+constexpr std::size_t run_backlog_bytes_max = 64U << 20;
+constexpr std::size_t open_runs_max = 64;  // The limit for each session.
 
 bool is_of_ephemeral(const zk::Change& change) {
   return (change.after ? change.after : change.before)->kind == zk::ZnodeKind::ephemeral;
 }
 
-// Whether the delete joins the run because it lies below the run's top. That requires a deleted top or a multi, since
-// deleted siblings alone do not show that their parent's whole subtree was being deleted.
+// Whether the delete belongs to the run because it lies below `run.top`. This counts only if the run deleted `run.top`
+// itself or used a multi. A few deleted siblings are no evidence that their parent's whole subtree was being deleted.
 bool is_below_top(const Run& run, const zk::Change& change) {
   return (run.is_top_deleted || run.newest.position.ordinal > 0 || change.position.zxid == run.first.zxid) &&
          run.top != "/" && change.path != run.top && is_within(change.path, run.top);
 }
 
-// Whether the run's top may move up to include this delete. Across transactions, only siblings that never had children
-// are joined. Deletes under different parents could be an interrupted recursive delete, but could equally be unrelated.
+// Whether `run.top` may move up to an ancestor in order to include this delete. A delete from another transaction
+// qualifies only if its znode is a sibling that never had children. Deletes under different parents could be an
+// interrupted recursive delete, but could equally be unrelated.
 bool may_widen(const Run& run, const zk::Change& change) {
   if (change.position.zxid == run.newest.position.zxid) {
     return true;
@@ -40,8 +42,9 @@ bool may_widen(const Run& run, const zk::Change& change) {
          common_top(run.top, change.path).size() > run.fence;
 }
 
-// A command that deletes in batches does not begin with single deletes. If the author is hidden, such deletes are
-// assumed to come from another client, such as a worker that has finished some jobs.
+// Whether `change` is a single delete with a hidden author that precedes a run of batched deletes. A command that
+// deletes in batches does not begin with single deletes, so this delete probably comes from another client, such as a
+// worker that has finished a job.
 bool is_single_before_batch(const Run& run, const zk::Change& change) {
   return !change.author && change.position.ordinal == 0 && change.position.zxid != run.first.zxid &&
          run.newest.position.ordinal > 0;
@@ -54,7 +57,8 @@ RunGrouper::Key RunGrouper::key_of(const zk::Change& change) {
 }
 
 void RunGrouper::add(zk::Change change) {
-  // Only the first run needs this check, because no later run can be taken while it is open.
+  // take() cannot return any run while the first one is open. So close the first run after a long pause, or when the
+  // queue takes too much memory.
   if (!runs_.empty() &&
       (runs_.front().first_time_ms - change.time_ms > run_pause_ms_max || bytes_ > run_backlog_bytes_max)) {
     close(runs_.front());
@@ -64,7 +68,8 @@ void RunGrouper::add(zk::Change change) {
   const Run* owner = is_delete ? join(change) : nullptr;
   pass(key, change, owner);
   if (key.second && is_delete) {
-    // A run with a hidden author is undone without a session filter, so it must not span this delete either.
+    // Also keep runs with a hidden author from spanning this delete. Their undo cannot filter by session, and would
+    // revert this delete too.
     pass({key.first, std::nullopt}, change, owner);
   }
   if (owner != nullptr) {

@@ -13,25 +13,28 @@
 
 namespace quorate::history {
 
-// Two deletes that are further apart than this do not belong to one run. It is longer than a leader election takes.
+// Two deletes that are further apart than this are not grouped into one Run. The limit is long enough to span a leader
+// election.
 inline constexpr std::int64_t run_pause_ms_max = 10'000;
 
-// One line of a history: a single change, or deletes that belong together.
+// One line of a history listing: either a single change, or a group of deletes that belong together.
 struct Run {
   zk::Change newest{};
   zk::Position first{};  // The position of the run's oldest change.
   std::int64_t first_time_ms = 0;
   std::size_t count = 1;
-  std::string top{};  // All its znodes are at or below this path.
+  std::string top{};  // The root of the subtree that contains all of the run's znodes.
   bool is_top_deleted = false;
-  bool is_open = false;  // Older deletes may still join it.
-  // The length of `top` must stay above this, or its subtree would include other writes of the session.
+  bool is_open = false;  // Older deletes may still be added to this run.
+  // Limits how far `top` may move up the tree: the path must stay longer than this many characters. A higher `top`
+  // would cover writes of the same session that are not part of the run.
   std::size_t fence = 1;
 };
 
-// Groups a session's deletes that are a few seconds apart at most into runs (H-501), because a recursive delete takes
-// one transaction per znode. A run contains all of the session's deletes of non-ephemeral znodes within its subtree and
-// zxid range. Other sessions' changes and the session's writes elsewhere do not interrupt it.
+// A recursive delete takes one transaction per znode, but should be listed as one line. This class therefore groups a
+// session's deletes into a Run if they are at most a few seconds apart (H-501). Within its subtree and zxid range, a
+// run contains all of the session's deletes of non-ephemeral znodes. Other sessions' changes and the session's writes
+// elsewhere do not end a run.
 class RunGrouper {
  public:
   // Changes must be added newest first.
@@ -42,12 +45,14 @@ class RunGrouper {
   [[nodiscard]] std::optional<Run> take();
 
  private:
-  using Key = std::pair<zk::ChangeCause, std::optional<std::int64_t>>;  // The session is unknown if it is withheld.
+  // A change's cause and session id. The id is empty if an ACL hides the author.
+  using Key = std::pair<zk::ChangeCause, std::optional<std::int64_t>>;
 
   [[nodiscard]] static Key key_of(const zk::Change& change);
   // Adds the delete to a matching open run and returns that run, or null if none matches.
   [[nodiscard]] Run* join(const zk::Change& change);
-  // Closes or limits the open runs of `key`, other than `owner`, so that they cannot come to cover this change.
+  // Keeps the open runs of `key` from growing to include `change`, by closing them or limiting their subtree. `owner`
+  // is the run that the change belongs to, if any, and is left alone.
   void pass(const Key& key, const zk::Change& change, const Run* owner);
   void close(Run& run);
 

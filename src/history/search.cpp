@@ -54,7 +54,8 @@ class BlockSearch {
   zk::Position position_of_time() {
     const std::int64_t time = std::max<std::int64_t>(query_.time_ms, 0);
     const std::size_t block = first_block_without([time](const auto& span) { return span.last_time <= time; });
-    // While the log is replayed, the gap may end beyond what has been applied.
+    // Returns a position in the gap that ends before `zxid`. During a log replay, the gap may extend beyond the last
+    // applied entry, so the position is capped there.
     const auto in_gap_before = [this, block](std::int64_t zxid) {
       const std::int64_t known = block == 0 ? 0 : blocks_.span_of(block - 1).last;
       const std::int64_t gap_end = known < bounds_.applied ? std::min(zxid, end().zxid) : zxid;
@@ -68,7 +69,8 @@ class BlockSearch {
     if (span.time_before > time) {
       return in_gap_before(span.first);
     }
-    // All parts of an entry have the same time, so there is no need to read the body, which may be damaged or empty.
+    // A block that holds part of a split entry has only that entry's time, so there is no need to read its body, which
+    // may be damaged or empty.
     if (span.is_part()) {
       return std::min(zk::Position{.zxid = span.first}, end());
     }
@@ -146,8 +148,9 @@ class BlockSearch {
     return may_go_on();
   }
 
-  // Ends the page at a gap, which is reported only if the request started in it (H-402). If one part of an entry is
-  // missing, the gap covers the whole entry, so that no reader resumes in the middle of a transaction.
+  // Ends the page at a gap. The gap is reported only if the request started inside it (H-402), and the reader then
+  // resumes at the zxid `other_end`. Even if only one block of a split entry is missing, the whole entry is skipped, so
+  // that no reader resumes in the middle of a transaction.
   bool stop_at_gap(std::int64_t other_end) {
     if (page_.next == page_.start) {
       page_.state = State::not_kept;

@@ -36,7 +36,8 @@ class BlockSource {
 struct SearchBounds {
   // The last zxid to show. While the log is replayed, the journal may already have later entries.
   std::int64_t applied = 0;
-  // The zxid at which the history continues after these blocks, either in memory or once it is recorded.
+  // The first zxid after these blocks that is not in a gap: the start of the blocks in memory, or else the next zxid to
+  // be recorded.
   std::int64_t resumes = 0;
   std::size_t read_bytes_max = 16U << 20;
   std::function<bool()> is_late = {};  // If set, it is called after each block, and stops the search by returning true.

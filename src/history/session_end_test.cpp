@@ -171,7 +171,7 @@ TEST(SessionEnd, no_ephemeral_is_visible_while_the_slices_run) {
   EXPECT_EQ(side.changes_from(103).size(), 101U);
 }
 
-// Ends a session whose ten ephemerals take twice the fixed backlog, at zxid 12.
+// Creates ten ephemerals that together exceed the backlog's fixed limit, and closes their session at zxid 12.
 void end_large_session(RecordedTree& side) {
   const SessionId session = side.open();
   for (std::uint64_t number = 0; number < 10; ++number) {

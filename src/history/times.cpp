@@ -9,8 +9,8 @@ namespace quorate::history {
 void to_cluster_time(zk::ChangePage& page, const tree::TimeCorrections& corrections) {
   page.oldest_time_ms = corrections.cluster_time_of(page.oldest_time_ms);
   for (zk::Change& change : page.changes) {
-    // Only this mtime is derived from the entry's log time and needs converting. All others are stored as the znodes
-    // had them.
+    // The new mtime of a setData is computed from the entry's log time, so it needs converting. All other ctimes and
+    // mtimes were copied from the znodes, and are in cluster time already.
     if (change.type == zk::ChangeType::data_changed && change.after) {
       change.after->mtime -= corrections.shift_ms_at(Zxid{change.position.zxid});
     }
@@ -41,14 +41,14 @@ std::vector<zk::ClusterTime::Jump> jumps_of(std::span<const TimeSkip> skips, con
 
 std::optional<std::int64_t> find_step(BlockSource& blocks, const TimeStep& step) {
   constexpr std::int64_t measuring_error_ms = 500;
-  constexpr std::size_t bodies_max = 256;  // Bounds the search, because it delays the writing of new blocks.
+  constexpr std::size_t bodies_max = 256;  // The most blocks to read. No new block is written while this search runs.
   std::optional<std::int64_t> found;
   std::int64_t shortest_ms = INT64_MAX;
   const auto fits = [&step](std::int64_t from, std::int64_t to) {
     return to - from >= step.length_ms - measuring_error_ms && from <= step.latest;
   };
   const auto consider = [&](std::int64_t from, std::int64_t to) {
-    // A cluster's first entries have the time 0.
+    // Ignore a pause that begins at time 0. A cluster's first entries have that time, so it is no clock jump.
     if (fits(from, to) && from > 0 && from >= step.earliest && to - from < shortest_ms) {
       shortest_ms = to - from;
       found = to;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The journal stores log times, which never go back, while requests and replies use cluster time (H-408). These
-// functions convert between the two, and locate the clock jump that a time correction reverses.
+// The journal stores log time, which never goes back. Requests and replies use cluster time, which is log time adjusted
+// by the time corrections (H-408). These functions convert between the two, and find the clock jump that a correction
+// is meant to undo.
 
 #include <cstdint>
 #include <optional>
@@ -21,7 +22,8 @@ void to_cluster_time(zk::ChangePage& page, const tree::TimeCorrections& correcti
 [[nodiscard]] std::vector<zk::ClusterTime::Jump> jumps_of(std::span<const TimeSkip> skips,
                                                           const tree::TimeCorrections& corrections);
 
-// A forward clock step to search for. It shows as a pause of at least its length between two consecutive entries.
+// Describes a forward jump of the clock for find_step(). In the journal, such a jump looks like a pause of at least
+// `length_ms` between two consecutive entries.
 struct TimeStep {
   std::int64_t length_ms = 0;
   std::int64_t earliest = 0;  // The entry before the pause has a log time in this range.

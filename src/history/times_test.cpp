@@ -7,7 +7,7 @@
 namespace quorate::history {
 namespace {
 
-// One block for each list of times, with a change at each.
+// A journal with one block for each inner list of `times`, and one change for each time in that list.
 class TimedBlocks final : public BlockSource {
  public:
   explicit TimedBlocks(const std::vector<std::vector<std::int64_t>>& times) {

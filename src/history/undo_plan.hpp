@@ -12,12 +12,13 @@
 
 namespace quorate::history {
 
-// A znode to create if there is no `present`, to delete if there is no `target`, and otherwise to change.
+// One step of a plan. It creates the znode if `present` is null, deletes it if `target` is null, and otherwise changes
+// it from `present` to `target`.
 struct UndoAction {
   std::string_view path{};
   const zk::ZnodeImage* present = nullptr;
   const zk::ZnodeImage* target = nullptr;
-  bool sets_data = false;  // These two can be true only if there is both a `present` and a `target`.
+  bool sets_data = false;  // Whether to write the data and the ACL. Both are false for a create or a delete.
   bool sets_acl = false;
   std::int32_t counter = 0;  // The minimum value of the znode's sequence counter afterwards.
   std::int32_t children_created = 0;
@@ -28,9 +29,11 @@ struct UndoAction {
     return present == nullptr ? "create" : target == nullptr ? "delete" : "change";
   }
   [[nodiscard]] std::int32_t present_counter() const { return present == nullptr ? 0 : present->counter; }
-  // Whether creating its children alone would leave its counter too low.
+  // Whether the znode's sequence counter must be raised explicitly. Each child that the plan creates adds one to the
+  // counter, but that may not be enough to reach `counter`.
   [[nodiscard]] bool raises_counter() const { return counter - children_created > present_counter(); }
-  // False for an existing znode that is listed only because it gets children.
+  // Whether the action is shown to the user. It is hidden if the znode stays unchanged, and is in the plan only because
+  // children are created under it.
   [[nodiscard]] bool is_shown() const {
     return present == nullptr || target == nullptr || sets_data || sets_acl || raises_counter();
   }
@@ -47,17 +50,18 @@ struct UndoPlan {
   std::vector<UndoAction> writes{};    // Parents first, in PathOrder.
   std::vector<UndoNote> left_alone{};
   std::vector<UndoNote> conflicts{};  // The plan skips these znodes unless it is forced.
-  UndoNote obstacle{};  // A conflict that is neither skipped nor forced. If it is set, nothing is written.
+  UndoNote obstacle{};  // The first conflict that blocks the whole undo, if any. Nothing is written in that case.
   // Containers and TTL znodes that the servers deleted, and that `writes` re-creates as parents of restored znodes.
   std::vector<std::string_view> ancestors{};
   // The znodes that will still differ from their state at the undo's target zxid, in PathOrder.
   std::vector<UndoNote> differences{};
   // A znode that is left alone because the caller may not see its data or a hash in its ACL. Empty if there is none.
   std::string_view withheld{};
-  // Some change in the scope is not undone. Deleted ephemerals, and containers or TTL znodes that the servers deleted,
-  // do not count.
+  // True if the plan leaves some requested change in place. It is not set merely because ephemerals are not restored,
+  // or containers and TTL znodes that the servers deleted.
   bool is_partial = false;
-  std::vector<std::shared_ptr<const zk::ZnodeImage>> merged{};  // Targets that combine an old and a present znode.
+  // Owns the `target` images that the planner built by combining a znode's old and present state.
+  std::vector<std::shared_ptr<const zk::ZnodeImage>> merged{};
 
   struct Counts {
     std::size_t creates = 0;

@@ -163,7 +163,8 @@ class ModelServer {
     return true;
   }
 
-  std::map<std::string, zk::ZnodeImage> images_;  // Names have letters and digits only, so a subtree is contiguous.
+  // The znodes by path. Names have only letters and digits, so the paths of a subtree are adjacent in this map.
+  std::map<std::string, zk::ZnodeImage> images_;
 };
 
 }  // namespace quorate::history::testing

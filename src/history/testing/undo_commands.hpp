@@ -16,7 +16,8 @@ namespace quorate::history::testing {
 using Command = UndoScope;
 
 struct Offer {
-  std::size_t changes = 0;  // The number of changes in the history row, or 0 if the command undoes a larger action.
+  // The number of changes that the line of the history listing stands for, or 0 if the command undoes more than that.
+  std::size_t changes = 0;
   Command command{};
 };
 
@@ -26,7 +27,7 @@ inline PageSource pages_of(const ModelServer& server) {
   return [&server](const std::string& path, const zk::ChangeQuery& query) { return server.page(path, query); };
 }
 
-// The commands that `history -R` prints for the rows that end in these zxids.
+// Returns the undo commands that `history -R` prints for the lines whose newest change has one of `zxids`.
 inline std::vector<Offer> list_offers(const ModelServer& server, const std::string& path,
                                       const std::vector<std::int64_t>& zxids) {
   RunGrouper grouper;

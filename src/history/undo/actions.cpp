@@ -39,7 +39,8 @@ bool is_part_of_a_copy(const Transaction& transaction) {
          (transaction.is_full() && !touches(transaction, "/", deleted));
 }
 
-// Recognizes the command that a transaction of a burst belongs to. Writes outside the command's subtree never matter.
+// Finds the command, such as a recursive delete, a copy or a move, that a given transaction of a Burst belongs to.
+// Writes outside the command's subtree are ignored.
 class CommandMatcher {
  public:
   using Proof = std::function<bool(const UndoScope&)>;
@@ -89,8 +90,8 @@ class CommandMatcher {
       session = session ? session : all_[at].session;
       names_session = names_session && all_[at].shows_all_authors;
     }
-    // If the scope names a session, a change with a hidden author becomes a conflict. So when authors are hidden, name
-    // the session only if that is needed to exclude another transaction.
+    // With a session filter in the scope, every change whose author is hidden becomes a conflict. So if some authors
+    // are hidden, add the filter only when the scope would otherwise include an unrelated transaction.
     for (std::size_t at = positions.front(); only && !names_session && at < positions.back(); ++at) {
       names_session = !includes_position(positions, at) && touches(all_[at], action.top, only);
     }
@@ -102,8 +103,8 @@ class CommandMatcher {
     return action;
   }
 
-  // Returns the transactions of the recursive delete or ACL change that includes `anchor`. Its root is the highest
-  // ancestor that got the same kind of change.
+  // Returns the transactions of the recursive delete or ACL change that includes the transaction at index `anchor`. The
+  // command's root is taken to be the highest ancestor znode that got the same type of change.
   [[nodiscard]] Positions recursive(std::size_t anchor, zk::ChangeType type) const {
     constexpr std::size_t tops_max = 256;
     const std::string_view path = all_[anchor].top();
@@ -132,8 +133,9 @@ class CommandMatcher {
     return {anchor};
   }
 
-  // Appends to `run` the matching transactions below the root, which is the znode that `run.back()` changed last. Stops
-  // when the session does something else to that subtree.
+  // Appends to `run` the neighbouring transactions that make the same type of change below the command's root. The root
+  // is the last znode that the transaction `run.back()` changed. Stops when the session does something else to that
+  // subtree.
   void extend(Positions& run, zk::ChangeType type, bool is_backwards, std::optional<std::int64_t>& session) const {
     const Footprint& top = all_[run.back()].changes.back();
     const auto step = [is_backwards](std::size_t from) { return is_backwards ? from - 1 : from + 1; };  // 0 wraps.
@@ -171,7 +173,7 @@ class CommandMatcher {
     }
     const bool is_atomic = !all_[deletes.front()].is_all(zk::ChangeType::deleted);
     if (gone.empty() || (!is_atomic && gone.size() == 1 && gone.back()->data_length < large_value_bytes)) {
-      return std::nullopt;  // Two small znodes are often equal by chance.
+      return std::nullopt;  // One small znode can equal another by chance, which is no evidence of a move.
     }
     const std::string& from = gone.back()->path;
     const Copies copies = copies_in(is_atomic ? deletes.front() : 0, deletes.back());
@@ -207,8 +209,8 @@ class CommandMatcher {
     });
   }
 
-  // Whether the copy and the delete plausibly came from one command. An equal subtree could also have been created
-  // along with the deleted one, or be another user's backup.
+  // Whether the copy and the delete plausibly came from one move command. Equal contents are not enough: both subtrees
+  // may have been created together, or the copy may be another user's backup.
   [[nodiscard]] static bool is_one_command(const Action& move, const Copies& copies, const Gone& gone) {
     const auto source = copies.find(move.moved_from);
     if (source != copies.end() && source->second.position >= copies.at(move.moved_to).position) {
@@ -242,7 +244,7 @@ class CommandMatcher {
     if (!std::ranges::all_of(gone, is_below)) {
       return std::nullopt;
     }
-    // An earlier move may have made a subtree of the same shape, so the newest one counts.
+    // Several subtrees may have the right shape, for example after an earlier move. Choose the most recently created.
     std::optional<std::string_view> newest;
     for (const auto& [candidate, copied] : copies) {
       const std::string_view to = candidate;
@@ -305,7 +307,8 @@ class CommandMatcher {
       if (!next.may_be_of(session_) || !touches(next, top)) {
         continue;
       }
-      // A small write with a hidden author could come from any client.
+      // If the author is hidden, a single small write could come from any client, so it is not counted as part of the
+      // copy.
       const bool is_own = next.session == session_ && (session_ || next.changes.size() > 1 || next.is_full());
       const bool follows = (is_own && (all_[positions.back()].is_full() || next.is_full())) ||
                            (next.is_all(zk::ChangeType::acl_changed) && all_[first].changes.size() > 1);
@@ -378,8 +381,8 @@ zk::Result<Action> ActionFinder::find_transaction(const std::string& path, std::
 
 zk::Result<Action> ActionFinder::find(const std::string& path, std::int64_t zxid) {
   const auto known = std::ranges::lower_bound(burst_.transactions, zxid, {}, &Transaction::zxid);
-  // Reuse the last burst if it has this transaction. That is much cheaper than reading it again, but still counts
-  // against the limit.
+  // Read a new burst unless the previous one contains this transaction. Reuse is much cheaper than reading, so it is
+  // charged only a small amount of the reader's budget.
   if (known == burst_.transactions.end() || known->zxid != zxid || !known->session ||
       known->session != burst_.session || burst_.is_clipped || !reader_.spend(burst_.transactions.size() / 16)) {
     burst_ = {};  // Free the old burst before reading the new one.

@@ -15,14 +15,14 @@
 
 namespace quorate::history {
 
-// One transaction, or the transactions of one command on a subtree.
+// One thing that a user did: a single transaction, or all transactions of a command such as a recursive delete.
 struct Action {
   enum class Kind : std::uint8_t { transaction, removal, acl_change, copy, move };
 
   Kind kind = Kind::transaction;
   std::vector<const Transaction*> transactions{};  // Oldest first. The pointers refer to a Burst.
   UndoScope scope{};                               // The scope that selects exactly this action's changes.
-  std::string top{};                               // All its changes are at or below this path.
+  std::string top{};                               // The root of the subtree that contains all of the action's changes.
   std::size_t changes = 0;
   std::string moved_from{};
   std::string moved_to{};

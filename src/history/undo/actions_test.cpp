@@ -62,7 +62,7 @@ class Actions : public ::testing::Test {
     }
   }
 
-  // A page has three changes at most, so that many end within a transaction.
+  // Returns at most three changes per page, so that many pages end in the middle of a transaction.
   zk::ChangePage page(const std::string& path, const zk::ChangeQuery& query) {
     zk::ChangePage found{.start = *query.from,
                          .next = query.backwards ? zk::Position{kept_from} : zk::Position{zxid + 1}};
@@ -96,7 +96,7 @@ class Actions : public ::testing::Test {
     const auto newest = std::ranges::find(changes.rbegin(), changes.rend(), path, &zk::Change::path);
     return finder->find(path, newest->position.zxid).value();
   }
-  // The plan, in the notation of a request.
+  // Plans an undo, and returns its writes as text such as "+/created -/deleted".
   std::string plan_of(const UndoScope& scope, OnConflict on_conflict = OnConflict::stop,
                       std::optional<std::int64_t> anchor = {}) {
     search.emplace(pages(), UndoRequest{.scope = scope, .action = anchor, .on_conflict = on_conflict}, "/zookeeper",

@@ -24,8 +24,8 @@ std::optional<UndoAdvisor::Advice> UndoAdvisor::advise(const Run& run) {
       (advised_.contains(zxid) && advised_.contains(run.first.zxid))) {
     return std::nullopt;
   }
-  // Single creates and sets get a smaller budget, because a search takes several requests and they are rarely part of a
-  // larger action.
+  // A single create or setData is rarely part of a larger action, and each search takes several requests. Such changes
+  // therefore get a smaller budget of searches.
   const bool is_lone = change.after && change.type != zk::ChangeType::acl_changed && change.position.ordinal == 0;
   std::size_t& left = is_lone ? lone_searches_left_ : searches_left_;
   zk::Result<Action> action = zk::error(zk::Code::limit_reached, "");
@@ -39,7 +39,9 @@ std::optional<UndoAdvisor::Advice> UndoAdvisor::advise(const Run& run) {
   }
   if (!action || action->scope.to >= run.first.zxid || !action->scope.has_path(run.top)) {
     if (change.after) {
-      return std::nullopt;  // The transaction may have further changes below this path, which the row does not show.
+      // Suggest nothing, because a scope for this path could also undo unlisted changes that the transaction made below
+      // it.
+      return std::nullopt;
     }
     return Advice{.scope = scope_of_deletes(run), .may_be_partial = action && action->may_be_partial};
   }

@@ -13,7 +13,7 @@ namespace {
 
 using Type = zk::ChangeType;
 
-constexpr std::int32_t first_page_bytes = 4096;  // Most bursts end within a few changes.
+constexpr std::int32_t first_page_bytes = 4096;  // The first page is small, because most bursts have few changes.
 constexpr std::size_t small_transactions_max = 1000;
 
 std::int32_t next_page_bytes(std::int32_t bytes) {
@@ -117,9 +117,9 @@ class BurstReader::Direction {
     }
   }
 
-  // Whether a change lies outside the burst. The allowed pause grows with the burst's size, because a move rechecks its
-  // source before deleting it. It shrinks if many other changes passed meanwhile, because no leader election can then
-  // explain it.
+  // Whether a change lies outside the burst, usually because the pause between the two is too long. A larger burst may
+  // pause for longer, because a move rechecks its whole source before deleting it. Only a short pause is allowed if
+  // many other changes happened meanwhile, because the session cannot have been waiting for a leader election.
   [[nodiscard]] bool is_beyond(std::int64_t zxid, std::int64_t time_ms) const {
     constexpr std::int64_t longest_pause_ms = 600'000;
     constexpr std::int64_t busy_pause_ms = 1000;
@@ -151,8 +151,8 @@ class BurstReader::Direction {
   }
 
  private:
-  // Restarts the pause timer if the transaction could be part of a command. Heartbeats and locks never stop, so they do
-  // not extend a burst. They do not end it either.
+  // Extends the burst's time range to this transaction if it could be part of a command. An application's heartbeats
+  // and locks are ignored, because they never stop and would extend the burst forever.
   void prolong_by(const Transaction& transaction) {
     const Footprint& first = transaction.changes.front();
     const bool is_multi = transaction.changes.size() > 1;
@@ -172,7 +172,7 @@ class BurstReader::Direction {
 
   Burst& burst_;
   const bool is_backwards_;
-  std::string area_;  // The top-level znode above the first transaction.
+  std::string area_;  // The top-level znode, such as "/app", of the transaction from which the search starts.
   std::int64_t session_start_ = 0;
   std::int64_t last_time_ms_ = 0;
   std::size_t passed_changes_ = 0;  // The number of changes seen since last_time_ms_.
@@ -199,7 +199,8 @@ zk::Result<Burst> BurstReader::read(const std::string& path, std::int64_t zxid) 
   if (is_of_an_application(burst.transactions.front())) {
     return burst;
   }
-  // Extend forwards first, because the allowed length of a pause depends on the size of what follows it.
+  // Extend forwards first. A larger burst tolerates longer pauses, so the backward search needs to know the size of the
+  // later part.
   for (const bool is_backwards : {false, true}) {
     if (const zk::Result<void> read = extend(*top, is_backwards, burst); !read) {
       return std::unexpected(read.error());
@@ -239,7 +240,8 @@ zk::Result<std::string> BurstReader::read_anchor(const std::string& path, std::i
 zk::Result<std::vector<zk::Change>> BurstReader::read_transaction(const std::string& top, std::int64_t zxid,
                                                                   Burst& burst) {
   std::vector<zk::Change> changes;
-  // With max_bytes = 1 the first page has one change, so a transaction with a single change is read without any others.
+  // Most transactions have a single change. Starting with max_bytes = 1, which returns one change, avoids reading
+  // beyond them.
   for (zk::ChangeQuery query{.recursive = true, .from = zk::Position{zxid}, .max_bytes = 1}; query.from->zxid == zxid;
        query.max_bytes = next_page_bytes(std::max(query.max_bytes, first_page_bytes))) {
     zk::Result<zk::ChangePage> page = pages_(top, query);
@@ -279,7 +281,8 @@ zk::Result<void> BurstReader::extend(const std::string& top, bool is_backwards, 
       direction.add(std::move(change));
     }
     if (page->state == zk::ChangePage::State::not_kept) {
-      // The time of a gap is known only if the gap is the start of the history.
+      // The search has reached a gap, which cuts the burst off unless it is too far away to matter. The gap's time is
+      // known only if the history begins there.
       const bool is_start = is_backwards && page->start.zxid <= page->oldest_zxid;
       direction.flush();
       const bool is_far = is_backwards && direction.is_beyond(page->start.zxid - 1,

@@ -30,7 +30,8 @@ struct Transaction {
 
   // Whether all changes have this type, ignoring raised counters.
   [[nodiscard]] bool is_all(zk::ChangeType type) const;
-  // Whether it is nearly as large as a request can be, so that its command may continue in another transaction.
+  // Whether the transaction is close to the size limit of a request. If so, the command that sent it may have continued
+  // in another transaction.
   [[nodiscard]] bool is_full() const;
   [[nodiscard]] bool may_be_of(std::optional<std::int64_t> other) const {
     return !session || !other || session == other;
@@ -39,14 +40,15 @@ struct Transaction {
   [[nodiscard]] std::string_view top() const;
 };
 
-// The transactions of one session that closely precede and follow a given one, and so could belong to the same command
-// (H-508). It also includes transactions with a hidden author, and nearby deletes of other sessions.
+// The transactions that one session made shortly before and after a given transaction, and that could therefore belong
+// to the same command (H-508). A burst also includes transactions with a hidden author, and nearby deletes of other
+// sessions.
 struct Burst {
   std::optional<std::int64_t> session{};   // Empty if an ACL hides the author.
   std::deque<Transaction> transactions{};  // Oldest first.
   bool is_cut_off = false;                 // Reading stopped at a gap or a limit, so the burst may be incomplete.
   bool is_clipped = false;  // Reading stopped because the session kept making small writes, as applications do.
-  bool has_hidden = false;  // Some changes of that time are hidden from the reader.
+  bool has_hidden = false;  // An ACL or history.exclude hides some changes in the burst's time range.
 };
 
 // Reads bursts from the history of the whole tree, without values.
@@ -60,14 +62,15 @@ class BurstReader {
   [[nodiscard]] zk::Result<Burst> read(const std::string& path, std::int64_t zxid);
   // Like read(), but the burst has only the transaction `zxid`.
   [[nodiscard]] zk::Result<Burst> read_one(const std::string& path, std::int64_t zxid);
-  // Charges other work to the budget of changes. Returns whether any budget is left.
+  // Deducts `changes` from the `changes_max` budget, for work done outside this class. Returns whether any budget is
+  // left.
   bool spend(std::size_t changes);
 
  private:
   class Direction;
 
-  // Reads transaction `zxid` into `burst`. Tries the ancestors of `path` from the root down, and returns the first
-  // whose history shows the transaction.
+  // Reads transaction `zxid` into `burst`. An ACL may hide it from a query for "/", so this tries each path from the
+  // root down to `path`. Returns the first path whose history shows the transaction.
   [[nodiscard]] zk::Result<std::string> read_anchor(const std::string& path, std::int64_t zxid, Burst& burst);
   [[nodiscard]] zk::Result<std::vector<zk::Change>> read_transaction(const std::string& top, std::int64_t zxid,
                                                                      Burst& burst);

@@ -72,8 +72,8 @@ std::vector<ProvenMove> find_moves(const NetChanges& changes) {
     return {};
   }
   const std::map<std::string_view, std::uint64_t> deleted = subtree_digests(changes, is_net_delete);
-  // If a deleted subtree has no copy as a whole, its children may have been moved one by one. They match only copies
-  // with the same name.
+  // If a deleted subtree has no copy as a whole, its children may have been moved one by one. Such a child is paired
+  // only with a copy of the same name, whereas the root of a subtree may have been renamed.
   std::map<std::string_view, bool> is_moved;
   std::vector<ProvenMove> moves;
   for (const auto& [path, digest] : deleted) {

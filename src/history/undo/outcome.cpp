@@ -88,7 +88,7 @@ class OutcomeChecker {
 
  private:
   struct State {
-    std::uint64_t origin = 0;  // The content_digest() at the undo's target zxid, and now.
+    std::uint64_t origin = 0;  // The znode's content_digest() at the undo's target zxid. `present` is its digest now.
     std::uint64_t present = 0;
   };
   struct Request {
@@ -113,8 +113,8 @@ class OutcomeChecker {
     return after == nullptr || has_data || (are_both && change.type != zk::ChangeType::data_changed);
   }
 
-  // Returns the zxid ranges of the undo's own requests, newest first. If authors are hidden, a range cannot filter by
-  // session, so it must end at another client's request.
+  // Returns the zxid ranges of the undo's own requests, newest first. One range with a session filter is normally
+  // enough. If authors are hidden, no such filter is possible, so the range is split at each request of another client.
   [[nodiscard]] std::vector<UndoScope> own_ranges() const {
     std::vector<UndoScope> ranges;
     bool is_open = false;

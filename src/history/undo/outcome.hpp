@@ -19,15 +19,15 @@ struct Remainder {
   struct Group {
     std::string_view reason{};
     std::size_t count = 0;
-    std::string example{};  // One of their paths.
+    std::string example{};  // The path of one znode in this group.
   };
 
   std::vector<Group> groups{};
   std::size_t total = 0;
-  bool is_exact = true;  // False if more znodes may differ whose changes are hidden or were not read.
+  bool is_exact = true;  // False if `total` may be too low, because some changes are hidden or were not read.
 
   void add(std::string_view path, std::string_view reason);
-  // Adds the keys that the command and the HTTP API share.
+  // Writes the JSON fields that `quorate undo` and the HTTP API have in common.
   void write(JsonWriter& json) const;
 };
 

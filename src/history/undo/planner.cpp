@@ -21,12 +21,12 @@ bool is_withheld(const Image* present, const Image* target) {
          (present == nullptr || present->acl != target->acl || has_other_kind(*present, *target));
 }
 
-// Decides what to do with each changed path. A znode that must be deleted was created after the undo's target zxid. So
-// were all of its descendants, which are therefore among the changed paths too.
+// Decides what to do with each changed path. The changes alone are enough to plan deletes: a znode to delete was
+// created after the undo's target zxid, so all of its descendants were too, and appear among the changed paths.
 class UndoPlanner {
  public:
   UndoPlanner(const NetChanges& changes, const PlanOptions& options) : options_(options) {
-    std::vector<std::size_t> above;  // The positions of the listed ancestors of the current path.
+    std::vector<std::size_t> above;  // The indexes in `nodes_` of the current path's ancestors.
     nodes_.reserve(changes.paths().size());
     for (const auto& [path, net] : changes.paths()) {
       while (!above.empty() && !is_within(path, nodes_[above.back()].path)) {
@@ -82,7 +82,7 @@ class UndoPlanner {
   struct Node {
     std::string_view path{};
     const NetChange* net = nullptr;
-    Node* parent = nullptr;  // Null unless the parent has changed too.
+    Node* parent = nullptr;  // The parent's Node, or null if the parent is not among the changed paths.
     const Image* present = nullptr;
     const Image* target = nullptr;
     // In a proven move, `copy` links the source znode to its copy, and `original` links back.
@@ -90,11 +90,12 @@ class UndoPlanner {
     const Node* original = nullptr;
     std::string_view reason{};  // Why the znode is not restored.
     std::string_view conflict{};
-    bool is_needed = false;    // It must exist, because a child of it is restored.
-    bool is_ancestor = false;  // The servers deleted it, and it is re-created only as the parent of a restored znode.
-    bool stays = false;        // It, or one of its descendants, exists and must not be deleted.
-    bool is_removed = false;   // The plan deletes it, and may then create it again.
-    std::size_t write = no_write;  // Its position among the plan's writes.
+    bool is_needed = false;  // The znode must exist, because one of its children is restored.
+    // The servers deleted this container or TTL znode, and it is re-created only as the parent of a restored znode.
+    bool is_ancestor = false;
+    bool stays = false;            // The znode, or one of its descendants, exists and must not be deleted.
+    bool is_removed = false;       // The plan deletes the znode, and may then create it again.
+    std::size_t write = no_write;  // The znode's index in `plan_.writes`.
 
     [[nodiscard]] bool is_created() const { return present == nullptr && target != nullptr; }
     [[nodiscard]] bool must_go() const {
@@ -142,8 +143,8 @@ class UndoPlanner {
     }
   }
 
-  // Returns the state to restore. This is the old znode, except that data or an ACL that the scope did not change keeps
-  // its present value.
+  // Returns the state to restore, which is normally the old znode. If the changes being undone did not touch the data,
+  // the present data is kept. The same goes for the ACL.
   const Image* reverted(const Node& node) {
     const NetChange& net = *node.net;
     const Image* left = net.left();
@@ -193,8 +194,8 @@ class UndoPlanner {
     }
   }
 
-  // Whether the znode is still as the scope left it. Newer data is ignored if only the ACL is restored. A newer ACL is
-  // never ignored, because it might expose the restored data.
+  // Whether the znode is unmodified since the changes being undone. Newer data is ignored if only the ACL is restored.
+  // A newer ACL is never ignored, because it might expose the restored data.
   [[nodiscard]] static bool is_as_left(const Node& node) {
     const Image* left = node.net->left();
     if (left == nullptr) {
@@ -204,8 +205,8 @@ class UndoPlanner {
     return restores_only_acl ? left->acl == node.present->acl : !differs(left, node.present);
   }
 
-  // Checks for conflicts before a missing znode is re-created. It must not come back if a client has since deleted it,
-  // a later znode at the same path, or its moved copy.
+  // Checks for conflicts before a missing znode is re-created. There is a conflict if, after the changes being undone,
+  // a client deleted one of these: the znode itself, a newer znode at the same path, or the copy that a move made.
   void check_absent(Node& node) const {
     const NetChange& net = *node.net;
     const Node* copy = node.copy;
@@ -214,7 +215,8 @@ class UndoPlanner {
     const std::int64_t returned_zxid =
         std::max(net.restored_zxid, successor == nullptr || is_path_absent_as_left_ ? 0 : successor->czxid);
     const bool is_moved_again = copy != nullptr && !is_copy_gone && copy->present->czxid > returned_zxid;
-    // Clients create empty parents on demand, so such a create does not count as restoring the znode.
+    // Clients create empty parents on demand. If the znode reappeared only as such a parent, its later deletion is no
+    // conflict.
     const bool is_mere_parent =
         node.is_needed &&
         (node.target->data.empty() || (net.restored_zxid == 0 && successor != nullptr && successor->data.empty()));
@@ -331,13 +333,16 @@ class UndoPlanner {
   }
 
   const PlanOptions& options_;
-  std::vector<Node> nodes_;  // It never grows beyond what was reserved, because nodes point to each other.
-  // The names and values of znodes that the scope created outside a proven move, and that clients have since deleted.
-  // Restoring a znode with the same name or value is reported as a conflict, because it may have been moved there.
+  // One Node per changed path. The nodes point to each other, so the vector must never reallocate.
+  std::vector<Node> nodes_;
+  // The names and values of znodes that the changes being undone created, and that clients have since deleted. Copies
+  // made by a proven move are left out. The others may still have been the destination of a move, so restoring a znode
+  // with the same name or value is reported as a conflict.
   std::set<std::string_view> vanished_names_;
   std::set<std::string_view> vanished_values_;
-  // The scope deleted its root, which is also absent now. Undoing a replacement of the subtree leaves the same state,
-  // so later znodes with different data do not cause a conflict in this case.
+  // True if the changes being undone deleted `options_.path`, and that path does not exist now. The subtree may have
+  // been replaced in between, and the replacement undone. Znodes with different data that existed in between therefore
+  // cause no conflict.
   bool is_path_absent_as_left_ = false;
   UndoPlan plan_;
 };

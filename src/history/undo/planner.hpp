@@ -13,7 +13,8 @@ namespace quorate::history {
 enum class OnConflict : std::uint8_t { stop, skip, force };
 
 struct PlanOptions {
-  // `path` and `moved_to` come from the UndoScope. Changed znodes above them matter only as ancestors.
+  // `path` and `moved_to` come from the UndoScope. Znodes above these paths are considered only if a restored znode
+  // needs them as ancestors.
   std::string_view path = "/";
   std::string_view moved_to{};
   std::string_view server_path = "/zookeeper";  // The subtree that belongs to the servers. Empty under a chroot.

@@ -98,7 +98,7 @@ class UndoStory {
     }
   }
 
-  // Intended writes outside all mistakes' paths.
+  // Makes legitimate writes at paths that no mistake touches.
   void work_elsewhere() {
     while (prng_.chance(1, 3)) {
       const std::int64_t session = prng_.chance(2, 3) ? application : worker;
@@ -116,7 +116,7 @@ class UndoStory {
     }
   }
 
-  // An intended write of another session.
+  // Makes a legitimate write within `top`, from another session.
   void work_within(const std::string& top, bool only_sets) {
     const std::string path = any_within(top);
     if (path.empty() || path == "/app/data") {
@@ -269,7 +269,7 @@ class UndoStory {
     return Model::below(path, command.path) || (!command.moved_to.empty() && Model::below(path, command.moved_to));
   }
 
-  // The paths of the changes that the command's flags name.
+  // Returns the paths of the changes that the command selects.
   [[nodiscard]] Paths stated_by(const Command& command) const {
     Paths paths;
     for (const zk::Change& change : server_.journal) {
@@ -383,7 +383,7 @@ class UndoStory {
     return undo->reported;
   }
 
-  // Each znode is as the mistake has left it, and nothing else is in the way.
+  // Whether every znode is still as the mistake left it, and nothing has happened that may justify a conflict.
   [[nodiscard]] bool is_undisturbed(const Mistake& mistake) const {
     return !mistake.is_disturbed && std::ranges::all_of(mistake.left, [this](const auto& each) {
       return server_.get(each.first) == each.second;
@@ -421,7 +421,7 @@ class UndoStory {
     pause();
   }
 
-  // Only the part of the znode that the mistake has changed counts.
+  // Whether the znode is back in its old state. Compares only what the mistake changed: the ACL, data or existence.
   [[nodiscard]] bool is_restored(const Mistake& mistake, const std::string& path) const {
     const Model::State present = server_.get(path);
     const Model::State& before = mistake.before.at(path);

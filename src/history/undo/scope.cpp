@@ -28,7 +28,8 @@ Selected UndoScope::selects(const zk::Change& change) const {
     return Selected::no;
   }
   if (session && !change.author) {
-    return through == to + 1 ? Selected::yes : Selected::uncertain;  // A scope of one transaction has only one author.
+    // The author is hidden. If the scope is a single transaction, no other session can be involved.
+    return through == to + 1 ? Selected::yes : Selected::uncertain;
   }
   return !session || change.author->session_id == session ? Selected::yes : Selected::no;
 }

@@ -18,9 +18,9 @@ struct UndoScope {
   std::int64_t to = 0;                    // The undo's target zxid. Only later changes are selected.
   std::optional<std::int64_t> through{};  // If set, the last zxid that is selected.
   std::optional<std::int64_t> session{};
-  std::optional<zk::ChangeType> only{};  // `deleted` or `acl_changed`.
+  std::optional<zk::ChangeType> only{};  // If set, selects only this type of change: `deleted` or `acl_changed`.
   // The destination of a move. If set, the scope selects the deletes within `path` and all changes within `moved_to`.
-  // The latter are undone only if they made an exact copy of what was deleted.
+  // The changes within `moved_to` are undone only if they made an exact copy of the deleted subtree.
   std::string moved_to{};
 
   // `path`, and `moved_to` if there is one.
@@ -29,7 +29,7 @@ struct UndoScope {
   // Whether a change matches the scope's zxids, type and paths. The session is not checked.
   [[nodiscard]] bool has(std::int64_t zxid, zk::ChangeType type, std::string_view changed) const;
   [[nodiscard]] Selected selects(const zk::Change& change) const;
-  // Errors: bad_arguments if its parts contradict each other.
+  // Fails with bad_arguments if the fields contradict each other.
   [[nodiscard]] zk::Result<void> validate() const;
   // Returns a text such as "the deletes within /a by session 0x1f in 0x20..0x2f". Paths are not escaped.
   [[nodiscard]] std::string text() const;

@@ -12,8 +12,8 @@
 namespace quorate::history {
 namespace {
 
-// Whether a change from `query.from` up to the zxid `through` may be hidden. An incomplete page that extends beyond
-// `through` is inconclusive, so it is read again in smaller pages.
+// Whether a change from `query.from` up to the zxid `through` may be hidden. A page says that it hides changes, but not
+// where. If such a page extends beyond `through`, its range is therefore read again in smaller pages.
 zk::Result<bool> hides_changes(const PageSource& pages, const std::string& path, zk::ChangeQuery query,
                                std::int64_t through) {
   while (query.from->zxid <= through) {
@@ -31,14 +31,16 @@ zk::Result<bool> hides_changes(const PageSource& pages, const std::string& path,
     } else if (query.max_bytes > 1) {
       query.max_bytes = std::max(query.max_bytes / 16, 1);
     } else {
-      // If the page's only change is visible, an exclusion must have made the page incomplete.
+      // The page covers a single change, which lies after `through`. If that change is visible, the page is incomplete
+      // because of history.exclude, which may hide changes in our range too.
       return !page->changes.empty();
     }
   }
   return false;
 }
 
-// Whether a new znode exists that is neither the copy of a proven move nor an empty parent of one.
+// Whether the selected changes created a znode that still exists and that no proven move explains. A move explains its
+// destination subtree and the empty parents above it.
 bool has_unproven_create(const NetChanges& changes) {
   std::set<std::string_view, PathOrder> copies;
   for (const ProvenMove& move : find_moves(changes)) {
@@ -95,8 +97,8 @@ zk::Result<bool> ScopeReader::scan(const std::string& path, zk::ChangeQuery& que
 zk::Result<void> ScopeReader::add(const std::string& path, bool is_recursive, zk::Position from, bool may_narrow) {
   zk::ChangeQuery query{.recursive = is_recursive, .with_data = true, .from = from};
   std::size_t later_bytes = 0;
-  // To prove a move, the destination is compared as it was at the first delete, including other sessions' writes
-  // (H-511).
+  // A move is proven by comparing the source with the destination as it was when the source's deletion began (H-511).
+  // Until that zxid, other sessions' writes to the destination are therefore selected too, as uncertain.
   const std::int64_t copied_before = path == scope_.moved_to ? first_delete_of(changes_) : 0;
   const auto visit = [&](zk::Change& change) {
     later_bytes += change.position.zxid > scope_.through.value_or(now_) ? wire::reply_bytes_of(change) : 0;
@@ -138,8 +140,8 @@ zk::Result<void> ScopeReader::read(std::int64_t now) {
   return result;
 }
 
-// Returns a few disjoint areas that cover all changed paths that pass `fits`. For a created or deleted znode they also
-// cover its subtree.
+// Returns a few disjoint paths and subtrees that together cover every changed path for which `fits` is true. A znode
+// that was created or deleted is covered along with its whole subtree.
 ScopeReader::Areas ScopeReader::areas_of(bool (*fits)(const NetChange&)) const {
   constexpr std::size_t areas_max = 16;  // Each area costs the server one pass over its journal.
   Areas areas;
@@ -189,16 +191,17 @@ zk::Result<void> ScopeReader::read_ancestors() {
   return {};
 }
 
-// A page without changes has nothing for an ACL to hide, so it is incomplete only if an exclusion overlaps its path.
+// Tests whether history.exclude overlaps `path` by requesting an empty page. No ACL can hide anything in an empty page,
+// so only an exclusion can mark it as incomplete.
 bool ScopeReader::may_have_exclusion(const std::string& path) const {
   const zk::Result<zk::ChangePage> page =
       pages_(path, {.recursive = true, .from = zk::Position{scope_.to + 1}, .max_bytes = 0});
   return !page || page->is_incomplete;
 }
 
-// Whether a transaction that created a znode also has a hidden change, which could be the delete of a move. The source
-// could be anywhere, but an exclusion makes every page above it incomplete. So this searches the largest subtree around
-// the scope that has no exclusion.
+// Whether a transaction that created a znode also has a hidden change. That change could be the deletion of a move's
+// source, anywhere in the tree. But a query that overlaps history.exclude always reports hidden changes, so this
+// searches only the largest subtree that contains the scope and no excluded path.
 zk::Result<bool> ScopeReader::creates_beside_hidden_change() const {
   constexpr std::size_t searches_max = 16;  // Each search costs the server one pass over its journal.
   std::set<std::int64_t> creates;

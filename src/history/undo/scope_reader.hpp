@@ -26,8 +26,8 @@ class ScopeReader {
   [[nodiscard]] zk::Result<void> read(std::int64_t now);
   // Call after read(). Reads the changes of the ancestors of missing znodes, and examines the hidden changes.
   [[nodiscard]] zk::Result<void> read_surroundings();
-  // Passes `visit` the changes from the end of read() up to the zxid `later`, one subtree at a time. changes() is not
-  // updated.
+  // Continues where read() stopped, and calls `visit` for each change up to the zxid `later`, one subtree at a time.
+  // changes() is not updated.
   [[nodiscard]] zk::Result<void> read_on(std::int64_t later, const Visit& visit) const;
 
   [[nodiscard]] const UndoScope& scope() const { return scope_; }
@@ -35,10 +35,12 @@ class ScopeReader {
   // An ACL or history.exclude hides changes within the path.
   [[nodiscard]] bool has_hidden() const { return has_hidden_; }
   [[nodiscard]] bool has_exclusion() const { return has_exclusion_; }
-  // See the fields with the same names in PlanOptions.
+  // Whether the scope may include deletes that the history hides, and which new znodes may have descendants that
+  // history.exclude hides. Both are passed on in PlanOptions.
   [[nodiscard]] bool has_hidden_deletes() const { return has_hidden_deletes_; }
   [[nodiscard]] const std::set<std::string_view>& above_exclusions() const { return above_exclusions_; }
-  // The path had too many later changes, so only those near the scope's znodes were read to the end.
+  // Whether the subtree had too many changes after the scope to read them all. If so, reading continued only near the
+  // znodes that the scope changed.
   [[nodiscard]] bool is_narrowed() const { return narrowed_at_.has_value(); }
 
  private:

@@ -33,9 +33,9 @@ UndoScope limited(UndoScope scope, const std::string& path, std::int64_t to) {
   return scope;
 }
 
-// Returns the scope of the run from `first` through `action`, if they form one. `first` is the transaction right after
-// the undo's target zxid. History rows and the commands that 0.3.0 printed describe such runs, which can be larger than
-// one action, for example the deletes of several siblings.
+// Returns one scope for everything from the transaction `first` through `action`, or nullopt if they do not belong
+// together. `first` is the transaction right after the undo's target zxid. This is needed because a line of a history
+// listing, or an undo command that version 0.3.0 printed, can cover several actions, such as the deletes of siblings.
 std::optional<UndoScope> scope_of_run(const Transaction& first, const Action& action, const std::string& path) {
   const Transaction& last = *action.transactions.back();
   const bool is_whole = action.changes > 1 && last.changes.back().path == action.top;
@@ -172,8 +172,8 @@ zk::Result<void> UndoSearch::narrow_to_action(std::int64_t zxid) {
   return {};
 }
 
-// Examines the actions behind the planned znodes. Those to delete come first, because one may be the only copy of a
-// moved znode.
+// For each znode in the plan, finds and examines the action that changed it. The number of searches is limited, so the
+// znodes to delete come first: any of them could be the only copy of a moved znode.
 zk::Result<void> UndoSearch::examine_plan() {
   std::size_t actions = 0;
   for (const std::vector<UndoAction>* planned : {&plan_.removals, &plan_.writes}) {
@@ -204,8 +204,8 @@ zk::Result<void> UndoSearch::examine_plan() {
   return {};
 }
 
-// Adds the change to `groups` and returns true if it is outside the scope. Groups below its path are merged into its
-// group.
+// If the change is outside the scope, counts it in `groups` and returns true. Any groups below the changed path are
+// merged into the group for that path.
 bool UndoSearch::count_in(Groups& groups, const Transaction& transaction, const Footprint& change) const {
   if (change.is_ephemeral || change.type == zk::ChangeType::counter_raised ||
       scope_.has(transaction.zxid, change.type, change.path)) {
@@ -277,8 +277,8 @@ void UndoSearch::examine(const Action& action) {
   if (action.may_be_partial) {
     doubts_.insert(action.summary() + " may be only a part of a command, whose rest is not in the history");
   }
-  // Hidden changes within the path are reported separately. Those elsewhere matter only because they could be the
-  // source of a move.
+  // Warn that a hidden change elsewhere could be the deletion of a move's source. Hidden changes within the scope's
+  // path get their own warning in add_doubts_about_plan().
   if (finder_.burst().has_hidden && scope_.moved_to.empty() && !plan_.removals.empty()) {
     doubts_.insert(
         "an ACL or history.exclude hides some changes of that time, so a znode to delete may have been moved here "

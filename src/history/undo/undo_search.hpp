@@ -38,7 +38,7 @@ class UndoSearch {
     UndoScope whole{};
   };
 
-  // See PlanOptions::server_path for `server_path`.
+  // `server_path` is the subtree that belongs to the servers, normally "/zookeeper". It is empty under a chroot.
   UndoSearch(PageSource pages, UndoRequest request, std::string server_path, UndoLimits limits);
 
   // `now` is the newest zxid to look at. Errors: those of UndoScope::validate(), ScopeReader and ActionFinder::find().
@@ -51,8 +51,8 @@ class UndoSearch {
   [[nodiscard]] Remainder remainder() const { return remainder_of(*reader_, plan_); }
   // Fails with no_auth if the plan omits a part of the scope that a login with more permissions could undo.
   [[nodiscard]] zk::Result<void> check_permitted() const;
-  // Related changes that the plan does not undo. Those of the same actions come first, followed by the session's other
-  // deletes from about that time.
+  // Related changes that the plan does not undo. First come the remaining changes of partly undone actions, and then
+  // the session's other deletes from about the same time.
   [[nodiscard]] const std::vector<LeftOut>& left_out() const { return left_out_; }
   [[nodiscard]] const std::vector<CutAction>& cut_actions() const { return cut_actions_; }
   // Messages for the user about what could not be examined.
@@ -84,7 +84,7 @@ class UndoSearch {
   std::optional<ScopeReader> reader_;
   UndoPlan plan_;
   std::set<std::int64_t> examined_;  // The zxids of the actions examined so far.
-  std::set<std::int64_t> noticed_;   // The zxids of the same sessions' other deletes that notice_nearby() has seen.
+  std::set<std::int64_t> noticed_;   // The zxids of the deletes that notice_nearby() has already counted.
   std::pair<std::int64_t, std::int64_t> noticed_burst_;
   Groups nearby_;
   std::vector<LeftOut> left_out_;
