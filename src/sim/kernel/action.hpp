@@ -1,6 +1,6 @@
 #pragma once
 
-// Something that will happen once: a callable in a place of fixed size, so that nothing is allocated for it.
+// Holds a callable that runs once. It is stored in a buffer of fixed size, so it needs no allocation.
 
 #include <array>
 #include <cstddef>
@@ -18,7 +18,7 @@ class Action {
   Action(const Action&) = delete;
   Action& operator=(const Action&) = delete;
 
-  // In the place of what was there.
+  // Stores `call`, and destroys any previous callable.
   template <class Call>
   void set(Call&& call) {
     using Stored = std::remove_cvref_t<Call>;
@@ -34,7 +34,7 @@ class Action {
     };
   }
 
-  // Runs it and forgets it. It may not be set() before it returns.
+  // Runs the callable and then destroys it. The callable must not call set() on this object.
   void run() {
     act_(place(), Do::run);
     act_ = nullptr;
@@ -46,7 +46,7 @@ class Action {
   }
 
  private:
-  static constexpr std::size_t bytes = 192;  // A message between servers, and who sends it to whom.
+  static constexpr std::size_t bytes = 192;  // Large enough for a peer message with its sender and receiver.
   enum class Do : bool { destroy, run };
 
   void* place() { return bytes_.data(); }

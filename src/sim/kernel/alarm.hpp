@@ -10,7 +10,7 @@
 
 namespace quorate::sim {
 
-// A timer that can be set again before it rings. Destroying it cancels it, and its callback may do that.
+// A timer that can be rescheduled. Destroying the timer cancels it, which is safe even inside its own callback.
 class Alarm {
  public:
   Alarm(Scheduler& scheduler, std::function<void()> ring)
@@ -19,7 +19,7 @@ class Alarm {
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  // Replaces the time at which it rings.
+  // Sets the time at which the alarm fires, replacing any previous time.
   void set(MonoTime due) {
     state_->due = due;
     if (due < state_->scheduled) {
@@ -34,7 +34,9 @@ class Alarm {
     Scheduler* scheduler = nullptr;
     std::function<void()> ring;
     MonoTime due = never;
-    MonoTime scheduled = never;  // Moving the alarm later keeps this event, so that the scheduler's queue stays short.
+    // The time of the alarm's event in the scheduler. Postponing the alarm adds no second event, which keeps the
+    // scheduler's queue short.
+    MonoTime scheduled = never;
   };
 
   static void schedule(const std::shared_ptr<State>& state) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// A server's two clocks, as wrong as the seed wants them: the monotonic one may run fast or slow (F-402), the wall
-// clock may also jump, in both directions (F-401).
+// The two clocks of a simulated server, which are derived from the true simulated time (`world`). The monotonic clock
+// may run fast or slow (F-402). The wall clock may also jump forwards or backwards (F-401).
 
 #include <algorithm>
 #include <cstdint>
@@ -12,10 +12,10 @@ namespace quorate::sim {
 
 class Clock {
  public:
-  // `start_us`: what it showed when the world began; a machine's monotonic clock counts from its own start.
+  // `start_us` is the machine's uptime when the run begins, and so the first reading of its monotonic clock.
   explicit Clock(std::int64_t start_us = 0) : start_us_(start_us), shown_(MonoTime{start_us}) {}
 
-  // What a clock shows that has always been right.
+  // Returns the wall time that a perfect clock would show.
   [[nodiscard]] static WallTime true_time(MonoTime world) { return WallTime{epoch_ms + raw(world) / 1000}; }
 
   [[nodiscard]] MonoTime monotonic(MonoTime world) const {
@@ -26,11 +26,11 @@ class Clock {
     return WallTime{
         std::max<std::int64_t>(0, epoch_ms + (raw(monotonic(world)) - start_us_) / 1000 + wall_ahead_ms_ + error_ms_)};
   }
-  // How long until this clock has gone on by `microseconds`.
+  // Returns how much true time passes while this clock advances by `microseconds`.
   [[nodiscard]] std::int64_t world_us(std::int64_t microseconds) const {
     return microseconds * 1'000'000 / (1'000'000 + drift_ppm_);
   }
-  // From now on; more than -1'000'000.
+  // Changes the clock's rate from the time `world` on. `ppm` must be greater than -1'000'000.
   void set_drift(MonoTime world, std::int64_t ppm) {
     shown_ = monotonic(world);
     anchor_ = world;
@@ -38,13 +38,13 @@ class Clock {
     has_drifted_ = has_drifted_ || ppm != 0;
   }
   [[nodiscard]] std::int64_t drift_ppm() const { return drift_ppm_; }
-  [[nodiscard]] bool has_drifted() const { return has_drifted_; }  // Ever.
+  [[nodiscard]] bool has_drifted() const { return has_drifted_; }  // At any time in this run.
   void jump_wall(std::int64_t milliseconds) {
     wall_ahead_ms_ += milliseconds;
     has_jumped_ = true;
   }
-  [[nodiscard]] bool has_jumped() const { return has_jumped_; }  // Ever.
-  // An error of the wall clock that its author keeps track of. It does not count as a jump.
+  [[nodiscard]] bool has_jumped() const { return has_jumped_; }  // At any time in this run.
+  // Offsets the wall clock by an error that the caller keeps track of. This does not count for has_jumped().
   void set_wall_error(std::int64_t milliseconds) { error_ms_ = milliseconds; }
 
  private:

@@ -88,7 +88,7 @@ class Disk::OpenFile final : public storage::File {
     if (const Result<void> called = disk_.begin_call(); !called) {
       return std::unexpected(called.error());
     }
-    if (known_changes_ != disk_.changes_of_names_ || known_path_ != path) {  // Each flush asks.
+    if (known_changes_ != disk_.changes_of_names_ || known_path_ != path) {  // Cached, because every flush calls this.
       const auto found = disk_.names_.find(path);
       known_changes_ = disk_.changes_of_names_;
       known_path_ = path;
@@ -110,16 +110,16 @@ class Disk::OpenFile final : public storage::File {
   Disk& disk_;
   std::uint64_t epoch_;
   Content content_;
-  std::string path_;  // When it was opened.
+  std::string path_;  // The path under which the file was opened.
   bool is_lock_;
-  // What is_at() found last, and how often names had changed then.
+  // The cached result of is_at(). It is valid until any name on the disk changes.
   std::uint64_t known_changes_ = UINT64_MAX;
   std::string known_path_;
   bool is_there_ = false;
 };
 
-// Any part of it may have reached the disk (F-301). Fair dice for each sector would hardly ever leave a long run of
-// them whole, or lose one alone.
+// Any part of the unsynced data may have reached the disk (F-301). Several distributions are used, because a uniform
+// draw per sector would hardly ever keep a long run of sectors, or lose just one.
 void Disk::lose_power(std::uint64_t seed) {
   Prng prng{seed};
   std::uint64_t kept = 0;
@@ -159,7 +159,7 @@ void Disk::lose_power(const Judge& judge, bool spares_segments) {
     }
   }
   changes_.clear();
-  // What stands in a directory that was lost is lost with it; parents sort before what they hold.
+  // The contents of a lost directory are lost too. One pass is enough, because a directory sorts before its contents.
   Names found;
   for (const auto& [path, content] : durable_names_) {
     const std::string parent = parent_of(path);
@@ -172,7 +172,7 @@ void Disk::lose_power(const Judge& judge, bool spares_segments) {
   restart();
 }
 
-// The bytes between two offsets are to be synced.
+// Marks the sectors that hold the bytes [from, to) as dirty.
 void Disk::Bytes::soil(std::uint64_t from, std::uint64_t to) {
   const Sectors sectors{.first = from / sector_bytes, .end = (to + sector_bytes - 1) / sector_bytes};
   if (sectors.first >= sectors.end) {
@@ -184,11 +184,11 @@ void Disk::Bytes::soil(std::uint64_t from, std::uint64_t to) {
     dirty.push_back(sectors);
   }
   if (dirty.size() > ranges_max) {
-    merge();  // Whoever never syncs takes no more memory for that.
+    merge();  // This bounds the memory of a file that is never synced.
   }
 }
 
-// In order, and none twice.
+// Sorts the dirty ranges, and joins those that overlap.
 void Disk::Bytes::merge() {
   std::ranges::sort(dirty, {}, &Sectors::first);
   std::size_t last = 0;
@@ -211,7 +211,7 @@ void Disk::lose_sector(Bytes& bytes, std::uint64_t sector, Fate fate) {
   std::string found(end - start, '\0');
   (void)bytes.cache.read(start, found);
   if (fate == Fate::mangled) {
-    // Neither old nor new, in a way that no checksum is made for.
+    // Fill the sector with garbage that is neither its old nor its new contents.
     for (std::size_t i = 0; i < found.size(); ++i) {
       found[i] = static_cast<char>(~found[i] + static_cast<char>((start + i) * 131));
     }
@@ -344,7 +344,7 @@ Result<void> Disk::write(Bytes& bytes, std::uint64_t offset, ByteView from) {
   bytes.cache.write(offset, from);
   bytes.soil(offset, end);
   if (offset <= bytes.unreadable_from && bytes.unreadable_from < end) {
-    bytes.unreadable_from = UINT64_MAX;  // A bad sector that is written gets another place.
+    bytes.unreadable_from = UINT64_MAX;  // The disk remaps a bad sector when it is written.
   }
   return end_operation();
 }
@@ -353,14 +353,14 @@ Result<void> Disk::sync(Bytes& bytes, bool with_size) {
   ++syncs_;
   if (auto begun = begin_operation(Operation::sync); !begun) {
     if (!crashed_) {
-      bytes.dirty.clear();  // Clean, and not on disk: what a failed fsync leaves behind (F-306).
+      bytes.dirty.clear();  // A failed fsync marks the pages as clean, although they are not on disk (F-306).
     }
     return final_error(begun.error());
   }
   if (with_size) {
     bytes.durable.resize(bytes.cache.size());
   }
-  // What lies behind the durable size waits.
+  // Data beyond the durable file size stays dirty until the size is synced too.
   const std::size_t size = std::min(bytes.cache.size(), bytes.durable.size());
   std::erase_if(bytes.dirty, [&bytes, size](Sectors& sectors) {
     const std::size_t start = std::min(sectors.first * sector_bytes, size);

@@ -1,7 +1,8 @@
 #pragma once
 
-// A disk that forgets what was not synced (F-3xx): a page cache over sectors, and names over directories, each of which
-// survives a power loss on its own or not. Deterministic; a copy is an independent disk with the same contents.
+// A simulated disk that can lose unsynced data (F-3xx). It models a page cache and directories. In a power loss, each
+// unsynced sector and each unsynced directory entry is kept or lost independently. The disk is deterministic, and a
+// copy of it is an independent disk with the same contents.
 
 #include <array>
 #include <cstdint>
@@ -25,62 +26,67 @@ class Disk final : public storage::Disk {
  public:
   static constexpr std::size_t sector_bytes = Image::sector_bytes;
 
-  // What a power loss does to one unsynced sector, name or size; `mangled` is for sectors, and `lost` for the others.
-  // A seed mangles no sector of a log segment, because the log relies on whole sectors. Damage does that.
+  // The effect of a power loss on one unsynced sector, directory entry or file size. Only sectors can be mangled. For
+  // the other two, `mangled` means `lost`. lose_power(seed) never mangles a log segment, because the log assumes atomic
+  // sector writes. Only injected damage does that.
   enum class Fate : std::uint8_t { kept, lost, mangled };
   using Judge = std::function<Fate()>;
 
-  // Loses power: what was synced stays, the rest is judged piece by piece. All open files are void.
+  // Simulates a power loss. Synced data stays, and the seed or `judge` decides the fate of each unsynced piece. All
+  // open files become invalid.
   void lose_power(std::uint64_t seed);
   void lose_power(const Judge& judge, bool spares_segments = false);
-  // The process ends, the machine goes on: the page cache stays. All open files are void, locks are free.
+  // Simulates a process restart. The page cache survives, all open files become invalid, and all locks are released.
   void restart();
 
-  // The n-th operation from now that changes something (1 is the next) is the last one of the process: it takes effect
-  // in the page cache or not, and it and all later ones fail until the restart.
+  // Crashes the process at the n-th modifying operation from now, where 1 is the next. `takes_effect` says whether that
+  // operation still reaches the page cache. It returns an error either way, as do all later ones until restart().
   void crash_at(std::uint64_t operation, bool takes_effect);
   // The n-th operation from now fails once. A failed sync leaves its pages clean but not on disk.
   void fail_at(std::uint64_t operation, ErrorCode code);
-  // What was told before and has not come to pass never will.
+  // Cancels a pending crash_at() or fail_at().
   void fail_no_more() { fail_at_ = crash_at_ = 0; }
-  // From now on reads of this file that touch these bytes fail: bad sectors (F-304). The file exists.
+  // Simulates bad sectors (F-304). From now on, reads that overlap [offset, end) fail. The file must exist.
   void fail_reads(const std::string& path, std::uint64_t offset, std::uint64_t end = UINT64_MAX);
   void mend_sectors();
-  // From now on this file cannot be opened, or not asked for its size: damage of the file system (F-304). It exists.
+  // Simulates file system damage (F-304). After fail(), either opening the file or reading its size fails. The file
+  // must exist.
   enum class Access : std::uint8_t { open, size };
   void fail(const std::string& path, Access access);
-  // Faults that pass without changing a byte (F-313). They outlast the process.
+  // A transient fault, which makes calls fail but changes no data (F-313). It survives a restart of the process.
   struct Passing {
     ErrorCode code = ErrorCode::io;
-    std::uint64_t call = 0;  // The n-th call of any kind from now fails; 0: none.
-    // Files whose names end in one of these cannot be read, or for an error of the environment, not even opened.
+    std::uint64_t call = 0;  // The n-th call of any kind from now fails. 0 turns this off.
+    // Files whose names have one of these suffixes cannot be read. Unless `code` is `io`, opening them fails too.
     std::vector<std::string> endings = {};
   };
   void set_passing(std::optional<Passing> passing) { passing_ = std::move(passing); }
   [[nodiscard]] const std::optional<Passing>& passing() const { return passing_; }
-  // Two directories at the top trade their contents, as a volume and its mount point do. No process is running.
+  // Swaps the contents of two top-level directories, to simulate mounting or unmounting a volume. No process may be
+  // running.
   void exchange(const std::string& one, const std::string& other);
   void erase_all(const std::string& directory);
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
-  // A backup elsewhere on this disk has a hard link to this file, which exists.
+  // Simulates a backup on the same disk that holds a hard link to this file. The file must exist.
   void back_up(const std::string& path) { backups_.push_back(names_.at(path)); }
-  // All that is on it is a copy, made file by file: of a backup that is put back (F-706).
+  // Replaces every file with a copy that has a new inode, as restoring a backup would (F-706).
   void copy_files();
-  // From now on each sync fails, or none does any more (F-306).
+  // While this is set, every sync of a file fails (F-306).
   void set_failing(bool is_failing) { is_failing_ = is_failing; }
-  // Nothing can be changed: the file system was mounted again so after an error (F-309).
+  // While this is set, every change fails, as if the file system had been remounted read-only (F-309).
   void set_read_only(bool is_read_only) { is_read_only_ = is_read_only; }
-  // Each directory is a file system of its own: nothing is renamed from one into another.
+  // While this is set, each directory is a separate file system, so renames between directories fail.
   void set_parted(bool is_parted) { is_parted_ = is_parted; }
-  // An empty one takes its place.
+  // Replaces the disk with an empty one.
   void replace();
   [[nodiscard]] std::uint64_t operations() const { return operations_; }
-  [[nodiscard]] std::uint64_t syncs() const { return syncs_; }  // Of files and of directories.
-  // What the disk surely holds after a loss of power, without the failures that it was told to have.
+  [[nodiscard]] std::uint64_t syncs() const { return syncs_; }  // Counts the syncs of both files and directories.
+  // Returns a copy with only the data that is certain to survive a power loss. The copy keeps any damage, but not the
+  // injected failures of calls.
   [[nodiscard]] Disk durable_copy() const;
 
-  // F-005: production's points of failure are its operations on the disk. How often one failed, and how often one was
-  // the last of its process, before it or behind it.
+  // The production code has no fault points, so faults are injected at its disk operations (F-005). For each kind of
+  // operation, Strikes counts how often it failed (`failed`), and how often the process crashed at it (`last`).
   enum class Operation : std::uint8_t { create, make_directory, write, truncate, sync, sync_directory, rename, remove };
   struct Strikes {
     std::uint64_t failed = 0;
@@ -94,18 +100,18 @@ class Disk final : public storage::Disk {
     return is_read_only_ || is_failing_ || capacity_ != UINT64_MAX || fail_at_ > operations_ || passing_.has_value();
   }
 
-  // Changes bytes behind everyone's back, durably (F-304, F-305).
+  // These damage a file durably, without the server's knowledge (F-304, F-305).
   void corrupt(const std::string& path, std::uint64_t offset, std::uint8_t mask);
   void overwrite(const std::string& path, std::uint64_t offset, ByteView bytes);
   void cut_off(const std::string& path, std::uint64_t size);
   void erase(const std::string& path);
-  // An application's own file appears, not synced. It is a second name of `same_as`, if that is given.
+  // Creates an unsynced file, as an application would. If `same_as` is given, the new file is a hard link to that one.
   void plant(const std::string& path, ByteView bytes, const std::string& same_as = {});
-  // What a reader would see now. The file exists.
+  // Returns the bytes that a reader would see now. The file must exist.
   [[nodiscard]] std::string contents(const std::string& path) const;
   [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] bool holds(const std::string& path) const { return names_.contains(path); }
-  // How many names begin so, and contain `part`.
+  // Counts the paths that start with `beginning` and contain `part`.
   [[nodiscard]] std::size_t count(std::string_view beginning, std::string_view part = {}) const;
 
   Result<std::unique_ptr<storage::File>> open(const std::string& path, Open how) override;
@@ -124,7 +130,7 @@ class Disk final : public storage::Disk {
 
  private:
   class OpenFile;
-  enum class Content : std::uint64_t {};  // Names the bytes behind a name (an inode).
+  enum class Content : std::uint64_t {};  // Identifies a file's contents, like an inode number.
   // Sectors [first, end).
   struct Sectors {
     std::uint64_t first = 0;
@@ -134,7 +140,7 @@ class Disk final : public storage::Disk {
     bool is_directory = false;
     Image cache;
     Image durable;
-    std::vector<Sectors> dirty;  // As they came; they may overlap.
+    std::vector<Sectors> dirty;  // The unsynced ranges. They are unsorted, and may overlap.
     std::uint64_t unreadable_from = UINT64_MAX;
     std::uint64_t unreadable_end = UINT64_MAX;
     std::optional<Access> failing = std::nullopt;
@@ -142,7 +148,8 @@ class Disk final : public storage::Disk {
     void soil(std::uint64_t from, std::uint64_t to);
     void merge();
   };
-  // A change of names that is not durable yet. `to` appears with `content`, `from` goes; either may be empty.
+  // A directory change that is not durable yet. It removes the name `from`, and links the name `to` to `content`.
+  // Either name may be empty.
   struct NameChange {
     std::string from;
     std::string to;
@@ -150,10 +157,10 @@ class Disk final : public storage::Disk {
   };
   using Names = std::map<std::string, Content, std::less<>>;
 
-  // Every call begins with this. `path` is given for the calls that `endings` applies to.
+  // Fails if a transient fault hits this call. Callers pass `path` if Passing::endings applies to them.
   Result<void> begin_call(std::string_view path = {});
-  // An operation makes its change only if begin_operation() succeeds. It may still be the last one of its process: then
-  // end_operation() fails.
+  // An operation makes its change only if begin_operation() succeeds. If the process is to crash right after that
+  // change, end_operation() fails.
   Result<void> begin_operation(Operation operation);
   Result<void> end_operation() const;
   Result<void> create(Operation operation, const std::string& path);
@@ -167,12 +174,11 @@ class Disk final : public storage::Disk {
   Result<void> sync(Bytes& bytes, bool with_size);
   Result<void> truncate(Bytes& bytes, std::uint64_t size);
 
-  // The contents of a name.
   [[nodiscard]] Bytes& at(Content content) { return *contents_[std::to_underlying(content)]; }
   [[nodiscard]] const Bytes& at(Content content) const { return *contents_[std::to_underlying(content)]; }
   Content make(Bytes bytes);
 
-  std::vector<std::optional<Bytes>> contents_;  // By content; what was dropped is none.
+  std::vector<std::optional<Bytes>> contents_;  // Indexed by Content. The slot of a deleted file is empty.
   Names names_;
   std::uint64_t changes_of_names_ = 0;
   bool is_parted_ = false;
@@ -180,7 +186,7 @@ class Disk final : public storage::Disk {
   std::vector<NameChange> changes_;
   std::vector<Content> backups_;
   std::set<std::string> locks_;
-  std::uint64_t epoch_ = 1;  // Files of an earlier one are void.
+  std::uint64_t epoch_ = 1;  // Rises with each restart, which invalidates the files that were opened before.
   std::uint64_t operations_ = 0;
   std::uint64_t syncs_ = 0;
   std::uint64_t capacity_ = UINT64_MAX;

@@ -1,4 +1,4 @@
-// What happens to a simulated disk behind everyone's back, and what is found on it.
+// The methods of Disk that inject damage and inspect the disk's contents.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -36,7 +36,7 @@ void Disk::erase(const std::string& path) {
   const Content content = names_.at(path);
   names_.erase(path);
   const auto is_gone = [&](const std::string& name, Content named) {
-    return named == content && (!holds(name) || names_.at(name) != content);  // Its other hard links stay.
+    return named == content && (!holds(name) || names_.at(name) != content);  // Other hard links to the file stay.
   };
   std::erase_if(durable_names_, [&](const auto& name) { return is_gone(name.first, name.second); });
   std::erase_if(changes_,
@@ -101,7 +101,7 @@ void Disk::fail(const std::string& path, Access access) {
 
 void Disk::corrupt(const std::string& path, std::uint64_t offset, std::uint8_t mask) {
   Bytes& bytes = at(names_.at(path));
-  ensure(offset < bytes.cache.size(), "what is to be corrupted is there");
+  ensure(offset < bytes.cache.size(), "the byte to corrupt lies inside the file");
   for (Image* copy : {&bytes.cache, &bytes.durable}) {
     if (offset < copy->size()) {
       char byte = 0;

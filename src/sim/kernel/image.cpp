@@ -11,12 +11,13 @@ namespace {
 
 constexpr std::array<char, Image::sector_bytes> zeros{};
 
-// The first byte is, and each is as the one before it.
+// All bytes are zero if the first one is zero and each byte equals the next.
 bool is_zero(ByteView bytes) {
   return bytes.empty() || (bytes.front() == '\0' && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
 }
 
-// A half of the bytes at a time, as long as there are only zeros in it: what is left of them, to a sector.
+// Quickly trims some trailing zeros. It drops the second half of the bytes while that half is all zeros, and stops at
+// the size of a sector.
 ByteView without_blank_end(ByteView bytes) {
   while (bytes.size() > Image::sector_bytes && is_zero(bytes.substr(bytes.size() / 2))) {
     bytes.remove_suffix(bytes.size() - bytes.size() / 2);
@@ -55,7 +56,7 @@ void Image::resize(std::size_t size) {
   size_ = size;
 }
 
-// Within one sector.
+// Writes bytes that lie within one sector. `is_blank` says that they are all zeros.
 void Image::put(std::size_t offset, ByteView from, bool is_blank) {
   SharedSector& sector = sectors_[offset / sector_bytes];
   if (is_blank && (!sector || from.size() == sector_bytes)) {
@@ -73,7 +74,7 @@ void Image::put(std::size_t offset, ByteView from, bool is_blank) {
 }
 
 void Image::write(std::size_t offset, ByteView from) {
-  ensure(offset + from.size() <= size_, "what is written has its place");
+  ensure(offset + from.size() <= size_, "a write lies inside the file");
   std::size_t filled = without_blank_end(from).size();
   while (!from.empty()) {
     if (filled == 0 && offset % sector_bytes == 0) {
@@ -94,7 +95,7 @@ void Image::write(std::size_t offset, ByteView from) {
 }
 
 void Image::copy(const Image& from, std::size_t start, std::size_t end) {
-  ensure(end <= size_ && end <= from.size_, "what is copied is there, and has its place");
+  ensure(end <= size_ && end <= from.size_, "the copied range lies inside both images");
   while (start < end) {
     const std::size_t place = start / sector_bytes;
     const std::size_t next = std::min(end, (place + 1) * sector_bytes);

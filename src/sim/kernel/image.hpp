@@ -1,7 +1,7 @@
 #pragma once
 
-// The bytes of one simulated file, by sector. A log is mostly zeros, and what is on disk is mostly what is in the page
-// cache: sectors of zeros take no memory, and equal ones are shared until one of their owners writes.
+// The bytes of one simulated file, stored by sector. Sectors of zeros take no memory, because a log is mostly zeros.
+// Copied sectors are shared until they are written, because a file on disk mostly equals its page cache.
 
 #include <array>
 #include <boost/smart_ptr/intrusive_ptr.hpp>
@@ -21,18 +21,18 @@ class Image {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::string bytes() const;
-  // As much as there is, from an offset inside; how much that was.
+  // Reads up to the end of the file, and returns the number of bytes read. `offset` must not exceed size().
   std::size_t read(std::size_t offset, std::span<char> into) const;
 
-  // What is new is zero.
+  // Any added bytes are zeros.
   void resize(std::size_t size);
-  // All of it lies inside.
+  // The written range must lie inside the file.
   void write(std::size_t offset, ByteView from);
-  // The bytes [start, end), which both have.
+  // Copies the bytes [start, end), which must lie inside both images.
   void copy(const Image& from, std::size_t start, std::size_t end);
 
  private:
-  // Counts without a bus lock: a world has one thread.
+  // The reference count is not atomic, because a simulation runs on one thread.
   struct Sector : boost::intrusive_ref_counter<Sector, boost::thread_unsafe_counter> {
     std::array<char, sector_bytes> bytes;
   };
@@ -41,7 +41,7 @@ class Image {
   void put(std::size_t offset, ByteView from, bool is_blank);
 
   std::size_t size_ = 0;
-  std::vector<SharedSector> sectors_;  // None: zeros. Behind the size too there are only zeros.
+  std::vector<SharedSector> sectors_;  // A null pointer is a sector of zeros. Bytes beyond size_ are always zero.
 };
 
 }  // namespace quorate::sim

@@ -16,9 +16,9 @@ std::uint32_t Scheduler::take_slot() {
   return slot;
 }
 
-// Nearly all that is scheduled is due soon, so its place is near the end.
+// Most new events are due soon, so the search for the insertion point starts at the back.
 void Scheduler::enqueue(MonoTime when, std::uint32_t slot) {
-  ensure(when >= now_, "the past is over");
+  ensure(when >= now_, "no event is scheduled in the past");
   queue_.emplace_back();
   std::size_t place = queue_.size() - 1;
   for (; place > 0 && queue_[place - 1].when <= when; --place) {
@@ -36,7 +36,7 @@ bool Scheduler::step(MonoTime end) {
   queue_.pop_back();
   now_ = due.when;
   ++steps_;
-  actions_[due.slot].run();  // Its slot is not free before its end: it may schedule others.
+  actions_[due.slot].run();  // The slot is freed only afterwards, because the action may schedule other events.
   free_.push_back(due.slot);
   return true;
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Simulated time: one thread, one queue of events in the order of (time, sequence) (F-001). What happens next is a
-// function of what was scheduled, never of the machine that runs it.
+// Runs events in simulated time, on one thread. They are ordered by time, and then by when they were scheduled (F-001),
+// so their order never depends on the real machine.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace quorate::sim {
 class Scheduler {
  public:
   [[nodiscard]] MonoTime now() const { return now_; }
-  // Not before now; of equal times the one that was scheduled first goes first.
+  // Schedules `call` for `when`, which must not be in the past. Events with equal times run in FIFO order.
   template <class Call>
   void at(MonoTime when, Call&& call) {
     const std::uint32_t slot = take_slot();
@@ -29,7 +29,7 @@ class Scheduler {
     at(after_us(now_, microseconds), std::forward<Call>(call));
   }
 
-  // Lets the next event happen, if it is due at or before `end`; otherwise time is `end`, and false.
+  // Runs the next event if it is due at or before `end`. Otherwise advances the time to `end`, and returns false.
   bool step(MonoTime end);
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
   [[nodiscard]] std::size_t waiting() const { return queue_.size(); }
@@ -45,9 +45,9 @@ class Scheduler {
 
   MonoTime now_{};
   std::uint64_t steps_ = 0;
-  // The next one last; of equal times the older one behind the younger.
+  // The events in reverse order of execution, so the next one is at the back.
   std::vector<Due> queue_;
-  std::deque<Action> actions_;  // They stay where they are.
+  std::deque<Action> actions_;  // A deque, so that a running action does not move when others are added.
   std::vector<std::uint32_t> free_;
 };
 
