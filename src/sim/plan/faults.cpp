@@ -20,10 +20,10 @@ using Kind = Fault::Kind;
 constexpr std::int64_t ms = 1000;
 constexpr std::int64_t second = 1'000'000;
 
-// One line of a mix: how often, how long, how much.
+// The frequency of one kind of fault, and the ranges of its duration and amount.
 struct Rate {
   Kind kind{};
-  std::int64_t every_us = 0;  // On average.
+  std::int64_t every_us = 0;  // The mean interval between two faults.
   std::int64_t for_min_us = 0;
   std::int64_t for_max_us = 0;
   std::int64_t amount_min = 0;
@@ -113,7 +113,7 @@ constexpr std::array clock_rates{
     Rate{Kind::isolate, 15 * second, 200 * ms, 4 * second, 0, 0},
     Rate{Kind::freeze, 10 * second, 100 * ms, 10 * second, 0, 0},
     Rate{Kind::strobe, 15 * second, second, 8 * second, 1, 1'000'000},
-    Rate{Kind::wall_jump, 30 * second, 0, 0, -1'500'000'000'000, 3'000'000'000'000},  // F-405: 1976, or 2118.
+    Rate{Kind::wall_jump, 30 * second, 0, 0, -1'500'000'000'000, 3'000'000'000'000},  // F-405: years 1976 to 2118.
 };
 constexpr std::array member_rates{
     Rate{Kind::members, 5 * second, 0, 0, 0, 1'000'000},
@@ -126,10 +126,10 @@ constexpr std::array member_rates{
     Rate{Kind::twin, 20 * second, second, 30 * second, 0, 0},
 };
 
-// What a lease has to live with: a leader that is cut off or stands still while its clients go on asking it, a voter
-// that sees both it and somebody who wants to lead, and that stops or forgets.
+// The faults that leases must tolerate. A leader is cut off or paused while its clients keep reading. A voter that
+// reaches both the leader and a candidate is paused or restarted.
 constexpr std::array lease_rates{
-    Rate{Kind::drift, 2 * second, 2 * second, 20 * second, -10'000, 10'000},  // Within the bound.
+    Rate{Kind::drift, 2 * second, 2 * second, 20 * second, -10'000, 10'000},  // Within the leases' drift bound.
     Rate{Kind::pause, 3 * second, 100 * ms, 3 * second, 0, 0},
     Rate{Kind::isolate, 4 * second, 200 * ms, 4 * second, 0, 0},
     Rate{Kind::bridge, 6 * second, second, 8 * second, 0, 0},
@@ -141,9 +141,9 @@ constexpr std::array lease_rates{
     Rate{Kind::wall_jump, 20 * second, 0, 0, -1'000'000'000, 1'000'000'000},
 };
 
-// Of servers that have no cluster yet; how often is a matter of the seed.
+// The faults of the bootstrap program. Each run scales their intervals by a random factor.
 constexpr std::array founding_rates{
-    Rate{Kind::kill, 250 * ms, 0, second, 0, 3},  // So many of the writes under way reached the disk.
+    Rate{Kind::kill, 250 * ms, 0, second, 0, 3},  // The amount is how many pending writes reach the disk.
     Rate{Kind::wipe, 500 * ms, 0, 200 * ms, 0, 0},
     Rate{Kind::isolate, 500 * ms, 0, second, 0, 0},
     Rate{Kind::loss, 10 * second, second, 20 * second, 10, 300},
@@ -151,7 +151,7 @@ constexpr std::array founding_rates{
     Rate{Kind::reorder, 10 * second, second, 20 * second, 50, 300},
 };
 
-// Each class of faults, and how a plan's profile is made of them.
+// A named group of faults. Most profiles consist of one or more such groups.
 struct Class {
   std::string_view name;
   std::span<const Rate> rates;
@@ -260,7 +260,7 @@ Fault draw_fault(const Rate& rate, std::int64_t at, Prng& prng, const Plan& plan
   return Fault{.kind = rate.kind,
                .at_us = at,
                .for_us = prng.between(rate.for_min_us, rate.for_max_us),
-               // Often the leader.
+               // A third of the faults hit the leader.
                .server = prng.chance(1, 3)
                              ? NodeId{}
                              : NodeId{1 + static_cast<std::uint32_t>(prng.below(machines_of(plan.knobs)))},
@@ -277,7 +277,7 @@ void draw_faults(std::span<const Rate> rates, std::int64_t rarity, Prng& prng, P
   }
 }
 
-// What founders say in one founding may arrive in the next one (F-104). By chance of its own.
+// Delays bootstrap messages so that they may arrive in the next attempt (F-104). It has its own random generator.
 void draw_late_words(Plan& plan) {
   constexpr std::array rates{Rate{Kind::overtaken, 500 * ms, 100 * ms, 3 * second, 0, 0}};
   Prng prng(plan.seed * 2 + 9'000'000'001);
@@ -286,8 +286,8 @@ void draw_late_words(Plan& plan) {
   }
 }
 
-// And in some runs the operator orders one server to found, once: often one that lost its disk and is cut off, the
-// worst moment.
+// Draws the faults of the bootstrap program. In some runs the operator also forces one server to bootstrap. Half of the
+// time that happens at the worst moment, when the server has lost its disk and is cut off.
 void draw_founding(Prng& prng, Plan& plan) {
   plan.knobs.servers = plan.servers != 0 ? plan.servers : 1 + static_cast<unsigned>(prng.below(7));
   for (const Rate& rate : founding_rates) {
@@ -308,7 +308,7 @@ void draw_founding(Prng& prng, Plan& plan) {
   draw_restores(plan);
 }
 
-// I-403: one bad server or link at a time, for some seconds, and then as long again nothing.
+// I-403: one server or link at a time is faulty for up to six seconds. Six seconds without faults follow.
 void draw_episodes(Prng& prng, Plan& plan) {
   constexpr std::int64_t rest_us = 6 * second;
   std::vector<Rate> kinds;
@@ -317,7 +317,7 @@ void draw_episodes(Prng& prng, Plan& plan) {
     std::ranges::copy_if(rates, std::back_inserter(kinds), [&plan](const Rate& rate) {
       constexpr std::array others{Kind::split,    Kind::ring,    Kind::star,    Kind::copy,
                                   Kind::transfer, Kind::upgrade, Kind::snapshot};
-      const bool is_one_link = plan.knobs.servers == 3;  // That a bridge cuts.
+      const bool is_one_link = plan.knobs.servers == 3;  // With three servers, a bridge cuts only one link.
       return std::ranges::find(others, rate.kind) == others.end() && (rate.kind != Kind::bridge || is_one_link);
     });
   }
@@ -329,7 +329,7 @@ void draw_episodes(Prng& prng, Plan& plan) {
     Fault fault = draw_fault(kinds[prng.below(kinds.size())], at, prng, plan);
     fault.for_us = std::min(fault.for_us, rest_us);
     plan.faults.push_back(fault);
-    at += fault.for_us + rest_us + (fault.kind == Kind::slow_disk ? fault.amount : 0);  // A flush that began ends.
+    at += fault.for_us + rest_us + (fault.kind == Kind::slow_disk ? fault.amount : 0);  // Let a slow flush finish.
   }
 }
 
@@ -338,11 +338,11 @@ unsigned draw_learners(std::uint64_t seed) {
   return prng.chance(1, 4) ? 1 + static_cast<unsigned>(prng.below(2)) : 0;
 }
 
-// Of a swarm's run, by chance of its own (F-002, F-003).
+// Draws the clients and further settings of a `swarm` run, with a separate random generator (F-002, F-003).
 void draw_company(std::uint64_t seed, Plan& plan) {
   Prng prng(seed * 2);
   Knobs& knobs = plan.knobs;
-  knobs.clients = 1 + static_cast<unsigned>(prng.below(6));  // More, who mostly write, make histories hard to judge.
+  knobs.clients = 1 + static_cast<unsigned>(prng.below(6));  // More writers would make histories too hard to check.
   knobs.reads_percent = 20 + static_cast<unsigned>(prng.below(75));
   knobs.mixes_priorities = seed % 4 == 0;
   if (plan.program == ProgramKind::registers) {
@@ -351,14 +351,14 @@ void draw_company(std::uint64_t seed, Plan& plan) {
   if (knobs.spares > 0) {
     return;
   }
-  // Not where members leave: without those three they may disturb the others for ever (K-29).
+  // Runs with spares keep all three switches on, or removed servers could disrupt the cluster forever (K-29).
   knobs.mixes_switches = !knobs.has_leases && prng.chance(1, 4);
   const bool is_replaced = std::ranges::any_of(
       plan.faults, [](const Fault& fault) { return fault.kind >= Kind::rot && fault.kind <= Kind::wipe; });
   const bool may_be_missed = knobs.servers >= 3 && !knobs.mixes_switches && !is_replaced;
   if (plan.program == ProgramKind::registers && may_be_missed && prng.chance(1, 2)) {
     for (std::uint64_t left = 1 + prng.below((knobs.servers - 1) / 2); left > 0; --left) {
-      knobs.outcasts |= std::uint32_t{1} << prng.below(knobs.servers);  // The same one twice is fewer.
+      knobs.outcasts |= std::uint32_t{1} << prng.below(knobs.servers);  // A server may be drawn twice.
     }
   }
 }
@@ -372,7 +372,7 @@ void draw_leases(Prng& prng, Plan& plan) {
   draw_lease_scenes(prng, plan);
 }
 
-// Whether servers come and go, and how long those who went run on (F-504).
+// Decides whether the run has membership changes, and how long removed servers keep running (F-504).
 void draw_spares(Prng& prng, Plan& plan) {
   const bool has_changes = plan.profile == "members" || (plan.profile == "swarm" && prng.chance(1, 3)) ||
                            (plan.profile == "scenes" && prng.chance(1, 2)) ||
@@ -381,19 +381,19 @@ void draw_spares(Prng& prng, Plan& plan) {
   plan.knobs.removed_looks = plan.seed % 3 == 0 ? 1000 : plan.knobs.removed_looks;
 }
 
-// What losses of power cut short.
+// If the plan has power losses, sets the knobs that make them interrupt disk work.
 void draw_records(Prng& prng, Plan& plan) {
   const bool loses_power = std::ranges::any_of(
       plan.faults, [](const Fault& fault) { return fault.kind == Kind::power || fault.kind == Kind::power_all; });
   plan.knobs.fatal_per_mille = loses_power ? 50 : 0;
-  // Records of several sectors, which a loss of power tears; those of 100 bytes are whole or gone.
+  // Make records span several sectors, so that a power loss can tear them. Small records are atomic.
   if (loses_power && prng.chance(1, 2)) {
     plan.knobs.padding = 200 + prng.below(3000);
-    plan.knobs.flush_max_us = std::max(plan.knobs.flush_max_us, 5 * ms);  // So that it finds one under way.
+    plan.knobs.flush_max_us = std::max(plan.knobs.flush_max_us, 5 * ms);  // Makes a hit during a flush likely.
   }
 }
 
-// in some runs those who are left go on, and know nothing of what they had committed. By chance of its own.
+// in some runs, all servers but one are rolled back and forget committed entries. Returns true for such a run.
 bool draw_relapse(Plan& plan, std::int64_t at) {
   Prng prng(plan.seed * 2 + 13'000'000'001);
   if (!prng.chance(1, 3) || plan.program != ProgramKind::registers || plan.knobs.servers < 3) {
@@ -409,7 +409,7 @@ bool draw_relapse(Plan& plan, std::int64_t at) {
   return true;
 }
 
-// The last fault of its run.
+// Draws power losses, and ends the run with a `ruin` or a `relapse` fault.
 void draw_ruin(Prng& prng, Plan& plan) {
   draw_faults(power_rates, 1, prng, plan);
   const std::int64_t at = prng.between(plan.safety_us / 2, plan.safety_us);
@@ -421,7 +421,7 @@ void draw_ruin(Prng& prng, Plan& plan) {
       Fault{.kind = Kind::ruin, .at_us = at, .amount = prng.between(1, (std::int64_t{1} << plan.knobs.servers) - 1)});
 }
 
-// From a generator of their own, so that a seed's other faults do not depend on them.
+// Clones have their own random generator, so that a seed's other faults do not depend on them.
 void draw_clones(Plan& plan) {
   constexpr std::array rates{Rate{Kind::clone, 20 * second, second, 10 * second, 0, 2}};
   Prng prng(plan.seed * 2 + 17'000'000'001);
@@ -430,7 +430,7 @@ void draw_clones(Plan& plan) {
   }
 }
 
-// F-313, likewise.
+// Draws transient disk faults (F-313), with a separate random generator.
 void draw_passing_faults(Plan& plan) {
   constexpr std::array rates{Rate{Kind::bad_call, 30 * second, 100 * ms, 3 * second, 0, 1200},
                              Rate{Kind::bad_reads, 12 * second, 100 * ms, 6 * second, 0, 1},
@@ -441,13 +441,13 @@ void draw_passing_faults(Plan& plan) {
   }
 }
 
-// A cluster that stands, by its profile.
+// Draws the settings and faults of a Raft cluster, according to the plan's profile.
 void draw_cluster(Prng& prng, Plan& plan) {
   const bool is_swarm = plan.profile == "swarm";
   Knobs& knobs = plan.knobs;
   knobs.is_calm = plan.profile == "calm";
   if (plan.seed % 4 == 3) {
-    knobs.timing.stall_us = 10 * second;  // A server's default syncLimit. The shorter one is reached by more faults.
+    knobs.timing.stall_us = 10 * second;  // A real server's default syncLimit. Other runs stall sooner.
   }
   knobs.servers = is_swarm ? 1 + static_cast<unsigned>(prng.below(7)) : prng.chance(1, 3) ? 5 : 3;
   knobs.servers = plan.servers != 0 ? plan.servers : knobs.servers;
@@ -463,7 +463,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
     }
     knobs.has_leases = prng.chance(1, 3);
     for (Fault& fault : plan.faults) {
-      fault.amount /= knobs.has_leases && fault.kind == Kind::drift ? 20 : 1;  // Within their bound.
+      fault.amount /= knobs.has_leases && fault.kind == Kind::drift ? 20 : 1;  // Stay within the lease bound.
     }
   } else if (plan.profile == "leases") {
     draw_leases(prng, plan);
@@ -485,12 +485,12 @@ void draw_cluster(Prng& prng, Plan& plan) {
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
   if (plan.profile == "members" || plan.seed % 3 == 0) {
-    knobs.snapshot_part_bytes = 40;  // They take so long that another one may overtake them, and parts come twice.
+    knobs.snapshot_part_bytes = 40;  // Slows transfers, so that chunks repeat and newer snapshots overtake them.
   }
   if (is_swarm) {
     draw_company(plan.seed, plan);
   }
-  if (plan.profile != "episodes") {  // There nothing else may go wrong.
+  if (plan.profile != "episodes") {  // That profile allows only one fault at a time.
     draw_records(prng, plan);
   }
 }
@@ -568,8 +568,8 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
   ensure(options.servers <= 7, "a cluster has up to seven voters (R-414)");
   if (options.program == ProgramKind::founding) {
     draw_founding(prng, plan);
-  } else if (options.program != ProgramKind::migration) {  // That one draws its faults as it runs.
-    // The client library meets the same servers and faults as the replica's own users.
+  } else if (options.program != ProgramKind::migration) {  // The migration program draws its faults as it runs.
+    // The programs that use the client library get the same servers and faults as the `replica` program.
     plan.program = options.program == ProgramKind::registers ? options.program : ProgramKind::replica;
     draw_cluster(prng, plan);
     draw_membership_scenario(plan);
@@ -577,7 +577,7 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
   }
   std::ranges::sort(plan.faults, {},
                     [](const Fault& fault) { return std::tuple(fault.at_us, fault.kind, fault.server, fault.amount); });
-  if (options.until_us != 0) {  // Not before: the seed draws for the whole time.
+  if (options.until_us != 0) {  // Shorten the run only after drawing, so that the seed's faults stay the same.
     plan.safety_us = std::min(plan.safety_us, options.until_us);
   }
   return options.only_faults ? with_faults(plan, *options.only_faults) : plan;

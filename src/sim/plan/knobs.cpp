@@ -31,7 +31,7 @@ void draw_odd_knobs(Prng& prng, Knobs& knobs) {
     knobs.snapshot_entries = 10 + prng.below(200);
   }
   if (sometimes()) {
-    knobs.segment_bytes = 4096 * (4 + (prng.chance(1, 2) ? 0 : prng.below(16)));  // No log takes smaller ones.
+    knobs.segment_bytes = 4096 * (4 + (prng.chance(1, 2) ? 0 : prng.below(16)));  // 16 KiB is the log's minimum.
     knobs.recycled_segments = prng.below(4);
   }
   if (sometimes()) {
@@ -44,7 +44,7 @@ void draw_odd_knobs(Prng& prng, Knobs& knobs) {
     knobs.requests_per_second = 5 + static_cast<std::int64_t>(prng.below(300));
   }
   if (sometimes()) {
-    // Down to the least that the core takes, but not so near to what a message and a flush take that nobody leads.
+    // The timeout may be as short as two heartbeats, but at least 200 ms, so that messages and flushes fit into it.
     knobs.timing.heartbeat_us = prng.between(1, 5) * 20 * millisecond;
     knobs.timing.election_us = std::max(knobs.timing.heartbeat_us * prng.between(2, 20), 200 * millisecond);
   }
@@ -53,7 +53,7 @@ void draw_odd_knobs(Prng& prng, Knobs& knobs) {
   }
 }
 
-// Each server may have to let all others read at a time (I-402).
+// At least 10 reads may wait, because a leader must be able to take one read from every server at once (I-402).
 void draw_limits(std::uint64_t seed, raft::Limits& limits) {
   Prng prng(seed * 2 + 5'000'000'001);
   for (std::size_t* limit :
@@ -86,9 +86,9 @@ void draw_loops(std::uint64_t seed, bool has_users, Knobs& knobs) {
   }
   knobs.asks_for_leases = prng.chance(1, 2);
   if (prng.chance(1, 4)) {
-    knobs.users = 1 + static_cast<unsigned>(prng.below(3));  // So that a server has a single one, or none.
+    knobs.users = 1 + static_cast<unsigned>(prng.below(3));  // Leaves some servers with one client or none.
   }
-  // Not where so many writes come that whoever lags would need one snapshot after the other.
+  // Runs with leases keep long logs. Their load is so high that a lagging follower would need endless snapshots.
   if (has_users && !knobs.has_leases && prng.chance(1, 4)) {
     knobs.shorten_logs();
   }

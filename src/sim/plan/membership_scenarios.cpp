@@ -25,7 +25,7 @@ void draw_file_edits(Prng& prng, Plan& plan) {
   }
 }
 
-// Adds a copy of `fault` for each server, which begins by its `at_us` and lasts up to its `for_us`.
+// Adds a copy of `fault` for each server, with a random start up to `at_us` and a random duration up to `for_us`.
 void draw_for_each_server(Prng& prng, Plan& plan, const Fault& fault) {
   for (std::uint32_t id = 1; id <= plan.knobs.servers; ++id) {
     plan.faults.push_back(Fault{.kind = fault.kind,
@@ -72,7 +72,8 @@ void draw_added_scenario(Plan& plan) {
   }
 }
 
-// The servers appear one by one. A bootstrap names neither learners nor a first term.
+// Makes some runs begin with the bootstrap protocol, with servers that come up one by one. Runs with learners or a
+// first term are left out, because a bootstrap can set neither.
 void draw_bootstrap(Plan& plan) {
   constexpr std::array<std::string_view, 4> without{"calm", "episodes", "scenes", "leases"};
   Prng prng(plan.seed * 2 + 29'000'000'001);

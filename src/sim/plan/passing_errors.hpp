@@ -5,7 +5,7 @@
 
 namespace quorate::sim {
 
-// The errors of the faults `bad_call` and `bad_reads`. The fault's amount modulo their number chooses one (F-313).
+// The errors that the faults `bad_call` and `bad_reads` return (F-313). The index is Fault::amount modulo the size.
 inline constexpr std::array passing_errnos{EIO, EACCES, EMFILE, ENOSPC};
 
 }  // namespace quorate::sim

@@ -43,7 +43,7 @@ void draw_restores(Plan& plan) {
     if (is_on_all || NodeId{id} == certain || prng.chance(1, 3)) {
       restore(NodeId{id}, 0);
     }
-    if (prng.chance(1, 2)) {  // Its name does not resolve yet.
+    if (prng.chance(1, 2)) {  // Isolate the server at first, as if its name did not resolve yet.
       plan.faults.push_back(
           Fault{.kind = Fault::Kind::isolate, .for_us = prng.between(0, 8 * second_us), .server = NodeId{id}});
     }

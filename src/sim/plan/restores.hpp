@@ -6,8 +6,9 @@
 
 namespace quorate::sim {
 
-// Makes a quarter of the plans begin with a backup on all servers or on some, and seldom with a second backup. Half of
-// these lose no disk, so that nothing excuses two clusters. In the others, servers are also restored later.
+// In a quarter of the plans, some or all servers begin with a restored backup, and occasionally with two different
+// backups. Half of these plans lose no disk, so a second cluster is always a violation there. The other half also
+// restore servers later in the run.
 void draw_restores(Plan& plan);
 
 }  // namespace quorate::sim

@@ -11,7 +11,7 @@ using Kind = Fault::Kind;
 constexpr std::int64_t second = 1'000'000;
 constexpr NodeId leader{};
 
-// One scene: its times are in per cent of an election timeout, behind its beginning.
+// Adds the faults of one scene to a plan. Times are in per cent of an election timeout, from the scene's start.
 class Scene {
  public:
   Scene(Prng& prng, Plan& plan, std::int64_t at) : prng_(prng), plan_(plan), at_(at) {}
@@ -38,15 +38,15 @@ class Scene {
   std::int64_t at_;
 };
 
-// the leader stands still, with the answers to its newest round still on their way. Others lead meanwhile; then
-// it reads what it is asked, and those answers behind that.
+// the leader is paused while the replies to its latest heartbeat round are in flight, and another server takes
+// over. When the old leader resumes, it receives new read requests first, and then those old replies.
 void answer_old_round(Scene& scene) {
   scene.add(Kind::late_mail, 0, 100, leader, scene.part(400));
   scene.add(Kind::pause, 15, 450, leader);
 }
 
-// what one of five has acknowledged to a leader of a minority arrives when that one leads again, with another
-// log.
+// in a cluster of five, a follower acknowledges entries to a leader that has only a minority. The
+// acknowledgements arrive late, when that server leads again with a different log.
 void acknowledge_late(Scene& scene, const Plan& plan) {
   const NodeId first = scene.draw_server();
   const NodeId second_one{raw(first) % plan.knobs.servers + 1};
@@ -58,8 +58,8 @@ void acknowledge_late(Scene& scene, const Plan& plan) {
   scene.add(Kind::transfer, 500, 0, first, 1);
 }
 
-// one of five is down while another one's disk is replaced. Then those two are alone, and the first asks the new
-// incarnation for the old one's vote.
+// in a cluster of five, one server is down while the disk of another is replaced. The two are then cut off from
+// the rest. The first has missed the replacement, and so asks the new incarnation for its vote.
 void ask_new_incarnation(Scene& scene, const Plan& plan) {
   const NodeId absent = scene.draw_server();
   const NodeId replaced{raw(absent) % plan.knobs.servers + 1};
@@ -69,7 +69,7 @@ void ask_new_incarnation(Scene& scene, const Plan& plan) {
   scene.add(Kind::split, 690, 400, absent, both);
 }
 
-// the order to campaign comes when somebody else leads.
+// a leader's order to campaign (TimeoutNow) arrives late, when another server already leads.
 void order_late(Scene& scene) {
   const NodeId heir = scene.draw_server();
   scene.add(Kind::late_mail, 0, 10, heir, scene.part(600));
@@ -77,7 +77,7 @@ void order_late(Scene& scene) {
   scene.add(Kind::kill, 5, scene.draw(0, 700), leader);
 }
 
-// leadership is on its way to a slow server, and whoever was to get a vote first has caught up.
+// a learner becomes ready for promotion while leadership is being transferred to a slow server.
 void hand_over_amid_change(Scene& scene, std::int64_t change) {
   const NodeId heir = scene.draw_server();
   scene.add(Kind::slow_disk, 0, 200, heir, scene.part(60));
@@ -85,7 +85,7 @@ void hand_over_amid_change(Scene& scene, std::int64_t change) {
   scene.add(Kind::transfer, 11, 0, heir, 1);
 }
 
-// two are to get their votes. One had caught up, and is not there any more, or falls behind, when the other has.
+// two learners are to be promoted. The first catches up, but is down or lags by the time the second is ready.
 void lose_first_joiner(Scene& scene, const Plan& plan, std::int64_t change) {
   const NodeId first{plan.knobs.servers + 1};
   scene.add(Kind::slow_disk, 0, 400, NodeId{raw(first) + 1}, scene.part(150));
@@ -103,7 +103,7 @@ void lose_first_joiner(Scene& scene, const Plan& plan, std::int64_t change) {
   }
 }
 
-// One after the other, from any server on.
+// Three servers with consecutive ids, starting at a random one.
 struct Cast {
   NodeId first;
   NodeId second;
@@ -116,8 +116,8 @@ Cast draw_cast(Scene& scene, const Plan& plan) {
   return Cast{.first = first, .second = behind(first), .third = behind(behind(first))};
 }
 
-// of three who lost power one may lack something. It is asked by the one with the longest log, who is gone when
-// votes may be given, and then by another one.
+// all three servers lose power, so one may have lost its last entry and must delay its vote. The server with the
+// longest log asks for that vote too early, and is then killed. Later the third server asks.
 void ask_in_doubt(Scene& scene, const Cast& cast) {
   scene.add(Kind::transfer, 0, 0, cast.first, 1);
   scene.add(Kind::slow_disk, 50, 50, cast.second, scene.part(20));
@@ -127,21 +127,21 @@ void ask_in_doubt(Scene& scene, const Cast& cast) {
   scene.add(Kind::kill, scene.draw(300, 390), 900, cast.first);
 }
 
-// a server starts again and again, and the first that its clients wrote each time comes once more, much later.
+// a server restarts repeatedly, and the first writes that it forwards after each start arrive again much later.
 void write_late(Scene& scene) {
   scene.add(Kind::repeat, 0, 900, leader, 900);
   scene.add(Kind::storm, 0, 800, scene.draw_server(), scene.part(250));
 }
 
-// a voter whose newest write was cut short is asked for its vote at once, for the leader is gone as well.
+// a power loss tears a voter's last write. The leader is killed too, so the voter is soon asked for its vote.
 void tear_voter(Scene& scene) {
-  const NodeId voter = scene.draw_server();  // One draw a call: compilers evaluate arguments in different orders.
+  const NodeId voter = scene.draw_server();  // Drawn separately, because compilers differ in argument evaluation order.
   scene.add(Kind::power, 0, scene.draw(1, 30), voter);
   const std::int64_t downtime = scene.draw(200, 900);
   scene.add(Kind::kill, scene.draw(0, 30), downtime, leader);
 }
 
-// Writes of several sectors, nearly always one of them under way.
+// Draws scenes with torn writes. Writes span several sectors, and one is nearly always in progress.
 void draw_tears(Prng& prng, Plan& plan) {
   plan.knobs.tears_writes = true;
   plan.knobs.padding = 2000;
@@ -159,14 +159,14 @@ void draw_tears(Prng& prng, Plan& plan) {
   }
 }
 
-// who has missed too much for the log has no room for a snapshot.
+// a follower falls so far behind that it needs a snapshot, but its disk is full.
 void refuse_snapshot(Scene& scene) {
   const NodeId late = scene.draw_server();
   scene.add(Kind::isolate, 0, 400, late);
   scene.add(Kind::full_disk, 390, 300, late);
 }
 
-// what it answers to parts of a snapshot comes twice, while its disk takes its time.
+// a follower with a slow disk receives a snapshot, and its replies to the chunks are duplicated.
 void answer_twice(Scene& scene) {
   const NodeId late = scene.draw_server();
   scene.add(Kind::isolate, 0, 400, late);
@@ -174,8 +174,9 @@ void answer_twice(Scene& scene) {
   scene.add(Kind::repeat, 390, 500, late, 900);
 }
 
-// entries are overtaken by a snapshot for which the log was too short soon afterwards, and arrive while that is
-// being written. The last of them left before they were committed, for another one's disk is slow.
+// entries to a follower are delayed until the leader has compacted its log and sent a snapshot instead. They
+// arrive while the follower writes that snapshot. Another follower's disk is slow, so that the last of those entries
+// are sent before they are committed.
 void overtake_log(Scene& scene, const Cast& cast) {
   constexpr std::int64_t detour = 300;
   scene.add(Kind::transfer, 0, 0, cast.first, 1);
@@ -185,8 +186,8 @@ void overtake_log(Scene& scene, const Cast& cast) {
   scene.add(Kind::slow_disk, 190, 400, cast.third, scene.part(detour - scene.draw(30, 90)));
 }
 
-// one of five stands still. What the leader of a minority has sent it waits there, and behind that what the next
-// leader puts in its place: it reads both before it writes either.
+// one server of five is paused. Meanwhile a leader of a minority sends it entries, and the next leader sends it
+// conflicting ones. When the server resumes, it reads both messages before it writes either.
 void read_two_leaders(Scene& scene, const Cast& cast) {
   const auto bit = [](NodeId id) { return std::int64_t{1} << (raw(id) - 1); };
   scene.add(Kind::transfer, 0, 0, cast.first, 1);
@@ -205,7 +206,7 @@ void draw_awakenings(Prng& prng, Plan& plan) {
   }
 }
 
-// F-706: an operator puts a member back to a copy that is some starts old, and the others are well.
+// F-706: an operator restores one member from a copy that is a few restarts old, while the others are healthy.
 void draw_backups(Prng& prng, Plan& plan) {
   for (std::int64_t at = 2 * second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
@@ -214,15 +215,15 @@ void draw_backups(Prng& prng, Plan& plan) {
       scene.add(Kind::kill, 100 * starts, 0, one);
     }
     scene.add(Kind::put_back, 600, scene.draw(0, 100), one, scene.part(600));
-    scene.add(Kind::kill, 1500, 0, one);  // So that its next start shows that it lacks nothing any more.
+    scene.add(Kind::kill, 1500, 0, one);  // The restart lets the checkers verify that its log is complete again.
     at += scene.part(scene.draw(1800, 2200));
   }
 }
 
-// nobody leads for longer than any session lasts, until everything is healed. Then each client comes back to the
-// server beside it, and its new leader has to hear of that.
+// until healing, the cluster has no leader for longer than any session timeout. Then each client reconnects to
+// its only server, which has to report the session to the new leader.
 void draw_outage(Plan& plan) {
-  constexpr std::int64_t outage_us = 13 * second;  // And half a time-out in which a server still waits for a leader.
+  constexpr std::int64_t outage_us = 13 * second;  // Includes half a timeout in which servers still wait for a leader.
   plan.knobs.users_stay = true;
   plan.knobs.users = 2 * plan.knobs.servers;
   const std::int64_t at = std::max(plan.safety_us - outage_us, plan.safety_us / 2);
@@ -254,7 +255,7 @@ void draw_snapshot_scenes(Prng& prng, Plan& plan) {
   }
 }
 
-// who leads alone has written what nobody else has, and then one of those writes is lost, though not the last.
+// an isolated leader writes entries that no other server has. Its disk then loses one write before the last.
 void lose_write_of_one(Scene& scene) {
   const NodeId alone = scene.draw_server();
   scene.add(Kind::transfer, 0, 0, alone, 1);
@@ -263,8 +264,8 @@ void lose_write_of_one(Scene& scene) {
   scene.add(Kind::stale, 500, 100, alone, scene.part(400));
 }
 
-// the end of a snapshot hangs on its way to the disk. Its leader has given it up, and begun a newer one, when
-// its beginning comes once more.
+// a follower's write of the last snapshot chunk stalls. The leader gives up and begins to send a newer snapshot.
+// Then a duplicate of the old snapshot's first chunk arrives.
 void begin_snapshot_again(Scene& scene) {
   const NodeId late = scene.draw_server();
   scene.add(Kind::isolate, 0, 800, late);
@@ -274,7 +275,8 @@ void begin_snapshot_again(Scene& scene) {
   scene.add(Kind::mute, 920, 650, late);
 }
 
-// By chance of their own, so that the older ones keep their seeds.
+// Fills a quarter of the runs with disk scenes, and returns true for those. It has its own random generator, so that
+// the other runs do not depend on it.
 bool draw_disk_scenes(Plan& plan) {
   Prng prng(plan.seed * 2 + 153'000'000'001);
   if (!prng.chance(1, 4)) {
@@ -287,7 +289,7 @@ bool draw_disk_scenes(Plan& plan) {
     plan.knobs.timing.heartbeat_us = 20'000;
     plan.knobs.timing.election_us = 200'000;
   }
-  // No disk that hangs is healed: such a scene has to end within the run.
+  // Healing does not speed up a write that has already stalled, so such a scene has to end within the fault phase.
   const std::int64_t end_us = plan.safety_us - (is_about_snapshots ? 50 * plan.knobs.timing.election_us : 0);
   for (std::int64_t at = 2 * second; at < end_us;) {
     Scene scene(prng, plan, at);
@@ -302,7 +304,8 @@ bool draw_disk_scenes(Plan& plan) {
   return true;
 }
 
-// Whole runs of one kind, by chance of their own: no other run changes with them.
+// Fills some runs with a single kind of rare scene, and returns true for those. It has its own random generator, so
+// that the other runs do not depend on it.
 bool draw_rare_run(Plan& plan) {
   Prng prng(plan.seed * 2 + 9'000'000'001);
   if (plan.knobs.spares > 0 || plan.knobs.servers < 3 || !prng.chance(1, 3)) {
@@ -313,7 +316,7 @@ bool draw_rare_run(Plan& plan) {
   const std::uint64_t kind = prng.below(is_replica ? 4 : 2);
   if (kind >= 2) {
     draw_outage(plan);
-  } else if (kind == 0 && !is_replica && may_be_five) {  // What a core reads is the same for both.
+  } else if (kind == 0 && !is_replica && may_be_five) {  // This scene tests only Raft, so one program is enough.
     draw_awakenings(prng, plan);
   } else {
     draw_backups(prng, plan);
@@ -323,36 +326,36 @@ bool draw_rare_run(Plan& plan) {
 
 }  // namespace
 
-// A lease ends within an election timeout.
+// The timing of these scenes relies on a lease being shorter than an election timeout.
 void draw_lease_scenes(Prng& prng, Plan& plan) {
   for (std::int64_t at = 2 * second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
     const NodeId one = scene.draw_server();
     const std::int64_t later = scene.draw(0, 50);
     switch (prng.below(7)) {
-      case 0: {  // it sees both sides of a cut, and stands still.
+      case 0: {  // a voter that reaches both sides of a partition is paused.
         const std::int64_t begin = scene.draw(100, 300);
         scene.add(Kind::bridge, 0, 400, one);
         scene.add(Kind::pause, begin, scene.draw(30, 100), one);
         break;
       }
-      case 1: {  // it starts again, and has forgotten whom it heard, who is alone now.
+      case 1: {  // a voter restarts and forgets its leader, which has just been cut off.
         const std::int64_t begin = scene.draw(100, 300);
         scene.add(Kind::bridge, 0, 500, one);
-        scene.add(Kind::slow_disk, 0, begin, one, scene.part(1000));  // So the other side's log is as good as its own.
+        scene.add(Kind::slow_disk, 0, begin, one, scene.part(1000));  // Keeps its log as short as the candidate's.
         scene.add(Kind::isolate, begin, 200, leader);
         scene.add(Kind::kill, begin + 1, 0, one);
         break;
       }
-      case 2:  // The check comes after the pause.
+      case 2:  // An isolated leader is paused, and must check its lease when it resumes.
         scene.add(Kind::isolate, 0, 300, leader);
         scene.add(Kind::pause, later, scene.draw(80, 190), leader);
         break;
-      case 3:  // somebody else leads, with its help, and it does not hear of that.
+      case 3:  // the leader transfers its leadership, and does not hear that the transfer has succeeded.
         scene.add(Kind::deaf, 0, 200, leader);
         scene.add(Kind::transfer, later, 0, one);
         break;
-      case 4: {  // who goes on answering lacks the term's first entry, and may not know that there are leases.
+      case 4: {  // the follower that still replies lacks the term's first entry, which announces leases.
         const Cast cast = draw_cast(scene, plan);
         scene.add(Kind::transfer, 0, 0, cast.second, 1);
         scene.add(Kind::thin, 100, 500, cast.first);
@@ -360,12 +363,12 @@ void draw_lease_scenes(Prng& prng, Plan& plan) {
         scene.add(Kind::isolate, scene.draw(220, 300), 250, cast.second);
         break;
       }
-      case 5:  // it has followed its leader's order, and takes its time; who never heard that leader asks it.
+      case 5:  // a slow transfer target gets a vote request from a server that never heard the leader.
         scene.add(Kind::bridge, 0, 500, one);
         scene.add(Kind::slow_disk, 200 + later, 50, one, scene.part(40));
         scene.add(Kind::transfer, 200 + later, 0, one, 1);
         break;
-      default:  // As far apart as the bound allows.
+      default:  // The clocks of an isolated leader and its followers drift apart as fast as leases allow.
         for (unsigned id = 1; id <= plan.knobs.servers; ++id) {
           scene.add(Kind::drift, 0, 400, NodeId{id}, 10'000);
         }
@@ -378,7 +381,7 @@ void draw_lease_scenes(Prng& prng, Plan& plan) {
 }
 
 void draw_scenes(Prng& prng, Plan& plan) {
-  // An election is soon over, so there is time for many scenes; and many clients, so that somebody asks in each.
+  // Short timeouts leave time for many scenes. With many clients, some request arrives during each scene.
   plan.knobs.timing.heartbeat_us = 50'000;
   plan.knobs.timing.election_us = 500'000;
   plan.knobs.clients = 100;
@@ -386,7 +389,7 @@ void draw_scenes(Prng& prng, Plan& plan) {
   plan.knobs.requests_per_second = 100;
   plan.knobs.reads_percent = 80;
   if (prng.chance(1, 2)) {
-    plan.knobs.limits.uncommitted_entries_max = 3;  // So that a leader that is alone meets it.
+    plan.knobs.limits.uncommitted_entries_max = 3;  // An isolated leader soon reaches this limit.
   }
   if (draw_disk_scenes(plan) || draw_rare_run(plan)) {
     return;
@@ -405,10 +408,10 @@ void draw_scenes(Prng& prng, Plan& plan) {
       lose_first_joiner(scene, plan, choice / 4);
     } else if (plan.knobs.spares > 0 && choice % 4 == 3) {
       hand_over_amid_change(scene, choice / 4);
-    } else if (plan.knobs.spares > 0 && choice % 3 == 0) {  // Who leads next is asked at once.
+    } else if (plan.knobs.spares > 0 && choice % 3 == 0) {  // Ask a new leader for a change at once.
       scene.add(Kind::kill, 0, scene.draw(0, 200), leader);
       scene.add(Kind::insist, 1, 400, leader, choice / 3);
-    } else if (plan.knobs.spares > 0) {  // Then whoever it was leads once more.
+    } else if (plan.knobs.spares > 0) {  // Interrupt a change. The transfer may then bring the old leader back.
       scene.add(Kind::amid_change, 0, 300, leader, choice / 3);
       scene.add(Kind::transfer, 500, 0, scene.draw_server(), 1);
     } else if (choice % 4 == 1) {

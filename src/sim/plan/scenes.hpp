@@ -1,16 +1,16 @@
 #pragma once
 
-// Faults that are drawn to meet: each scene is what one rule is there for, and what chance alone hardly ever brings
-// about.
+// A scene is a timed combination of faults. Each one creates the situation that one rule guards against, which
+// independent random faults hardly ever produce.
 
 #include "base/prng.hpp"
 #include "sim/plan/faults.hpp"
 
 namespace quorate::sim {
 
-// Of a cluster with leases (R-7xx).
+// Draws the scenes for a cluster with leases (R-7xx).
 void draw_lease_scenes(Prng& prng, Plan& plan);
-// Of any other, one after the other; where there are spares, changes of the members.
+// Draws a sequence of scenes for a cluster without leases. With spare machines, they are about membership changes.
 void draw_scenes(Prng& prng, Plan& plan);
 
 }  // namespace quorate::sim
