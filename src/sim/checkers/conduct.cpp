@@ -1,4 +1,4 @@
-// Elections, terms and doubt (R-009, R-123, R-2xx).
+// Checks of elections, terms, and servers that may have lost their last entry (R-009, R-123, R-2xx).
 
 #include "sim/checkers/conduct.hpp"
 
@@ -9,8 +9,8 @@
 namespace quorate::sim {
 namespace {
 
-// R-123, in election time-outs from the start on: so long whoever may lack something votes for nobody, and so long only
-// for the longest log that it was offered.
+// a server that may have lost its last entry does not vote for `doubt_rounds` election timeouts after its start.
+// Until `doubt_rounds_max` timeouts have passed, it votes only for the longest log that any candidate has named.
 constexpr std::int64_t doubt_rounds = 3;
 constexpr std::int64_t doubt_rounds_max = 9;
 constexpr std::uint64_t terms_forgotten_max = 1000;
@@ -20,7 +20,7 @@ bool is_word_of_leader(const raft::Message& message) {
          std::holds_alternative<raft::SnapshotChunk>(message);
 }
 
-// By the entry behind which a leader's word goes on.
+// Returns whether an append's previous entry, or a snapshot's last entry, conflicts with an entry committed here.
 bool is_contradicted(const raft::Core& core, const raft::Message& message) {
   const auto* append = std::get_if<raft::AppendRequest>(&message);
   const auto* part = std::get_if<raft::SnapshotChunk>(&message);
@@ -36,7 +36,7 @@ void Conduct::violate(const raft::Core& core, const char* rule, std::string_view
   judges_->violate(rule, fmt::format("server {} {}", raw(core.self()), words));
 }
 
-// ---- A process.
+// ---- The lifetime of a process.
 
 void Conduct::begins(const raft::Core& core, bool may_lack_last) {
   life_ = Life{.first_term = core.term(),
@@ -46,7 +46,7 @@ void Conduct::begins(const raft::Core& core, bool may_lack_last) {
   leader_ = LeaderConduct(*judges_);
   if (ended_in_doubt_ && judges_->checks("R-123", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&
       !life_.is_in_doubt && core.role() != raft::Role::leader) {
-    violate(core, "R-123", "has forgotten that it may lack something");
+    violate(core, "R-123", "has forgotten in a restart that it may have lost entries");
   }
 }
 
@@ -56,7 +56,7 @@ void Conduct::ticks(const raft::Core& core, MonoTime now) {
   leader_.ticks(core, now);
 }
 
-// ---- What it is told.
+// ---- Inputs.
 
 Conduct::Before Conduct::look_at(const raft::Core& core) {
   const auto* follower = std::get_if<raft::Follower>(&core.role_state());
@@ -91,7 +91,7 @@ void Conduct::hears(const raft::Core& core, NodeId from, const raft::Message& me
 void Conduct::has_heard(const raft::Core& core, bool is_refused) {
   judge_term(core);
   if (is_contradicted_ && !is_refused) {
-    violate(core, "R-907", "goes on with a leader that has lost what is committed here");
+    violate(core, "R-907", "follows a leader that has lost entries which are committed here");
   }
   if (!message_) {
     has_heard_leader(core);
@@ -111,7 +111,7 @@ void Conduct::has_heard_leader(const raft::Core& core) {
                       unless("term-not-durable", judges_->durable_term(core.self()) != core.term()))) {
     life_.debt = Debt{.to = from_, .term = term_};
   }
-  // A full disk may have let nothing of it through.
+  // With a full disk the message may not have reached the core, so check that it has reset the election timer.
   const bool is_taken = term_ == core.term() && core.leader() == from_ && look_at(core).deadline != before_.deadline;
   if (is_taken) {
     life_.heard = Heard{.leader = from_, .at = now_};
@@ -124,7 +124,7 @@ void Conduct::learns_of_death(const raft::Core& core, NodeId peer) {
   life_.heard.is_gone = life_.heard.is_gone || (life_.heard.leader == peer && !core.config().has_leases);
 }
 
-// but for what only proposes a term, and for what stickiness ignores.
+// a server adopts any newer term. The exceptions are pre-votes, and vote requests that stickiness ignores.
 void Conduct::judge_term(const raft::Core& core) {
   if (before_.term >= term_) {
     return;
@@ -137,12 +137,12 @@ void Conduct::judge_term(const raft::Core& core) {
   if (!is_proposal && judges_->checks("R-201", unless("ignored-candidate", request != nullptr && has_stayed)) &&
       has_stayed) {
     violate(core, "R-201",
-            fmt::format("stays in its term although server {} speaks in term {}", raw(from_), raw(term_)));
+            fmt::format("stays in its term although server {} has sent a message in term {}", raw(from_), raw(term_)));
   }
 }
 
-// Whether it has promised a leader to depose it neither for this candidate nor for itself, by what it has heard
-// or may have before it was started anew.
+// Returns whether the server must ignore this candidate because it has recently heard a leader. With
+// leases it must also do so just after a start, because it may have forgotten that leader.
 bool Conduct::is_patient(const raft::Core& core, const Before& then, NodeId candidate, MonoTime now) const {
   const raft::Config& config = core.config();
   if (config.has_leases && elapsed_us(life_.began.value_or(now), now) < config.timing.election_us) {
@@ -177,9 +177,9 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
   const auto* follower = std::get_if<raft::Follower>(&core.role_state());
   if (!is_given && before_.role == raft::Role::follower && follower != nullptr && judges_->checks("R-203") &&
       follower->deadline != before_.deadline) {
-    violate(core, "R-203", fmt::format("waits longer because server {} asked for its vote", raw(from_)));
+    violate(core, "R-203", fmt::format("resets its election timer because server {} asked for its vote", raw(from_)));
   }
-  // It has just taken the term, so stickiness is no reason, and the vote is free.
+  // The server has just adopted the request's term, so it has not voted in it and stickiness does not apply.
   const bool is_owed =
       !request.is_pre && before_.term < request.term && now.term == request.term && request.last >= core.log().last();
   if (is_owed && judges_->checks("R-206", unless("voter-in-doubt", before_.is_in_doubt)) && !is_given) {
@@ -190,17 +190,17 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
 void Conduct::judge_vote_in_doubt(const raft::Core& core, const raft::VoteRequest& request) {
   const std::int64_t rounds = elapsed_us(life_.began.value_or(now_), now_) / core.config().timing.election_us;
   if (judges_->checks("R-123") && rounds < doubt_rounds) {
-    violate(core, "R-123", "votes although it may lack something, and others may not");
+    violate(core, "R-123", "may have lost entries, and votes too soon after its start");
   }
   if (rounds < doubt_rounds_max && judges_->checks("R-123") && request.last < life_.longest) {
-    violate(core, "R-123", "may lack something, and votes for a shorter log than it was offered");
+    violate(core, "R-123", "may have lost entries, and votes for a shorter log than it was offered");
   }
   if (judges_->checks("R-123") && raw(request.term) < raw(life_.first_term) + terms_forgotten_max) {
     violate(core, "R-123", fmt::format("votes in term {}, and may have forgotten a vote in it", raw(request.term)));
   }
 }
 
-// ---- What it makes of that.
+// ---- Outputs.
 
 void Conduct::says(const raft::Core& core, NodeId to, const raft::Message& message) {
   leader_.says(core, to, message);
@@ -221,7 +221,7 @@ void Conduct::rests(const raft::Core& core, MonoTime now) {
   if (candidate != nullptr && candidate->campaign != life_.campaign) {
     judge_campaign(core, *candidate, now);
   } else if (candidate == nullptr && core.term() != life_.called) {
-    life_.lost = 0;  // Another one's election came first.
+    life_.lost = 0;  // Another server has started an election meanwhile.
   }
   life_.is_ordered = false;
   judge_doubt(core);
@@ -231,12 +231,12 @@ void Conduct::rests(const raft::Core& core, MonoTime now) {
 void Conduct::judge_campaign(const raft::Core& core, const raft::Candidate& candidate, MonoTime now) {
   life_.campaign = candidate.campaign;
   if (judges_->checks("R-009") && !campaigns_.insert(candidate.campaign).second) {
-    violate(core, "R-009", "numbers a campaign like an earlier one, whose answers may still come");
+    violate(core, "R-009", "reuses the number of an earlier campaign, whose replies may still arrive");
   }
   const raft::Timing& timing = core.config().timing;
   if (life_.may_lack_last && core.is_in_doubt() && judges_->checks("R-123") &&
       elapsed_us(life_.began.value_or(now), now) < doubt_rounds * timing.election_us) {
-    violate(core, "R-123", "campaigns although it may lack something, and others may not");
+    violate(core, "R-123", "may have lost entries, and campaigns too soon after its start");
   }
   if (candidate.is_transfer && judges_->checks("R-501") && !life_.is_ordered) {
     violate(core, "R-501", "campaigns as if its leader had asked it to");
@@ -246,12 +246,12 @@ void Conduct::judge_campaign(const raft::Core& core, const raft::Candidate& cand
       judges_->checks("R-203", unless("ordered-campaign", candidate.is_transfer),
                       unless("leader-gone", heard.is_gone)) &&
       elapsed_us(heard.at, now) < timing.election_us) {
-    violate(core, "R-203", fmt::format("campaigns {} us after its leader has spoken", elapsed_us(heard.at, now)));
+    violate(core, "R-203", fmt::format("campaigns {} us after hearing its leader", elapsed_us(heard.at, now)));
   }
   judge_haste(core, candidate);
 }
 
-// after each election that came to nothing it waits twice as long, up to an election time-out.
+// a candidate doubles its wait after each failed election, up to one election timeout.
 void Conduct::judge_haste(const raft::Core& core, const raft::Candidate& candidate) {
   constexpr std::size_t doublings_max = 20;
   if (candidate.is_pre) {
@@ -263,16 +263,17 @@ void Conduct::judge_haste(const raft::Core& core, const raft::Candidate& candida
     return;
   }
   if (life_.lost > 0 && judges_->checks("R-204") && life_.tick < life_.patience) {
-    violate(core, "R-204", fmt::format("calls {} elections in a row without patience", life_.lost + 1));
+    violate(core, "R-204", fmt::format("starts {} elections in a row without backing off", life_.lost + 1));
   }
   const raft::Timing& timing = core.config().timing;
   const std::int64_t wait_us = timing.heartbeat_us << std::min(life_.lost, doublings_max);
-  // The last pre-vote has started this election, and the core knew only the time of the tick before that.
+  // A pre-vote reply started this election. At that moment, the core's time was that of the preceding tick.
   life_.patience = after_us(life_.tick_before_message, std::min(wait_us, timing.election_us));
   ++life_.lost;
 }
 
-// Not before it has all that was committed anywhere when it began, and on disk; or leads.
+// a server that may have lost entries may trust its log again in two cases. Either it leads, or its disk has
+// every entry that was committed when it started.
 void Conduct::judge_doubt(const raft::Core& core) {
   const bool is_over = life_.is_in_doubt && !core.is_in_doubt() && core.role() != raft::Role::leader;
   if (is_over && judges_->checks("R-123", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&

@@ -1,8 +1,8 @@
 #pragma once
 
-// What a server does, held against what it was told: rules of the core whose breach loses nothing at once, so that the
-// judges of the invariants would need the rarest of chances to see it. It sees what comes in, what goes out, and what
-// the core shows of itself. All times are of the server's own clock.
+// Checks one server's behaviour against its inputs. It covers the Raft rules whose violation loses no data at once, so
+// that the invariant checkers would hardly ever notice. It sees the core's inputs, outputs and public state. All times
+// are on the server's own clock.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,62 +23,63 @@ class Conduct {
  public:
   explicit Conduct(Judges& judges) : judges_(&judges), leader_(judges) {}
 
-  // ---- A process.
-  // `may_lack_last`: its doubt is that of R-123, and not only that of a loss that it knows.
+  // ---- The lifetime of a process.
+  // `may_lack_last` says that the log's last record may be lost, as opposed to only a known loss.
   void begins(const raft::Core& core, bool may_lack_last);
   void ends(const raft::Core& core) { ended_in_doubt_ = life_.may_lack_last && core.is_in_doubt(); }
-  void ticks(const raft::Core& core, MonoTime now);  // Right before its core does.
+  void ticks(const raft::Core& core, MonoTime now);  // Call it right before the core's tick().
 
-  // ---- What it is told: before and behind the core's step.
+  // ---- Inputs. Call hears() before the core handles a message, and has_heard() afterwards.
   void hears(const raft::Core& core, NodeId from, const raft::Message& message, MonoTime now);
   void has_heard(const raft::Core& core, bool is_refused);
   void learns_of_death(const raft::Core& core, NodeId peer);
 
-  // ---- What it makes of that: each batch, each message that leaves, and when it has nothing more to do.
+  // ---- Outputs. Call obeys() for each output, says() for each sent message, and rests() when no output is left.
   void obeys(const raft::Core& core, const node::Output& output) { leader_.obeys(core, output); }
   void says(const raft::Core& core, NodeId to, const raft::Message& message);
   void rests(const raft::Core& core, MonoTime now);
 
  private:
-  // What a step may change.
+  // The core's state before it handles a message.
   struct Before {
     Term term{};
     NodeId vote{};
     NodeId leader{};
     raft::Role role{};
-    MonoTime deadline{};  // Of a follower.
+    MonoTime deadline{};  // The election deadline, if the server is a follower.
     bool is_in_doubt = false;
   };
-  // The leader that spoke last.
+  // The leader from which this server last heard.
   struct Heard {
     NodeId leader{};
     MonoTime at{};
-    bool is_gone = false;  // Its process is known to have ended, or it has asked this server to lead.
+    bool is_gone = false;  // The leader's process has exited, or it has told this server to campaign.
   };
-  // Who speaks in an older term is to hear of a newer one.
+  // A reply that this server owes. `to` has sent a message in the old `term`, and must be told the newer one.
   struct Debt {
     NodeId to{};
     Term term{};
   };
-  // Of one process.
+  // The state that is reset whenever the process restarts.
   struct Life {
-    std::optional<MonoTime> began = {};  // Its first tick.
-    MonoTime tick{};                     // The newest one.
+    std::optional<MonoTime> began = {};  // The time of the first tick.
+    MonoTime tick{};                     // The time of the latest tick.
     MonoTime tick_before_message{};
     Term first_term{};
-    Index needed{};         // Committed anywhere when it began.
-    raft::LogId longest{};  // The longest log that another voter has offered since.
-    // Whom it may answer, and in which campaigns: they asked when it had promised nobody its patience.
+    Index needed{};         // The cluster's highest commit index when the process started.
+    raft::LogId longest{};  // The longest log that any voter has named in a vote request to this process.
+    // The vote requests that the server may answer, by candidate and campaign. Neither stickiness nor a lease obliged
+    // it to ignore them.
     std::set<std::pair<NodeId, std::uint64_t>> askers = {};
     bool may_lack_last = false;
     bool is_in_doubt = false;
     Heard heard = {};
-    bool is_ordered = false;  // To campaign at once.
+    bool is_ordered = false;  // The leader has told this server to campaign at once.
     std::optional<Debt> debt = {};
-    std::uint64_t campaign = 0;  // The newest one,
-    Term called{};               // and the term of the newest election that it called;
-    std::size_t lost = 0;        // so many of them in a row came to nothing,
-    MonoTime patience{};         // and the next one comes no sooner.
+    std::uint64_t campaign = 0;  // The number of the server's latest campaign.
+    Term called{};               // The term of the latest election that the server started.
+    std::size_t lost = 0;        // How many of its elections in a row have had no winner.
+    MonoTime patience{};         // The earliest time at which it may start the next election.
   };
 
   void violate(const raft::Core& core, const char* rule, std::string_view words);
@@ -95,14 +96,14 @@ class Conduct {
   Judges* judges_;
   LeaderConduct leader_;
   bool ended_in_doubt_ = false;
-  std::set<std::uint64_t> campaigns_;  // Of all its lives.
+  std::set<std::uint64_t> campaigns_;  // The campaign numbers used so far, across restarts.
   Life life_;
-  NodeId from_{};  // Whose message is taken now,
+  NodeId from_{};  // The sender of the message that the core is handling.
   Term term_{};
-  std::optional<raft::Message> message_;  // none: it is a leader's word, whose term says enough,
-  bool is_contradicted_ = false;          // It names another history than the one that is committed here.
+  std::optional<raft::Message> message_;  // Empty for appends, heartbeats and snapshot chunks.
+  bool is_contradicted_ = false;          // The message conflicts with an entry that is committed here.
   MonoTime now_{};
-  Before before_;  // and what was before.
+  Before before_;  // The core's state before the message.
 };
 
 }  // namespace quorate::sim

@@ -1,4 +1,5 @@
-// Conduct sees a server's output only after all inputs of a turn. It must not hold a later input against a decision.
+// Conduct sees a server's output only after all inputs of a turn. It must not reject a decision because of an input
+// that arrived after that decision.
 
 #include "sim/checkers/conduct.hpp"
 

@@ -49,7 +49,7 @@ std::string Judges::name(NodeId id) const {
 
 // ---- The disk: I-106, I-107.
 
-// The oldest write under way is on disk.
+// Moves the oldest pending write into the model of the disk.
 void Judges::land(Server& server) {
   const Write& write = server.writes.front();
   if (write.hard_state) {
@@ -65,14 +65,14 @@ void Judges::land(Server& server) {
 
 bool Judges::matches(const Server& server, const raft::Recovered& log, const LogModel& recovered) {
   const bool is_same = server.durable.last() == recovered.last() && server.durable.back() == recovered.back();
-  // The last life may have ended while it put a snapshot in the place of a log that did not hold its point.
-  // An older snapshot is never that: what it knew to be committed it holds.
+  // The previous process may have crashed while replacing its log with a snapshot whose last entry it lacked.
+  // Such a snapshot is always beyond the commit index, because the log holds all entries up to there.
   const bool is_replaced = log.entries.empty() && log.snapshot.index > server.commit &&
                            server.durable.at(log.snapshot.index) != recovered.back();
   return server.hard_state == log.hard_state && (is_same || is_replaced);
 }
 
-// What was appended in a term that never became durable was never said: the term may be led again.
+// Forgets a term that never became durable. The server sent nothing in it, so the term may be used again.
 void Judges::forget_unsaid(NodeId id, Term durable_term) {
   const Server& server = server_of(id);
   // Only a sole voter can have led such a term. A term that damage has taken from the disk does not count.
@@ -110,7 +110,7 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
     model.put(entry.index, position);
     judge_match(id, entry.index, position);
   }
-  // Every write that was reported durable, and any number of those behind it, in order.
+  // The log must hold every write that was reported durable, followed by any prefix of the pending writes.
   const bool is_older = std::exchange(server.is_older, false);
   const bool knows_loss = log.loss && has_rot && !is_older;
   if (knows_loss) {
@@ -152,7 +152,7 @@ void Judges::wiped(NodeId id, std::uint64_t incarnation) {
   forget_votes(id, Term{});
 }
 
-// A disk that was lost takes them with it, and whoever counted them was right to: those of this term and later ones.
+// Moves the server's votes from term `from` on to former_votes_. Its disk has lost them, but they still count.
 void Judges::forget_votes(NodeId id, Term from) {
   for (auto vote = votes_.lower_bound({id, from}); vote != votes_.end() && vote->first.first == id;) {
     former_votes_.emplace(id, vote->first.second, vote->second);
@@ -182,7 +182,7 @@ void Judges::staged(const raft::Core& core, raft::PersistToken token, const std:
     }
     if (write.first <= server.memory.last()) {
       ++truncations_;
-      // Whether or not it knows: whoever leads has it, so nothing stands in its place (I-104).
+      // No committed entry may be replaced, even one not known here to be committed. Every leader has it (I-104).
       if (write.first <= server.commit ||
           (checks("I-105", unless_rolled_back()) && is_committed(server.memory, write.first))) {
         violate("I-105", fmt::format("{} cuts entry {}, which is committed", name(core.self()), raw(write.first)));
@@ -225,7 +225,7 @@ void Judges::persisted(NodeId id, raft::PersistToken token) {
   }
 }
 
-// ---- What is said: I-101, I-102, I-106.
+// ---- Sent messages: I-101, I-102, I-106.
 
 void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   if (ignores({"I-106", "I-404", "R-402", "R-501"})) {
@@ -237,7 +237,7 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   const bool proposes =
       (request != nullptr && request->is_pre) || (vote != nullptr && vote->is_pre && vote->is_granted);
   if (!proposes && checks("I-106") && raft::term_of(message) > durable_term(id)) {
-    violate("I-106", name(id) + " says more than its disk knows: " + raft::describe(message));
+    violate("I-106", name(id) + " sends a message in a term that is not durable: " + raft::describe(message));
   }
   judge_quiet(id, to, message);
   if (std::holds_alternative<raft::TimeoutNow>(message)) {
@@ -250,8 +250,8 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   if (reply != nullptr) {
     judge_search(id, to, *reply);
   }
-  // By position, not by index alone: the entry that stands there on disk may be the one that it takes the place of
-  // . What a later term replaced since counts for nobody.
+  // Compare the entries and not only their indexes, because the disk may still hold an entry that is being replaced
+  // . A reply of an older term is excused, because a later leader may have replaced its entries.
   if (reply != nullptr && reply->is_accepted &&
       checks("I-106", unless("later-term", reply->term < server.newest.term)) &&
       (reply->match > server.durable.last() || server.durable.at(reply->match) != server.memory.at(reply->match))) {
@@ -264,18 +264,18 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
     }
   }
   if (request != nullptr && server.is_candidate && checks("R-402") && !raft::is_voter(server.counted, to)) {
-    violate("R-402", fmt::format("{} asks server {} for its vote, which has none by its log", name(id), raw(to)));
+    violate("R-402", fmt::format("{} requests a vote from server {}, which is not a voter", name(id), raw(to)));
   }
   if (request != nullptr && !request->is_pre) {
     judge_vote(id, request->term, id);
     const bool is_durable = server.hard_state.term > request->term || server.hard_state.vote == id;
-    // What a leader has cut since, while this request waited for the disk, is asked for by nobody any more.
+    // A leader may have replaced the request's last entry while the request waited for the disk. That is excused.
     const std::optional<Position> claimed = server.memory.at(request->last.index);
     const std::optional<Position> last = server.durable.at(request->last.index);
     const bool is_claimed = claimed && claimed->term == request->last.term;
     if (!is_durable ||
         (checks("I-106", unless("replaced-entry", !is_claimed)) && (!last || last->term != request->last.term))) {
-      violate("I-106", name(id) + " asks for votes with what it may lose");
+      violate("I-106", name(id) + " requests votes before its own vote and log are durable");
     }
   }
 }
@@ -325,8 +325,8 @@ void Judges::led(const raft::Core& core, MonoTime now) {
   successions_ += is_new && known != leaders_.begin() && std::prev(known)->second.leader != core.self() ? 1U : 0U;
   server.led = core.term();
   judge_election(core, server);
-  // Committed in an earlier term: who wakes and counts its votes may have been overruled by a later one, which has gone
-  // on.
+  // The leader needs only the entries that were committed in earlier terms. A paused candidate may win its election
+  // late, when a newer term has already committed more.
   const auto later = committed_in_.lower_bound(core.term());
   if (later == committed_in_.begin()) {
     return;
@@ -340,12 +340,12 @@ void Judges::led(const raft::Core& core, MonoTime now) {
   }
 }
 
-// Whoever it asked was asked by the configuration of then; it may have appended one since it leads.
+// A quorum of the previous configuration is accepted too, because the new leader may already have appended another.
 void Judges::judge_election(const raft::Core& core, const Server& server) {
   const Term term = core.term();
   const auto has_voted = [&](NodeId id) {
     const auto vote = votes_.find({id, term});
-    // Durable where anybody else was asked (I-106); who decides alone may lead while its vote is being written.
+    // A sole voter may lead before its own vote is durable. For other candidates, I-106 checks that it is durable.
     const bool is_own = id == core.self() && server.newest == raft::HardState{.term = term, .vote = id};
     return is_own || (vote != votes_.end() && vote->second == core.self()) ||
            excuses("I-108", unless("lost-promise", former_votes_.contains({id, term, core.self()})));
@@ -361,8 +361,8 @@ void Judges::judge_election(const raft::Core& core, const Server& server) {
 void Judges::judge_match(NodeId id, Index index, const Position& position) {
   const auto [known, is_new] = known_.try_emplace(key_of(position.term, index), position.hash);
   if (checks("I-104", unless_rolled_back()) && known->second != position.hash) {
-    violate("I-104",
-            fmt::format("{} holds another {}.{} than somebody else", name(id), raw(position.term), raw(index)));
+    violate("I-104", fmt::format("{} differs from another server in its log up to {}.{}", name(id), raw(position.term),
+                                 raw(index)));
   }
 }
 
@@ -391,7 +391,7 @@ void Judges::turned(const raft::Core& core) {
 void Judges::judge_commit(const raft::Core& core, Server& server) {
   const Index commit = core.commit_index();
   if (checks("I-105") && commit < server.commit) {
-    violate("I-105", name(core.self()) + " takes back a commitment");
+    violate("I-105", name(core.self()) + " lowers its commit index");
     return;
   }
   server.commit = commit;
@@ -421,7 +421,7 @@ void Judges::judge_commit(const raft::Core& core, Server& server) {
 bool Judges::is_held(const raft::Configuration& configuration, Index index) {
   const auto holds = [this, index](NodeId id) {
     const Server* server = find_server(id);
-    // What a disk held when it was lost was acknowledged all the same.
+    // An acknowledgement still counts after the disk that held the entry is lost.
     return server != nullptr &&
            (server->durable.at(index) == canon_.at(index) ||
             excuses("I-105", unless("lost-promise", server->former.at(index) == canon_.at(index))));
@@ -429,9 +429,9 @@ bool Judges::is_held(const raft::Configuration& configuration, Index index) {
   return holds_for_quorum(configuration, holds);
 }
 
-// The first to commit is a leader, by counting, and it counts for an entry of its own term; then a quorum holds
-// that on disk. A configuration that it appended in the same turn counts at once. A follower may be the
-// first only with an entry that the leader of its term has announced.
+// Checks the first server that commits an entry. It must be the leader of the entry's term, or a follower to
+// which that leader has announced its flush. A quorum must have the entry on disk. A configuration that the
+// leader appended in the same turn counts at once.
 void Judges::judge_quorum(const raft::Core& core, const Server& server, Index index) {
   if (canon_.back().term != server.led && index <= reign(canon_.back().term).announced) {
     if (checks("I-105", unless_rolled_back()) && !is_held(core.configuration_at(index).configuration, index)) {
@@ -451,7 +451,7 @@ void Judges::judge_quorum(const raft::Core& core, const Server& server, Index in
   }
 }
 
-// Of an entry of an earlier term, while none of the own one is committed.
+// Counts the situation of the Raft paper's Figure 8, in which a quorum stores an uncommitted entry of an older term.
 void Judges::look_for_figure_8(const raft::Core& core) {
   const Index index = next(core.commit_index());
   if (index >= std::get<raft::Leader>(core.role_state()).term_start) {
@@ -478,7 +478,7 @@ void Judges::judge_progress(const raft::Core& core) {
             : 0U;
   }
 
-  // By position: another entry at that index is not what it has acknowledged to this leader.
+  // Compare the entries and not only their indexes, because the follower must hold this leader's entry at `match`.
   const auto holds = [&own = server_of(core.self()).memory](const LogModel& log, Index match) {
     const std::optional<Position> held = log.at(match);
     const std::optional<Position> wanted = own.at(match);
@@ -489,7 +489,7 @@ void Judges::judge_progress(const raft::Core& core) {
     const raft::Member* member = raft::find_member(core.configuration(), peer.id());
     const bool is_same = server != nullptr && member != nullptr &&
                          member->incarnation_high == server->incarnation.value_or(member->incarnation_high);
-    // A peer of a later term may have cut back what it once acknowledged to this leader, which does not know of it yet.
+    // A peer in a later term may have truncated entries that it acknowledged, without this leader's knowledge.
     const bool may_know = checks("I-111", unless_rolled_back(), unless("other-incarnation", !is_same),
                                  unless("later-term", is_same && server->hard_state.term > core.term()));
     const bool is_true = peer.next_index() > peer.match() &&
@@ -524,7 +524,7 @@ void Judges::applied(const raft::Core& core, Index index, std::uint64_t digest) 
   std::optional<std::uint64_t>& known = digests_[raw(index)];
   known = known.value_or(digest);
   if (checks("I-301", unless_rolled_back()) && known != digest) {
-    violate("I-301", fmt::format("{} has another state at {} than somebody else", name(core.self()), raw(index)));
+    violate("I-301", fmt::format("{} differs from another server in its state at {}", name(core.self()), raw(index)));
   }
 }
 
@@ -547,13 +547,13 @@ void Judges::snapshot_installed(NodeId id, raft::LogId point, std::uint64_t dige
   server.memory.reset(point.index, held);
   server.durable.reset(point.index, held);
   for (Write& write : server.writes) {
-    write.entries.clear();  // Void; their terms and votes are not.
+    write.entries.clear();  // The snapshot supersedes pending entries, but not pending terms and votes.
   }
   server.applied = std::max(server.applied, point.index);
   server.commit = std::max(server.commit, point.index);
 }
 
-// ---- Definite answers: I-204.
+// ---- Acknowledged and refused writes: I-204.
 
 void Judges::proposed(std::uint64_t mark) {
   marks_.try_emplace(mark);

@@ -1,7 +1,7 @@
 #pragma once
 
-// Judges outside the core: they see what every server writes, says, commits and applies, believe none of them, and hold
-// it against the invariants of the catalogue (I-101 to I-112, I-204, I-301) at every step.
+// The invariant checkers, which are outside the core and do not trust it. They see what every server writes, sends,
+// commits and applies, and check the specification's invariants at every step (I-101 to I-112, I-204, I-301).
 
 #include <boost/container/small_vector.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -30,28 +30,28 @@
 namespace quorate::sim {
 
 struct Violation {
-  std::string invariant;  // "I-101".
+  std::string invariant;  // The rule's id, such as "I-101".
   std::string words;
 };
 
 class Judges : public CheckCounter {
  public:
-  // What recovery made of a disk, before the core gets it. All that was durable has to be there. If `has_rot`, entries
-  // may be missing, provided that the server knows how far its log went. False: something is missing.
+  // Checks a recovered log before the core gets it. Everything that was durable must be there. With `has_rot`, entries
+  // may be missing if the server knows how far its log went. Returns false if anything is missing.
   bool recovered(NodeId server, const raft::Recovered& log, bool has_rot);
-  // The last entry that it had on disk before damage, until its repair has ended.
+  // Returns the last entry that the server had on disk before damage, or a zero id once its repair has ended.
   [[nodiscard]] raft::LogId owed(NodeId server) { return server_of(server).owed; }
   [[nodiscard]] const LogModel& durable_log(NodeId server) { return server_of(server).durable; }
   [[nodiscard]] raft::HardState durable_hard_state(NodeId server) { return server_of(server).hard_state; }
-  // The entries after `after` that are committed, or that may still be because two servers have acknowledged them.
+  // Returns the entries above `after` that are committed, or may yet commit because two servers have stored them.
   [[nodiscard]] std::vector<raft::LogId> entries_that_count(Index after) const;
   // The newest committed configuration and all that may follow it.
   [[nodiscard]] std::vector<const raft::Configuration*> open_configurations(const raft::Configuration& founding) const;
-  // Its disk is new, and holds this term without a vote.
+  // Records that the server starts with a new disk, in this term and without a vote.
   void begins_at(NodeId server, Term term) { server_of(server).hard_state.term = server_of(server).newest.term = term; }
-  // An older copy is on its disk, which lacks what it promised since, until its next start has shown that.
+  // Records that the disk was replaced with an older copy, so the next start may lack acknowledged data.
   void put_back(NodeId server) { server_of(server).is_older = true; }
-  // The disk was lost, and what it promised is gone with it: this incarnation promised nothing yet.
+  // Records that the disk was lost. The new incarnation is not bound by the old one's votes and acknowledgements.
   void wiped(NodeId server, std::uint64_t incarnation);
 
   void staged(const raft::Core& core, raft::PersistToken token, const std::optional<raft::HardState>& hard_state,
@@ -59,25 +59,25 @@ class Judges : public CheckCounter {
   void persisted(NodeId server, raft::PersistToken token);
   void sent(NodeId server, NodeId to, const raft::Message& message);
   void led(const raft::Core& core, MonoTime now);
-  // After each batch: commitment, and what a leader believes.
+  // Call it after each output. It checks the commit index, and a leader's view of its followers.
   void turned(const raft::Core& core);
-  // `digest`: of the state behind the entry.
+  // `digest` is the digest of the state after the entry.
   void applied(const raft::Core& core, Index index, std::uint64_t digest);
   void snapshot_saved(raft::LogId point, std::uint64_t digest);
   void snapshot_installed(NodeId server, raft::LogId point, std::uint64_t digest);
 
-  // I-204: definite answers. `index`: where the write stands that was answered.
+  // These record the outcome of each write for I-204. `mark` identifies the write, and `index` is its log position.
   void proposed(std::uint64_t mark);
   void acknowledged(std::uint64_t mark);
   void refused(std::uint64_t mark);
   void committed_write(Index index, std::uint64_t mark);
-  // Gets every entry once, in order, when it is committed anywhere.
+  // The listener gets every entry once and in order, when the first server commits it.
   void tell_of_commits(std::function<void(const raft::Entry& entry)> listener) { on_commit_ = std::move(listener); }
 
-  // Gets every leader that appends a configuration, before anybody else hears of it.
+  // The listener is called when a leader appends a configuration, before any other server receives it.
   void tell_of_configurations(std::function<void(NodeId leader)> listener) { on_configuration_ = std::move(listener); }
 
-  // I-405: from now on nobody asks for anything, so these have only heartbeats for each other. Nobody: that is over.
+  // I-405: the cluster is now idle, so these servers may send each other only heartbeats. An empty list ends the check.
   void expect_quiet(std::vector<NodeId> among) { quiet_ = std::move(among); }
 
   // a majority has forgotten what was committed. The log may fork from now on, so the rules that compare
@@ -86,16 +86,16 @@ class Judges : public CheckCounter {
   [[nodiscard]] bool expects_loss() const { return has_loss_; }
   [[nodiscard]] Exemption unless_rolled_back() const { return unless("majority-rolled-back", has_loss_); }
 
-  // an operator is about to accept a loss, which ends the log that the judges know. From now on they ignore what
-  // they are shown, and the rules that need their record of the logs are excused.
+  // an operator is about to accept a loss, which ends the log that the checkers have recorded. From now on they
+  // ignore all events, and the rules that need that record are excused.
   void retire() { is_retired_ = true; }
   [[nodiscard]] bool is_retired() const { return is_retired_; }
   [[nodiscard]] Exemption unless_loss_accepted() const { return unless("loss-accepted", is_retired_); }
 
-  // At the end: what was acknowledged is there once, what was refused is not there at all.
+  // Checks at the end of a run that each acknowledged write is in the log once, and that no refused write is.
   void judge_marks();
 
-  // I-406: a server has so many of something.
+  // I-406: checks that the server holds at most `limit` of the resource `what`.
   void judge_limit(NodeId id, std::string_view what, std::size_t found, std::size_t limit) {
     if (checks("I-406") && found > limit) {
       accuse_of_excess(id, what, found, limit);
@@ -108,28 +108,28 @@ class Judges : public CheckCounter {
   [[nodiscard]] Index committed() const { return canon_.last(); }
   [[nodiscard]] raft::LogId committed_id(Index index) const;
   [[nodiscard]] std::size_t leaders() const { return leaders_.size(); }
-  // How often somebody else led than before.
+  // Returns how often the leadership has moved to a different server.
   [[nodiscard]] std::size_t successions() const { return successions_; }
-  // Who led a term, and since when.
+  // The leader of one term, and when it was elected.
   struct Reign {
     NodeId leader{};
     MonoTime since{};
-    std::optional<std::uint64_t> incarnation = {};  // If its disk is not the first one.
-    Index announced{};                              // It has told a follower that its log is durable up to here.
+    std::optional<std::uint64_t> incarnation = {};  // Set only if the leader's original disk was replaced.
+    Index announced{};                              // The highest durable index that the leader has announced.
   };
   [[nodiscard]] Reign reign(Term term) const;
-  // The newest term that anybody has led; 0: none.
+  // Returns the newest term that has had a leader, or 0 if none has.
   [[nodiscard]] Term newest_reign() const { return leaders_.empty() ? Term{} : leaders_.rbegin()->first; }
   // The newest term that is on this server's disk.
   [[nodiscard]] Term durable_term(NodeId id) const;
   [[nodiscard]] std::size_t truncations() const { return truncations_; }
-  // Commitments that carried entries of earlier terms with them (Figure 8).
+  // Counts the entries that were committed in a later term than their own (Figure 8 of the Raft paper).
   [[nodiscard]] std::size_t inherited() const { return inherited_; }
-  // Turns of a leader in which a quorum held an older term's entry on disk, and that committed nothing: Figure 8 (c).
+  // Counts the leader turns in which a quorum had stored an uncommitted entry of an older term, as in Figure 8 (c).
   [[nodiscard]] std::size_t figures_8() const { return figures_8_; }
-  // Turns of a leader in joint consensus in which one of the two majorities had its last entry and the other had not.
+  // Counts the leader turns in joint consensus in which only one of the two majorities had the leader's last entry.
   [[nodiscard]] std::size_t split_decisions() const { return split_decisions_; }
-  // Of everything that was committed.
+  // Returns the hash of the whole committed log.
   [[nodiscard]] std::uint64_t digest() const { return canon_.back().hash; }
 
  private:
@@ -139,32 +139,32 @@ class Judges : public CheckCounter {
     Index first{};
     boost::container::small_vector<Position, 1> entries;
   };
-  // For the place from which on a follower's log and its leader's differ, in one term (I-404).
+  // Tracks a leader's search, within one term, for the index at which a follower's log diverges from its own (I-404).
   struct Search {
     Term term{};
     Index hint{};
-    std::uint64_t sequence = 0;  // Of the append whose refusal was the last step.
+    std::uint64_t sequence = 0;  // The sequence number of the last rejected append that advanced the search.
     std::size_t refusals = 0;
     std::size_t refusals_max = 0;
   };
   struct Server {
-    LogModel memory = {};   // With what is not durable yet.
-    LogModel durable = {};  //
-    LogModel former = {};   // As it was when the disk, or the end of its log, was lost: what it held was acknowledged.
+    LogModel memory = {};   // The log, including entries that are not durable yet.
+    LogModel durable = {};  // The log on disk.
+    LogModel former = {};   // The log on disk before a wipe or damage. Acknowledgements of its entries still count.
     raft::HardState hard_state = {};
-    raft::HardState newest = {};  // With what is not durable yet.
+    raft::HardState newest = {};  // The latest term and vote, which may not be durable yet.
     raft::LogId owed = {};
-    Term led{};  // The newest term that it led in this life.
+    Term led{};  // The newest term that the server has led since its last start.
     bool is_candidate = false;
-    bool is_older = false;        // Its disk.
-    raft::Configuration counted;  // By which it counted when it was looked at last.
+    bool is_older = false;        // The disk was replaced with an older copy.
+    raft::Configuration counted;  // The configuration that the server used for quorums at its previous output.
     std::optional<raft::LogId> counted_id = {};
     std::deque<Write> writes = {};
     Index commit{};
     Index applied{};
-    Index configuration{};  // Of the newest configuration entry in memory.
+    Index configuration{};  // The index of the newest configuration entry in memory.
     Search search = {};
-    std::optional<std::uint64_t> incarnation = {};  // If the disk is not the first one.
+    std::optional<std::uint64_t> incarnation = {};  // Set only if the original disk was replaced.
   };
   struct Mark {
     bool is_acknowledged = false;
@@ -173,7 +173,7 @@ class Judges : public CheckCounter {
     Index index{};
   };
 
-  [[nodiscard]] Server& server_of(NodeId id) {  // Asked several times for each message.
+  [[nodiscard]] Server& server_of(NodeId id) {  // Inline, because it is called several times per message.
     return raw(id) < servers_.size() && servers_[raw(id)] ? *servers_[raw(id)] : make_server(id);
   }
   [[nodiscard]] Server& make_server(NodeId id);
@@ -209,13 +209,14 @@ class Judges : public CheckCounter {
 
   std::vector<std::unique_ptr<Server>> servers_;  // By id.
   std::map<Term, Reign> leaders_;
-  std::map<std::pair<NodeId, Term>, NodeId> votes_;                // That left their servers, a candidate's own too.
-  std::set<std::tuple<NodeId, Term, NodeId>> former_votes_;        // Of disks that were lost since.
+  // All sent votes, by voter and term. A vote request counts as the candidate's vote for itself.
+  std::map<std::pair<NodeId, Term>, NodeId> votes_;
+  std::set<std::tuple<NodeId, Term, NodeId>> former_votes_;        // Votes whose disks have since been lost.
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> known_;  // Log id to running hash.
-  std::map<Term, Index> committed_in_;                             // What was committed by then.
-  std::map<raft::LogId, raft::Configuration> configurations_;      // All that were ever appended.
-  LogModel canon_;                                                 // What is committed.
-  std::vector<std::optional<std::uint64_t>> digests_;              // Of the state, by index.
+  std::map<Term, Index> committed_in_;                             // The highest committed index of each term.
+  std::map<raft::LogId, raft::Configuration> configurations_;      // Every configuration that was ever appended.
+  LogModel canon_;                                                 // The committed log.
+  std::vector<std::optional<std::uint64_t>> digests_;              // The state's digest at each index.
   boost::unordered_flat_map<std::uint64_t, Mark> marks_;
   std::vector<NodeId> quiet_;
   bool has_loss_ = false;

@@ -1,5 +1,5 @@
-// The judges' part in changes of the members and of leadership: I-108, R-403, R-406, R-501. And in what
-// becomes of a member after damage: R-125.
+// The checks of membership changes and leadership transfers (I-108, R-403, R-406, R-501), and of a member's recovery
+// from damage.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -14,7 +14,7 @@
 namespace quorate::sim {
 namespace {
 
-// By brute force: that no quorum of the one can decide behind the back of a quorum of the other (I-108).
+// Returns whether every quorum of `a` overlaps every quorum of `b` (I-108). It tries all subsets of the servers.
 bool quorums_meet(const raft::Configuration& a, const raft::Configuration& b) {
   std::set<NodeId> everybody;
   for (const raft::Configuration* each : {&a, &b}) {
@@ -35,7 +35,7 @@ bool quorums_meet(const raft::Configuration& a, const raft::Configuration& b) {
 
 }  // namespace
 
-// One at a time: who leads appends the next one only when the one before is committed, in its own term.
+// A leader may append a configuration only after the previous one and an entry of its own term are committed.
 void Judges::judge_configuration(const raft::Core& core, Server& server, const raft::Entry& entry) {
   const bool is_own = core.role() == raft::Role::leader && entry.term == core.term();
   if (is_own && checks("I-108") && server.configuration > core.commit_index()) {
@@ -57,7 +57,7 @@ void Judges::judge_configuration(const raft::Core& core, Server& server, const r
   const raft::Configuration& after = core.configuration_at(entry.index).configuration;
   configurations_.try_emplace({.term = entry.term, .index = entry.index}, after);
   if (!before.members.empty() && checks("I-108") && !quorums_meet(before, after)) {
-    violate("I-108", fmt::format("{} appends configuration {}, whose quorums need not meet those of the one before",
+    violate("I-108", fmt::format("{} appends configuration {}, whose quorums need not overlap the previous ones",
                                  name(core.self()), raw(entry.index)));
   }
   for (const raft::Member& member : after.members) {
@@ -67,7 +67,8 @@ void Judges::judge_configuration(const raft::Core& core, Server& server, const r
                            std::ranges::count(before.members, raft::MemberRole::voter, &raft::Member::role) == 1;
     if (member.role == raft::MemberRole::voter && !raft::is_voter(before, member.id) && !before.members.empty() &&
         checks("R-406", unless("first-voters", is_vacant)) && is_new) {
-      violate("R-406", fmt::format("{} gives server {} a vote that was no learner", name(core.self()), raw(member.id)));
+      violate("R-406", fmt::format("{} makes server {} a voter, although it was not a learner", name(core.self()),
+                                   raw(member.id)));
     }
   }
 }
@@ -100,7 +101,7 @@ Position Judges::position_of_snapshot(const Server& server, raft::LogId point) c
   return known && known->term == point.term ? *known : Position{.term = point.term};
 }
 
-// damage takes no term and no vote, and the server knows how far its log may have gone.
+// after damage, a server must still have its term and vote, and must know how far its log may have gone.
 void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
   const auto is_written = [&log](const Write& write) { return write.hard_state == log.hard_state; };
   // A write that a crash interrupted may show only some starts later, when its file can be read again (F-313).
@@ -160,8 +161,8 @@ std::vector<raft::LogId> Judges::entries_that_count(Index after) const {
   return ids;
 }
 
-// who is told to campaign at once has all that its leader has, or it would lose. But for a leader that is no
-// voter any more: that one tells whoever is likeliest to win.
+// the target of a leadership transfer must have the leader's whole log, or it would lose the election. A leader
+// that is no longer a voter is excused, because it just picks the server that is most likely to win.
 void Judges::judge_transfer(NodeId id, NodeId to, Term term) {
   const Server& from = server_of(id);
   const Server& heir = server_of(to);

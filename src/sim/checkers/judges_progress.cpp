@@ -1,5 +1,5 @@
-// The judges' part in liveness: that followers catch up in few steps (I-404), that nothing is said when nothing is
-// asked (I-405), and that every queue keeps to its bound (I-406).
+// The liveness checks. Followers catch up in few steps (I-404), an idle cluster sends only heartbeats (I-405), and
+// every queue stays within its limit (I-406).
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -12,7 +12,7 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::size_t read_bytes_max = 1U << 20;  // Of entries that come back from the disk for one message.
+constexpr std::size_t read_bytes_max = 1U << 20;  // The most bytes of entries that are read from disk for one message.
 
 bool is_heartbeat(const raft::Message& message) {
   return std::holds_alternative<raft::Heartbeat>(message) || std::holds_alternative<raft::HeartbeatReply>(message);
@@ -22,12 +22,17 @@ std::size_t bytes_of(const raft::Entry& entry) {
   return sizeof(raft::Entry) + entry.command.size();
 }
 
-// The last index in [low, high] for which it holds: it does so up to there, and at `low`.
+// Finds the last index in [low, high] for which `holds` is true, by binary search. It must be true for every index from
+// `low` up to that one.
 template <class Holds>
 Index last_that(Index low, Index high, Holds holds) {
   while (low < high) {
     const Index middle{raw(high) - (raw(high) - raw(low)) / 2};
-    holds(middle) ? low = middle : high = previous(middle);
+    if (holds(middle)) {
+      low = middle;
+    } else {
+      high = previous(middle);
+    }
   }
   return low;
 }
@@ -57,7 +62,7 @@ void Judges::judge_bounds(const raft::Core& core) {
     return;
   }
   judge_limit(id, "reads that wait for a round", core.unconfirmed_reads(), limits.waiting_reads_max);
-  // A configuration may stand beside the commands; and one command is taken whatever its size.
+  // One configuration entry may exceed the limits, and one command is accepted whatever its size.
   const std::size_t uncommitted = raw(last) - raw(std::max(core.commit_index(), leader->term_start));
   judge_limit(id, "uncommitted entries", uncommitted, limits.uncommitted_entries_max + 1);
   if (uncommitted > 0 && !excuses("I-406", unless("one-large-command", uncommitted <= 2))) {
@@ -66,27 +71,27 @@ void Judges::judge_bounds(const raft::Core& core) {
   std::size_t transfers = 0;
   for (const raft::Progress& peer : leader->peers) {
     transfers += peer.snapshot && peer.snapshot->has_begun ? 1U : 0U;
-    // What is on its way is below its limit when one message more goes.
+    // The leader checks the limit before it sends, so the bytes in flight may exceed it by one message.
     judge_limit(id, "bytes on their way to one server", peer.inflight_bytes(),
                 limits.inflight_bytes_max + std::max(limits.message_bytes_max, read_bytes_max));
   }
   judge_limit(id, "snapshots on their way", transfers, limits.snapshot_sends_max);
 }
 
-// ---- I-405.
+// ---- An idle cluster: I-405.
 
 void Judges::judge_quiet(NodeId from, NodeId to, const raft::Message& message) {
   const auto is_quiet = [this](NodeId id) { return std::ranges::find(quiet_, id) != quiet_.end(); };
   if (is_quiet(from) && is_quiet(to) && checks("I-405") && !is_heartbeat(message)) {
-    violate("I-405", fmt::format("{} tells server {}, though nobody asks for anything: {}", name(from), raw(to),
+    violate("I-405", fmt::format("{} sends server {} a message although the cluster is idle: {}", name(from), raw(to),
                                  raft::describe(message)));
   }
 }
 
-// ---- I-404.
+// ---- Catching up: I-404.
 
-// How many terms stand behind the last position that two logs share, in both together. What a log does not hold any
-// more is committed.
+// Counts the terms in each log after the last entry that both share, and returns the sum. Compacted entries are looked
+// up in the committed log.
 std::size_t Judges::terms_apart(const LogModel& a, const LogModel& b) const {
   const auto position = [this](const LogModel& log, Index index) {
     const std::optional<Position> held = log.at(index);
@@ -104,8 +109,8 @@ std::size_t Judges::terms_apart(const LogModel& a, const LogModel& b) const {
   return terms;
 }
 
-// each refusal leaps over a term at least, so there are few of them, however long the logs are. A message that
-// comes late or twice, or was overtaken by those sent after it, is refused once more, and leads nowhere else.
+// each rejected append skips at least one term, so there are few rejections however long the logs are.
+// Rejections of late, duplicated or reordered messages do not advance the search, and are not counted.
 void Judges::judge_search(NodeId id, NodeId leader, const raft::AppendReply& reply) {
   Search& search = server_of(id).search;
   if (reply.is_accepted || reply.sequence == 0) {
@@ -114,7 +119,7 @@ void Judges::judge_search(NodeId id, NodeId leader, const raft::AppendReply& rep
   }
   const Server& other = server_of(leader);
   if (excuses("I-404", unless("later-term", other.newest.term != reply.term))) {
-    return;  // It does not lead any more, and its log may be another one by now.
+    return;  // The leader has moved on to a later term, so its log may have changed.
   }
   if (search.term != reply.term) {
     search = Search{.term = reply.term,
@@ -129,7 +134,7 @@ void Judges::judge_search(NodeId id, NodeId leader, const raft::AppendReply& rep
   }
   if (checks("I-404", unless_rolled_back()) && search.refusals > search.refusals_max) {
     violate("I-404",
-            fmt::format("{} refuses {} appends of server {} in term {}, and {} should lead to where the logs part",
+            fmt::format("{} refuses {} appends of server {} in term {}, but {} should find where the logs diverge",
                         name(id), search.refusals, raw(leader), raw(reply.term), search.refusals_max));
   }
 }

@@ -11,7 +11,8 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::int64_t departed_rounds = 5;  // Election time-outs in which who was removed is told of it, at least.
+// A leader keeps notifying a removed member for this many election timeouts.
+constexpr std::int64_t departed_rounds = 5;
 
 std::size_t voters_of(const raft::Configuration& configuration) {
   return static_cast<std::size_t>(
@@ -47,13 +48,13 @@ void LeaderConduct::ticks(const raft::Core& core, MonoTime now) {
     return;
   }
   log_.emplace_back(now, core.log().last().index);
-  // The first one that is kept is two election time-outs old.
+  // Keep just enough samples to look back two election timeouts.
   while (log_.size() > 1 && elapsed_us(log_[1].first, now) >= 2 * core.config().timing.election_us) {
     log_.pop_front();
   }
 }
 
-// ---- What its peers answer.
+// ---- Replies from peers.
 
 void LeaderConduct::hears(const raft::Core& core, NodeId from, MonoTime now) {
   heard_ = now;
@@ -96,7 +97,7 @@ void LeaderConduct::has_heard(const raft::Core& core, NodeId from, const raft::M
   peer.repeats_itself = !peer.has_told;
 }
 
-// The leader may have appended a configuration earlier in this turn. That is checked against what it knew then.
+// Check any configuration that the leader appended earlier in this turn first, while the peer still counts as alive.
 void LeaderConduct::learns_of_death(const raft::Core& core, NodeId peer) {
   if (core.role() == raft::Role::leader && term_ == core.term()) {
     judge_rule(core);
@@ -104,17 +105,17 @@ void LeaderConduct::learns_of_death(const raft::Core& core, NodeId peer) {
   peers_.erase(peer);
 }
 
-// R-306, K-23.
+// R-306, K-23: an accepted append ends the probing of a follower.
 void LeaderConduct::judge_accepted(const raft::Core& core, NodeId from, const raft::AppendReply& reply) const {
   if (flow_.state == raft::ProgressState::probe && judges_->checks("R-306") &&
       find(core, from)->state() == raft::ProgressState::probe) {
     violate(core, "R-306",
-            fmt::format("goes on looking where the log of server {} is the same, and was told: {}", raw(from),
+            fmt::format("keeps probing server {} after an accepted append: {}", raw(from),
                         raft::describe(raft::Message(reply))));
   }
 }
 
-// a refusal of what went before the last one that counted tells nothing.
+// once the leader has acted on a rejection, it must ignore rejections of the appends that it sent before.
 bool LeaderConduct::judge_refused(const raft::Core& core, NodeId from, const raft::AppendReply& reply) {
   Peer& peer = peers_[from];
   const raft::Progress& now = *find(core, from);
@@ -124,7 +125,7 @@ bool LeaderConduct::judge_refused(const raft::Core& core, NodeId from, const raf
     return true;
   }
   if (judges_->checks("R-305") && has_moved) {
-    violate(core, "R-305", fmt::format("goes back for a stale refusal of server {}", raw(from)));
+    violate(core, "R-305", fmt::format("acts on a stale rejection from server {}", raw(from)));
   }
   return flow_.state != raft::ProgressState::probe || flow_.is_open;
 }
@@ -137,7 +138,7 @@ bool LeaderConduct::note_snapshot(NodeId from, const raft::SnapshotReply& reply)
   return reply.is_refused || reply.offset != flow_.offset;
 }
 
-// ---- What it does.
+// ---- Outputs.
 
 void LeaderConduct::obeys(const raft::Core& core, const node::Output& output) {
   if (!core.transfer()) {
@@ -147,20 +148,22 @@ void LeaderConduct::obeys(const raft::Core& core, const node::Output& output) {
     Peer& peer = peers_[read.peer];
     const bool is_onward = read.offset > std::exchange(peer.part_read, read.offset);
     if (judges_->checks("R-608") && peer.repeats_itself && !is_onward) {
-      violate(core, "R-608", fmt::format("reads a part once more for each answer of server {}", raw(read.peer)));
+      violate(core, "R-608",
+              fmt::format("rereads a snapshot chunk for each repeated reply of server {}", raw(read.peer)));
     }
   }
   for (const raft::SnapshotWrite& part : output.snapshot_writes) {
     const bool is_committed = part.id.point.index <= core.commit_index();
     const bool is_overtaken = is_committed && part.id.point.index > commit_at_output_;
     if (judges_->checks("R-607", unless("commit-in-same-turn", is_overtaken)) && is_committed) {
-      violate(core, "R-607", "takes a snapshot of what it has, at " + raft::describe(part.id.point));
+      violate(core, "R-607",
+              "accepts a snapshot of entries that it has committed, at " + raft::describe(part.id.point));
     }
   }
   commit_at_output_ = core.commit_index();
   if (output.snapshot_install && judges_->checks("R-607") && core.log().holds(output.snapshot_install->point)) {
     violate(core, "R-607",
-            "puts a snapshot in the place of a log that goes on behind it, at " +
+            "installs a snapshot although its log holds the snapshot's last entry, at " +
                 raft::describe(output.snapshot_install->point));
   }
 }
@@ -173,15 +176,15 @@ void LeaderConduct::says(const raft::Core& core, NodeId to, const raft::Message&
     return;
   }
   Peer& peer = peers_[to];
-  const bool is_known = term_ == core.term();  // A reign's first words leave before it is seen to have begun.
+  const bool is_known = term_ == core.term();  // A new leader sends its first messages before begin_reign() runs.
   if (judges_->checks("R-608", unless("first-turn", !is_known)) && peer.has_refused) {
-    violate(core, "R-608", fmt::format("begins anew at once with server {}, which takes no snapshot now", raw(to)));
+    violate(core, "R-608", fmt::format("retries at once after server {} has refused a snapshot", raw(to)));
   }
   if (is_asked && judges_->checks("R-305", unless("first-turn", !is_known)) && peer.repeats_itself) {
-    violate(core, "R-305", fmt::format("asks server {} again for each stale refusal", raw(to)));
+    violate(core, "R-305", fmt::format("probes server {} again for each stale rejection", raw(to)));
   }
   if (is_asked) {
-    peer.stale = append->sequence < peer.sequence ? 0 : peer.stale;  // It is counted anew.
+    peer.stale = append->sequence < peer.sequence ? 0 : peer.stale;  // The sequence numbers may have restarted.
     peer.sequence = append->sequence;
     peer.sent = append->entries.empty() ? peer.sent : std::max(peer.sent, append->entries.back().index);
   }
@@ -209,8 +212,8 @@ void LeaderConduct::rests(const raft::Core& core, MonoTime now) {
   }
 }
 
-// nobody else can lead, for a quorum has promised its patience; by the configuration of now, in which the leader
-// still has its vote.
+// a lease is safe only while no other server can be elected. So a quorum of the current configuration must have
+// replied to a heartbeat within an election timeout, and the leader must still be a voter.
 void LeaderConduct::judge_lease(const raft::Core& core, const raft::Leader& leader, MonoTime now) {
   for (const raft::Progress& progress : leader.peers) {
     Promise& promise = promises_[progress.id()];
@@ -222,7 +225,7 @@ void LeaderConduct::judge_lease(const raft::Core& core, const raft::Leader& lead
   if (judges_->checks("R-707", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&
       judges_->newest_reign() > core.term()) {
     violate(core, "R-707",
-            fmt::format("holds a lease in term {}, and somebody leads term {}", raw(core.term()),
+            fmt::format("holds a lease in term {}, and another server leads term {}", raw(core.term()),
                         raw(judges_->newest_reign())));
   }
   const raft::Configuration& configuration = core.configuration();
@@ -262,9 +265,9 @@ void LeaderConduct::judge_flow(const raft::Core& core, const raft::Progress& pro
   if (judges_->checks("R-311",
                       unless("entries-on-disk", is_untold && !core.log().term_at(previous(progress.next_index())))) &&
       is_untold) {
-    violate(core, "R-311", fmt::format("keeps a commitment from server {}", raw(progress.id())));
+    violate(core, "R-311", fmt::format("does not send its commit index to server {}", raw(progress.id())));
   }
-  // what it counts as under way has left, whether or not it is on its own disk.
+  // entries that count as in flight must have been sent, even if they are not on the leader's disk yet.
   const bool may_speak = judges_->durable_term(core.self()) == core.term();
   if (progress.inflight_messages() > 0 &&
       judges_->checks("R-104", judges_->unless_loss_accepted(), unless("term-not-durable", !may_speak)) &&
@@ -273,7 +276,7 @@ void LeaderConduct::judge_flow(const raft::Core& core, const raft::Progress& pro
   }
 }
 
-// whoever takes over has everything.
+// the log must not grow during a leadership transfer, so that the target has every entry.
 void LeaderConduct::judge_handover(const raft::Core& core) {
   if (!core.transfer()) {
     handed_over_.reset();
@@ -314,7 +317,7 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
   if (is_switch && core.change() &&
       judges_->checks("R-414", unless("leaving-joint", raft::is_joint(before.configuration) && !is_first)) &&
       sound <= voters_of(rule_.configuration) / 2) {
-    violate(core, "R-414", "gives the cluster to voters of whom a majority is not there");
+    violate(core, "R-414", "changes to a set of voters that has no reachable majority");
   }
   for (const raft::Member& member : before.configuration.members) {
     if (raft::find_member(rule_.configuration, member.id) == nullptr && member.id != core.self()) {
@@ -323,18 +326,19 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
   }
 }
 
-// it is there, and its last round took no longer than an election time-out; nor has the one before.
+// a promoted learner must have replied recently, and must have all that the leader had two election timeouts
+// ago.
 void LeaderConduct::judge_promotion(const raft::Core& core, const raft::Progress& progress) const {
   if (judges_->checks("R-406") && !answers(core, progress.id(), decided_)) {
-    violate(core, "R-406", fmt::format("gives server {} a vote, which does not answer", raw(progress.id())));
+    violate(core, "R-406", fmt::format("promotes server {}, which does not answer", raw(progress.id())));
   }
   const bool is_known = !log_.empty() && elapsed_us(log_.front().first, tick_) >= 2 * core.config().timing.election_us;
   if (judges_->checks("R-406", unless("quick-change", !is_known)) && progress.match() < log_.front().second) {
-    violate(core, "R-406", fmt::format("gives server {} a vote, which has fallen behind", raw(progress.id())));
+    violate(core, "R-406", fmt::format("promotes server {}, which has fallen behind", raw(progress.id())));
   }
 }
 
-//
+// the leader keeps sending to a removed member for a while, so that the member learns of its removal.
 void LeaderConduct::judge_departed(const raft::Core& core) const {
   for (const auto& [id, when] : departed_) {
     if (elapsed_us(when, tick_) < departed_rounds * core.config().timing.election_us && judges_->checks("R-410") &&
@@ -344,7 +348,7 @@ void LeaderConduct::judge_departed(const raft::Core& core) const {
   }
 }
 
-// who goes because its removal is committed names whoever is to follow, if anybody is there.
+// a leader that steps down because its removal is committed names a successor, if any voter is reachable.
 void LeaderConduct::judge_departure(const raft::Core& core) {
   if (raw(term_) == 0) {
     return;
@@ -357,7 +361,7 @@ void LeaderConduct::judge_departure(const raft::Core& core) {
   });
   if (term_ == core.term() && is_removed && judges_->checks("R-409", unless("no-successor", !has_heir)) &&
       !has_named_successor_) {
-    violate(core, "R-409", "was removed, and leaves the others to wait for their time-outs");
+    violate(core, "R-409", "was removed, and steps down without naming a successor");
   }
   has_named_successor_ = false;
   term_ = Term{};

@@ -1,7 +1,7 @@
 #pragma once
 
-// The part of sim/checkers/conduct.hpp that is about leaders and their peers: what flows to whom, who is promoted, who
-// is told that it is a member no more, and how leadership ends (R-104, R-3xx to R-7xx).
+// The part of Conduct (conduct.hpp) that checks leaders. It covers replication, promotions, the notification of removed
+// members, and the end of a leadership (R-104, R-3xx to R-7xx).
 
 #include <cstdint>
 #include <deque>
@@ -30,30 +30,30 @@ class LeaderConduct {
   void rests(const raft::Core& core, MonoTime now);
 
  private:
-  // How entries flow to a peer, before a message of it is taken.
+  // The state of replication to a peer, saved before the core handles a message from that peer.
   struct Flow {
     raft::ProgressState state{};
     Index next{};
-    bool is_open = false;  // Entries may go.
+    bool is_open = false;  // The send window allows more entries.
     std::optional<raft::SnapshotId> snapshot = {};
     std::uint64_t offset = 0;
   };
   struct Peer {
-    std::optional<MonoTime> answered = {};  // By the ticks, as the core counts.
-    Index sent{};                           // The newest entry that went there.
-    std::uint64_t sequence = 0;             // Of the newest append that went there,
-    std::uint64_t stale = 0;                // and the newest one whose refusal tells nothing any more.
-    bool has_refused = false;               // A snapshot, and has said nothing since.
-    bool has_told = false;                  // Something new, in this turn;
-    bool repeats_itself = false;            // it has answered, and that was all old.
-    std::uint64_t part_read = 0;            // The offset of the last part of a snapshot that was read for it.
+    std::optional<MonoTime> answered = {};  // When the peer last replied.
+    Index sent{};                           // The newest entry sent to the peer.
+    std::uint64_t sequence = 0;             // The sequence number of the newest append sent to the peer.
+    std::uint64_t stale = 0;                // Rejections up to this sequence number are stale.
+    bool has_refused = false;               // The peer's latest reply refused a snapshot.
+    bool has_told = false;                  // A reply in this turn had new information.
+    bool repeats_itself = false;            // The peer replied in this turn, but only with old information.
+    std::uint64_t part_read = 0;            // The offset of the last snapshot chunk that was read for the peer.
   };
-  // What a lease may rest on: by the configuration of now.
+  // One peer's support for the leader's lease. It is reset when the configuration changes.
   struct Promise {
-    std::optional<MonoTime> answered = {};  // A round, by the ticks.
-    bool knows = false;                     // It holds the term's first entry, and so knows whether there are leases.
+    std::optional<MonoTime> answered = {};  // When the peer last replied to a heartbeat.
+    bool knows = false;                     // The peer has the term's first entry, which says whether leases are on.
   };
-  // A configuration that it leads by.
+  // The leader's configuration, and the id of its log entry.
   struct Rule {
     raft::LogId id;
     raft::Configuration configuration;
@@ -63,7 +63,7 @@ class LeaderConduct {
   [[nodiscard]] static const raft::Progress* find(const raft::Core& core, NodeId peer);
   [[nodiscard]] bool answers(const raft::Core& core, NodeId peer, MonoTime at) const;
   void judge_accepted(const raft::Core& core, NodeId from, const raft::AppendReply& reply) const;
-  // These tell whether there was anything new in it.
+  // These return whether the reply had any new information.
   bool judge_refused(const raft::Core& core, NodeId from, const raft::AppendReply& reply);
   bool note_snapshot(NodeId from, const raft::SnapshotReply& reply);
   void judge_flow(const raft::Core& core, const raft::Progress& progress);
@@ -78,19 +78,19 @@ class LeaderConduct {
   Judges* judges_;
   MonoTime heard_{};  // When the current message arrived.
   MonoTime tick_{};
-  MonoTime decided_{};  // The one before: by that time the leader may have judged what is seen now.
+  MonoTime decided_{};  // The previous tick. The leader may have made its current decisions as early as that.
   Flow flow_;
   Index commit_at_output_{};  // The commit index at the previous output, in any role.
-  // While it leads.
+  // The following fields are valid while the server leads.
   Term term_{};
-  Index commit_{};  // As of the last turn.
+  Index commit_{};  // The commit index after the previous turn.
   Rule rule_;
   std::map<NodeId, Peer> peers_;
   std::map<NodeId, Promise> promises_;
-  std::map<NodeId, MonoTime> departed_;         // When they were removed.
-  std::optional<Index> handed_over_;            // Where its log ended when it began to hand over.
-  std::deque<std::pair<MonoTime, Index>> log_;  // Where it ended, at the last ticks.
-  bool has_named_successor_ = false;            // In this turn.
+  std::map<NodeId, MonoTime> departed_;         // The removed members, with the times of their removal.
+  std::optional<Index> handed_over_;            // The last log index when the leadership transfer began.
+  std::deque<std::pair<MonoTime, Index>> log_;  // The last log index at each recent tick of a membership change.
+  bool has_named_successor_ = false;            // The server has sent a TimeoutNow in this turn.
 };
 
 }  // namespace quorate::sim

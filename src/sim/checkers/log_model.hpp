@@ -1,7 +1,7 @@
 #pragma once
 
-// What a judge remembers of one server's log: at each index the term and a running hash of everything up to there, so
-// that two logs that agree at one position are known to agree before it (I-104).
+// A checker's model of one server's log. For each index it holds the term and a running hash of all entries so far. Two
+// logs that agree at one index therefore agree at all earlier ones (I-104).
 
 #include <cstdint>
 #include <optional>
@@ -24,21 +24,21 @@ struct Position {
 class LogModel {
  public:
   [[nodiscard]] Index last() const { return Index{raw(start_) + positions_.size() - 1}; }
-  // Unknown before the start and behind the end.
+  // Returns nothing if `index` is outside the log.
   [[nodiscard]] std::optional<Position> at(Index index) const {
     return index < start_ || index > last() ? std::nullopt : std::optional(positions_[raw(index) - raw(start_)]);
   }
   [[nodiscard]] const Position& back() const { return positions_.back(); }
 
-  // Takes the place of whatever stands at `index` and behind it.
+  // Drops all entries from `index` on, and then appends `position`.
   void put(Index index, const Position& position);
   void truncate(Index first);
-  // A snapshot takes the place of everything.
+  // Replaces the whole log with a snapshot at `start`.
   void reset(Index start, const Position& position);
 
  private:
   Index start_{};
-  std::vector<Position> positions_{Position{}};  // The first is that of start_.
+  std::vector<Position> positions_{Position{}};  // Element 0 belongs to the index start_.
 };
 
 }  // namespace quorate::sim

@@ -1,6 +1,6 @@
 #pragma once
 
-// Majorities as the judges count them: the core's arithmetic is not trusted with this.
+// The checkers' own quorum arithmetic, which keeps them independent of the core's.
 
 #include <algorithm>
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace quorate::sim {
 
-// Of the voters of the incoming set, or of those that go.
+// Returns whether `holds` is true for a majority of the incoming voters. The overload below takes the outgoing ones.
 template <class Holds>
 bool holds_for_most(const std::vector<raft::Member>& incoming, Holds holds) {
   std::size_t voters = 0;

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a run was like.
+// The outcome and statistics of one run.
 
 #include <cstdint>
 #include <map>
@@ -19,9 +19,9 @@ struct Report {
   std::uint64_t leaders = 0;
   std::uint64_t answered = 0;
   std::uint64_t unanswered = 0;
-  std::uint64_t digest = 0;               // Of the committed log; equal seeds have equal ones.
-  std::uint64_t undecided_histories = 0;  // Too hard within their bounds.
-  std::uint64_t late_leaders = 0;         // Elections that took longer than all but one in a thousand may (I-401).
+  std::uint64_t digest = 0;               // The hash of the committed log. The same seed gives the same hash.
+  std::uint64_t undecided_histories = 0;  // Histories whose check ran out of its budget.
+  std::uint64_t late_leaders = 0;         // Slow elections after healing. One run in a thousand may have one (I-401).
   std::uint64_t leaders_before_healing = 0;
   std::map<std::string, std::uint64_t> goals;  // Rare states, and how often they were reached (I-505).
   CheckCounts checks = {};
