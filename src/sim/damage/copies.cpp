@@ -26,7 +26,8 @@ std::string read_around_bad_sectors(Disk& disk, const std::string& path) {
   return bytes;
 }
 
-// Without the header, nothing tells a record from a client's value that poses as one.
+// Adds the entries of a segment's intact records. A segment with a bad header is skipped, because without the header a
+// real record cannot be told from client data that looks like one.
 void add_records(ByteView segment, std::uint64_t sequence, Copies& copies) {
   const Result<formats::SegmentHeader> header =
       formats::decode_segment_header(segment.substr(0, formats::log_block_bytes));
@@ -47,7 +48,8 @@ void add_records(ByteView segment, std::uint64_t sequence, Copies& copies) {
   }
 }
 
-// Whether the marked segment is whole, and only valid records and unwritten blocks follow the mark.
+// Returns whether the segment shows where the log ended. It must have its full length, and only valid records and
+// unwritten blocks may follow the position in `mark`.
 bool shows_end(Disk& disk, const std::string& folder, std::uint64_t sequence, const storage::LogMark& mark) {
   const std::string path = folder + "/" + storage::segment_name(sequence);
   const std::string bytes = read_around_bad_sectors(disk, path);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Finds the good copies on a damaged disk by the checksums alone, without the code that repairs a server from them.
+// Finds the intact entries and snapshots on a damaged disk. It relies only on checksums, not on the repair code.
 
 #include <set>
 
@@ -12,15 +12,16 @@
 namespace quorate::sim {
 
 struct Copies {
-  Index snapshot{};  // The newest one that verifies.
+  Index snapshot{};  // The index of the newest intact snapshot.
   std::set<raft::LogId> entries;
 };
 
-// Adds those of the disk, whose process has ended. `with_salvage`: a repair is under way, so that folder counts too.
+// Adds the disk's intact entries and snapshots to `copies`. No process may be using the disk. Set `with_salvage` during
+// a repair, to search the salvage folder too.
 void add_copies(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths, bool with_salvage,
                 Copies& copies);
 
-// The highest entry that the disk's log may have held. It is beyond all entries if damage has hidden the log's end.
+// Returns the highest entry that the disk's log may have held, or the maximum id if damage has hidden the log's end.
 [[nodiscard]] raft::LogId find_reach(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths);
 
 }  // namespace quorate::sim

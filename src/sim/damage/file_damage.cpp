@@ -13,13 +13,13 @@ namespace {
 
 constexpr std::uint64_t damaged_block_bytes = 4096;
 
-// Most of a segment is still empty.
+// Returns the file's length without trailing zeros, because most of a segment is usually unwritten.
 std::uint64_t written_bytes(const Disk& disk, const std::string& path) {
   const std::string contents = path.ends_with(".log") ? without_old_sectors(disk.contents(path)) : disk.contents(path);
   return std::max<std::uint64_t>(contents.find_last_not_of('\0') + 1, 1);
 }
 
-// The newest segment comes last.
+// Lists the data files that are not empty. The newest log segment comes last.
 std::vector<std::string> list_written_files(Disk& disk) {
   std::vector<std::string> files;
   for (const char* const directory : {"data", "data/snapshots", "data/salvage", "datalog/salvage", "datalog/log"}) {
@@ -38,7 +38,7 @@ std::vector<std::string> list_written_files(Disk& disk) {
 std::uint64_t draw_offset(std::uint64_t written, Prng& prng) {
   const std::uint64_t span = prng.chance(1, 2) ? written : std::min(written, (1 + prng.below(3)) * damaged_block_bytes);
   const std::uint64_t offset = written - 1 - prng.below(span);
-  constexpr std::uint64_t short_record_bytes = 256;  // The rest of its block is padding.
+  constexpr std::uint64_t short_record_bytes = 256;  // Aim at the start of a block, because the rest is often padding.
   return prng.chance(1, 4)
              ? offset
              : std::min(offset, offset / damaged_block_bytes * damaged_block_bytes + prng.below(short_record_bytes));

@@ -1,6 +1,6 @@
 #pragma once
 
-// What may happen to a machine's files: to any block of any of them (F-304, F-305, F-707).
+// The kinds of damage that can hit any block of a machine's files (F-304, F-305, F-707).
 
 #include <cstdint>
 #include <string>
@@ -12,18 +12,18 @@
 namespace quorate::sim {
 
 enum class Damage : std::uint8_t {
-  bit,      // F-304: one is flipped.
-  garbage,  // F-304: a sector is neither old nor new.
-  sector,   // F-304: some cannot be read any more.
-  block,    // F-305: one has the contents of another one.
-  zeros,    // F-305: some blocks, or all from one on, read as zeros.
-  stale,    // F-305: one is as it was on the earlier disk, because the write was lost.
+  bit,      // F-304: one bit is flipped.
+  garbage,  // F-304: a sector is filled with random bytes.
+  sector,   // F-304: some sectors become unreadable.
+  block,    // F-305: a block is overwritten with the contents of another block.
+  zeros,    // F-305: a few blocks, or all blocks up to the end of the file, read as zeros.
+  stale,    // F-305: a block reverts to older contents, as if a write had been lost.
   length,   // F-707: a file is cut short.
-  file,     // F-707: one is gone.
+  file,     // F-707: a file is deleted.
 };
 inline constexpr std::uint64_t damage_kinds = 8;
 
-// Whether a process that has the file open can meet it.
+// Returns whether this damage may be injected while a process has the file open.
 [[nodiscard]] inline bool may_strike_open_file(Damage how) {
   return how <= Damage::zeros;
 }
@@ -36,10 +36,10 @@ inline constexpr std::uint64_t damage_kinds = 8;
 
 struct DamageDone {
   std::string path;
-  std::string words;          // Empty: there was nothing to damage.
-  bool leaves_blank = false;  // It may look like a write that never happened.
+  std::string words;          // A description for the trace. It is empty if nothing was damaged.
+  bool leaves_blank = false;  // The damage may look like a write that never happened.
 };
-// `earlier` is the same disk some time ago, or null.
+// Damages a random file. `earlier` is an older image of the same disk, or null.
 [[nodiscard]] DamageDone damage_file(Disk& disk, const Disk* earlier, Damage how, Prng& prng);
 
 }  // namespace quorate::sim
