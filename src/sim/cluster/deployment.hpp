@@ -1,7 +1,7 @@
 #pragma once
 
-// The desired state of a cluster that a chart or supervisor manages by configuration files (F-507): which machines are
-// listed. It decides the next edit; the Nemesis writes the files and restarts the servers.
+// The desired state of a cluster that a Helm chart or supervisor manages by configuration files (F-507). draw_listing()
+// chooses the next edit, and the Supervisor writes the files and restarts the servers.
 
 #include <cstdint>
 #include <optional>
@@ -31,19 +31,19 @@ class MachineSet {
   std::uint32_t bits_ = 0;
 };
 
-// What is installed on a machine. A process reads it when it starts.
+// The configuration file and the binary that are installed on a machine. A process reads them when it starts.
 struct Deployment {
-  MachineSet listed;  // The server lines of its file.
-  MachineSet moved;   // The machines that its file lists at their second host. Its own line says where it listens.
-  MachineSet observers = {};    // The machines that its file lists as observers.
+  MachineSet listed;  // The machines that have a server line in the file.
+  MachineSet moved;  // The machines that the file lists at their second host. A server listens where its own line says.
+  MachineSet observers = {};    // The machines that the file lists as observers.
   bool is_old_release = false;  // The binary cannot report its file to the leader.
-  bool is_reloaded = false;     // A running process takes up `listed` too, which may lack its own machine.
+  bool is_reloaded = false;     // A running process reloads `listed`, even if it is no longer listed itself.
 
   friend bool operator==(const Deployment&, const Deployment&) = default;
 };
 
-// Removes up to `removals_max` of `listed`, adds up to two of the other `machines`, or both. Nullopt if the draw
-// changes nothing.
+// Returns `listed` with up to `removals_max` machines removed and up to two added. Returns nothing if the draw changes
+// nothing.
 [[nodiscard]] std::optional<MachineSet> draw_listing(const MachineSet& listed, unsigned machines, unsigned removals_max,
                                                      Prng& prng);
 

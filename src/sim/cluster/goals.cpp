@@ -9,7 +9,7 @@ namespace quorate::sim {
 
 namespace {
 
-// I-505: everybody has to have met everything.
+// I-505: in a campaign, every Raft role has to receive every kind of message.
 void count_messages(const Counters& counters, std::map<std::string, std::uint64_t>& goals) {
   constexpr std::array kinds{"a vote request",
                              "a vote",
@@ -34,7 +34,7 @@ void count_messages(const Counters& counters, std::map<std::string, std::uint64_
   constexpr std::size_t repair_request = 12;
   for (const raft::Role role : {raft::Role::follower, raft::Role::candidate, raft::Role::leader}) {
     for (std::size_t kind = 0; kind < kinds.size(); ++kind) {
-      // Others get one only by the rarest of chances.
+      // Candidates and leaders receive these messages too rarely to require it.
       const bool is_for_followers = kind == part || kind == order || kind >= repair_request;
       if ((is_for_followers && role != raft::Role::follower) || (kind == parts_answer && role != raft::Role::leader)) {
         continue;
@@ -86,7 +86,7 @@ void count_goals(const Counters& counters, ProgramKind program, std::map<std::st
   count_messages(counters, goals);
 }
 
-// F-005, I-505: every operation on a disk has failed, and has been the last one of a process.
+// F-005, I-505: in a campaign, each kind of disk operation has to fail once, and a process has to crash at it once.
 void count_strikes(const Disk& disk, std::map<std::string, std::uint64_t>& goals) {
   for (std::size_t operation = 0; operation < disk.strikes().size(); ++operation) {
     const Disk::Strikes& strikes = disk.strikes()[operation];

@@ -39,7 +39,7 @@ host::Started<paxos::Cluster> MachineStart::find_cluster(storage::DataDirectory&
   if (state.cluster) {
     return *state.cluster;
   }
-  // An earlier start may have set the founder's data aside and then failed. The new directory has to ask to join.
+  // An earlier start may have set this initial member's data aside and then failed. Its new incarnation has to join.
   if (!cluster || directory.identity().incarnation_high != fresh.incarnation_high) {
     return host::start_failure(host::StartFailure::Kind::stopped, {});
   }

@@ -1,8 +1,8 @@
 #pragma once
 
-// The surroundings of one start of a simulated machine, for the production host::open_data(). The questions to the
-// other servers have the answers that are set beforehand, because nothing can wait here. A start that lacks an answer
-// ends, and is repeated once a StageProcess has found it.
+// The environment in which the production host::open_data() runs for one simulated start. Simulated code cannot block,
+// so the answers of the other servers are set beforehand. If an answer is missing, the start ends. It is repeated once
+// a StageProcess has obtained that answer.
 
 #include <functional>
 #include <optional>
@@ -17,10 +17,10 @@ namespace quorate::sim {
 inline constexpr paxos::ClusterId simulated_cluster{.high = 7, .low = 8};
 inline const storage::Paths machine_paths{.data = "data", .log = "datalog"};
 
-// The cluster whose founders are the voters of `founding`.
+// Returns the cluster whose initial members are the voters of `founding`.
 [[nodiscard]] paxos::Cluster cluster_of(const raft::Configuration& founding);
-// Writes to an empty disk what `quorate restore` leaves there, but for the snapshot. `identity` names the cluster that
-// the backup is to become.
+// Writes the files of `quorate restore`, except the snapshot, to an empty disk. `identity` names the cluster that the
+// backup is to become.
 Result<void> restore_backup(const formats::ContentFormat& format, storage::Disk& disk,
                             const storage::Identity& identity);
 
@@ -40,15 +40,15 @@ struct MachineStart final : host::StartEnvironment {
 
   WallTime wall{};
   storage::Identity fresh;
-  std::optional<paxos::Cluster> cluster;        // Empty: the bootstrap protocol has to find it.
-  std::function<formats::SnapshotSink()> sink;  // Of an empty state.
+  std::optional<paxos::Cluster> cluster;        // If this is empty, the bootstrap protocol has to find the cluster.
+  std::function<formats::SnapshotSink()> sink;  // Returns a sink that loads a snapshot into an empty state.
   std::function<Result<void>(node::StoredLog&&, const node::NewCluster&, const node::WriteFirstSnapshot&)> rescue_state;
-  std::optional<bool> has_found_member = false;  // It is empty if a host::SecondClusterCheck has to find that out.
-  bool has_found_leader = false;                 // A LeaderSurvey has succeeded since the start before.
+  std::optional<bool> has_found_member = false;  // Empty if a host::SecondClusterCheck has to run first.
+  bool has_found_leader = false;                 // A LeaderSurvey has succeeded since the previous start.
 
-  // What the start has done.
-  std::optional<storage::Identity> asks_for_leader;  // As this server, and has ended for lack of an answer.
-  std::optional<paxos::Cluster> checks_for;          // It has ended to check for a second cluster beside this one.
+  // The results of the start.
+  std::optional<storage::Identity> asks_for_leader;  // Set if the start ended to wait for a leader, with this identity.
+  std::optional<paxos::Cluster> checks_for;  // Set if the start ended to check for a cluster other than this one.
   std::vector<storage::Damage> damage;
   std::vector<storage::Plan> plans;
 };

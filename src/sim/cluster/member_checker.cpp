@@ -18,7 +18,7 @@ void MemberChecker::violate(const char* rule, std::string_view what) const {
   around_.judges.violate(rule, fmt::format("server {} {}", raw(id_), what));
 }
 
-// ---- What the node is told.
+// ---- The node's inputs.
 
 void MemberChecker::before_link_event(const host::LinkEvent& event) {
   if (event.change == host::LinkChange::gone) {
@@ -78,10 +78,11 @@ void MemberChecker::after_flush(raft::PersistToken token) {
   around_.trace.durable(id_, core_.durable_index());
 }
 
-// ---- What it returns.
+// ---- The node's outputs.
 
 void MemberChecker::after_output(const node::Output& output) {
-  // A transfer may time out after its order was queued, and the entries of the same output come after that.
+  // A transfer may time out after its TimeoutNow was queued. The entries in this output are then newer than that
+  // message, so the checkers have to see the message first.
   const auto is_order_of_ended_transfer = [this](const raft::Message& message) {
     return std::holds_alternative<raft::TimeoutNow>(message) && !core_.transfer();
   };
@@ -145,7 +146,7 @@ void MemberChecker::note_role() {
   term_ = core_.term();
 }
 
-// ---- Its duties.
+// ---- Checks after each turn.
 
 void MemberChecker::after_turn(MonoTime now) {
   if (!subject_.node.has_output()) {
@@ -158,7 +159,8 @@ void MemberChecker::after_turn(MonoTime now) {
   check_leader_progress();
 }
 
-// F-108: a leader steps down if the network does not deliver its entries. A link that was only closed is no such sign.
+// F-108: a leader steps down if the network does not deliver its entries. It may conclude that only from a TCP timeout,
+// not from a closed connection.
 void MemberChecker::check_undelivered() const {
   for (const raft::Progress& peer : core_.peers()) {
     if (around_.judges.checks("F-108") && peer.undelivered > subject_.transport.last_timeout(peer.id())) {
@@ -191,7 +193,7 @@ void MemberChecker::check_quorum_contact() const {
   }
 }
 
-// a transfer of leadership ends, one way or the other. R-113: a leader that cannot write steps down.
+// a leadership transfer succeeds or is aborted in time. R-113: a leader that cannot write steps down.
 void MemberChecker::check_leader_progress() {
   const bool leads = core_.role() == raft::Role::leader;
   const Index durable = core_.log().durable();
@@ -207,18 +209,18 @@ void MemberChecker::check_leader_progress() {
   const raft::Timing& timing = around_.knobs.timing;
   if (core_.transfer() && checks_deadline("R-502", 4 * timing.election_us) &&
       has_passed(served_at_, 4 * timing.election_us)) {
-    violate("R-502", "hands over, and comes to no end");
+    violate("R-502", "neither completes nor aborts its leadership transfer");
   }
   const bool has_other_voters = std::ranges::any_of(core_.configuration().members, [this](const raft::Member& member) {
     return member.id != id_ && raft::is_voter(core_.configuration(), member.id);
   });
-  // It may wait longer if its disk has been slow ever since its election.
+  // A leader gets more time if its disk has been slow ever since its election.
   const std::int64_t slow_us =
       std::min(2 * core_.health().flush_us(), raft::slow_disk_timeouts_max * timing.election_us);
   const std::int64_t limit_us = 4 * timing.election_us + std::max(timing.stall_us, slow_us);
   if (!around_.judges.excuses("R-113", unless("sole-voter", !has_other_voters)) && checks_deadline("R-113", limit_us) &&
       has_passed(written_at_, limit_us)) {
-    violate("R-113", "leads, and its disk takes nothing");
+    violate("R-113", "keeps leading although its disk is stalled");
   }
 }
 

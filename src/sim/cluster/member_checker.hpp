@@ -13,8 +13,8 @@
 
 namespace quorate::sim {
 
-// Watches the member of one process. It shows what the node is told and what it returns to the trace and to the other
-// checkers, and checks the duties that depend on the machine's clock and links.
+// Observes the host::Member of one process. It passes the node's inputs and outputs to the trace and to the other
+// checkers. It also checks the rules that depend on the machine's clock and links.
 class MemberChecker {
  public:
   // These belong to the machine or the process, and outlive the checker.
@@ -38,7 +38,7 @@ class MemberChecker {
   void after_flush(raft::PersistToken token);
   void after_turn(MonoTime now);
 
-  // Returns when the node was last given the time, by the world's clock.
+  // Returns the true simulated time of the node's last tick.
   [[nodiscard]] MonoTime ticked_at() const { return ticked_at_; }
 
  private:
@@ -48,8 +48,8 @@ class MemberChecker {
   void check_undelivered() const;
   void check_quorum_contact() const;
   void check_leader_progress();
-  // Returns whether `rule` is enforced, which gives the server `limit_us` to act. It must have been running for that
-  // long.
+  // Returns whether to enforce `rule`, which gives the server `limit_us` to act. The rule is excused if the server was
+  // paused within that time, or if its clock has stopped.
   [[nodiscard]] bool checks_deadline(RuleId rule, std::int64_t limit_us) const;
   [[nodiscard]] bool has_passed(MonoTime since, std::int64_t microseconds) const;
   void violate(const char* rule, std::string_view what) const;
@@ -59,16 +59,16 @@ class MemberChecker {
   const raft::Core& core_ = subject_.node.core();
   const NodeId id_ = core_.self();
 
-  // These times are by the world's clock.
+  // These are true simulated times, not readings of the machine's clock.
   MonoTime ticked_at_{};
   MonoTime led_since_{};
-  MonoTime served_at_{};   // The server last had no transfer of leadership under way.
-  MonoTime written_at_{};  // Its disk last had all of its log, or more than before.
+  MonoTime served_at_{};   // When the server last had no leadership transfer in progress.
+  MonoTime written_at_{};  // When the disk last made progress, or had nothing to write.
   std::array<MonoTime, Network::servers_max> heard_at_{};
 
   std::optional<MonoTime> last_tick_;  // By the machine's clock.
-  bool is_raft_message_ = false;       // The node is handling one.
-  bool has_lost_link_ = false;         // In this turn.
+  bool is_raft_message_ = false;       // The message that the node is handling is a Raft message.
+  bool has_lost_link_ = false;         // A link was lost in this turn.
   Index durable_{};
   raft::Role role_ = core_.role();
   Term term_{};

@@ -20,7 +20,7 @@ class MessageFaults {
   MessageFaults(const Surroundings& around, NodeId machine, Transport& transport, SendLater send_later)
       : around_(around), machine_(machine), transport_(transport), send_later_(std::move(send_later)) {}
 
-  // Leaves only the messages that are sent at once.
+  // Removes the lost and delayed messages from `messages`. The caller sends the rest at once.
   void apply(std::vector<formats::PeerEnvelope>& messages);
 
  private:

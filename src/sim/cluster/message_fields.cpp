@@ -13,7 +13,7 @@ constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> plain
     "snapshot",       "snapshot-reply", "timeout-now",     "read-index",   "read-index-reply", "log-report",
     "repair-request", "repair-entries", "repair-snapshot", "flushed"};
 
-// All but the term.
+// Returns the message's JSON fields, except for the term.
 std::string raft_message_fields(const raft::Message& message) {
   if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
     return fmt::format(R"(,"last_index":{},"last_term":{})", raw(request->last.index), raw(request->last.term));
@@ -67,7 +67,7 @@ std::string raft_message_fields(const raft::Message& message) {
 
 std::vector<std::string_view> raft_message_types() {
   std::vector<std::string_view> types = {"pre-vote", "pre-vote-reply", "commit"};
-  // The types from this one on are for repairs, and the lab's disks take no damage.
+  // Leave out the types from "log-report" on. They are for repairs, and the lab's disks are never damaged.
   types.insert(types.end(), plain_raft_types.begin(), std::ranges::find(plain_raft_types, "log-report"));
   return types;
 }

@@ -11,7 +11,8 @@
 namespace quorate::sim {
 namespace {
 
-// This uses whole numbers only. Half of the draws end within one half-life, and a quarter within the next.
+// Approximates an exponential distribution with integers only. Half of the results lie within the first half-life, a
+// quarter within the second, and so on.
 std::int64_t draw_exponential(std::int64_t average, Prng& prng) {
   const std::int64_t half_life = average * 693 / 1000;
   const int half_lives = std::countr_zero(prng.next_u64() | (std::uint64_t{1} << 20U));
@@ -28,7 +29,7 @@ Network::Network(Scheduler& scheduler, Trace& trace, Prng prng)
       cuts_messages_only_(prng_.chance(2, 3)) {}
 
 std::size_t Network::link(NodeId from, NodeId to) {
-  ensure(raw(from) < servers_max && raw(to) < servers_max, "a world has few servers");
+  ensure(raw(from) < servers_max && raw(to) < servers_max, "server ids are below servers_max");
   return raw(from) * servers_max + raw(to);
 }
 
@@ -90,7 +91,7 @@ void Network::set_power(NodeId id, bool is_on) {
   }
 }
 
-// ---- What connections and messages meet.
+// ---- The conditions that apply to connections and messages.
 
 Network::Path Network::path(NodeId from, NodeId to) const {
   if (is_cut(from, to) && !drops_messages(from, to)) {

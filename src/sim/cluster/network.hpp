@@ -1,7 +1,7 @@
 #pragma once
 
-// The state of the network between the machines (F-1xx): cuts, delays and losses, and who has which address. It carries
-// nothing itself. TcpConnection applies these conditions to bytes, and MessageFaults applies them to whole messages.
+// The state of the network between the machines (F-1xx): cuts, delays, losses and addresses. This class carries no
+// traffic itself. TcpConnection applies these conditions to bytes, and MessageFaults applies them to whole messages.
 
 #include <array>
 #include <cstddef>
@@ -29,7 +29,7 @@ struct Weather {
   std::uint64_t tail_per_mille = 0;  // This share of the segments takes up to `tail_us` instead.
   std::int64_t tail_us = 0;
   std::uint64_t loss_per_mille = 0;    // A lost segment is retransmitted, or breaks its connection.
-  std::uint64_t vanish_per_mille = 0;  // A Raft message is lost, and nobody is told.
+  std::uint64_t vanish_per_mille = 0;  // A Raft message is lost silently.
   std::uint64_t repeat_per_mille = 0;  // A message is delivered once more, up to `repeat_us` later.
   std::int64_t repeat_us = 0;
   bool reorders = false;
@@ -50,10 +50,10 @@ class Network {
   // This machine is outside the cluster, and is never cut off.
   static constexpr NodeId outsider{servers_max - 1};
 
-  // What happens to a segment. The sender learns at once of one that is rejected.
+  // A segment is delivered (`open`), dropped (`silent`), or dropped with an immediate error for the sender.
   enum class Path : std::uint8_t { open, silent, rejected };
   using Listener = std::function<void(std::shared_ptr<TcpConnection>)>;
-  // Where an address leads. Each machine has a second host name to move to (place.hpp).
+  // The machine that an address refers to. Each machine has a second host name to move to (place.hpp).
   struct Destination {
     NodeId machine{};
     bool is_second_host = false;
@@ -65,11 +65,11 @@ class Network {
   // ---- Faults.
   [[nodiscard]] Weather& weather() { return weather_; }
   [[nodiscard]] Road& road(NodeId from, NodeId to) { return roads_[link(from, to)]; }
-  // Cuts are counted, so a link that was cut twice has to be mended twice.
+  // Cuts are counted, so a link that was cut twice needs two calls of mend().
   void cut(NodeId from, NodeId to);
   void mend(NodeId from, NodeId to);
   void mend_all();
-  // The bulk lane passes nothing that is larger than a ping.
+  // Makes the bulk lane, the connection for large messages, drop everything that is larger than a ping.
   void cut_bulk(NodeId from, NodeId to) { ++bulk_cuts_[link(from, to)]; }
   void mend_bulk(NodeId from, NodeId to);
   // F-110: for this long, a cut drops segments without telling the sender.
@@ -86,7 +86,7 @@ class Network {
   // A machine without power answers nothing, and forgets its connections.
   void set_power(NodeId id, bool is_on);
 
-  // ---- What connections and messages meet.
+  // ---- The conditions that apply to connections and messages.
   [[nodiscard]] bool is_cut(NodeId from, NodeId to) const { return cuts_[link(from, to)] > 0; }
   [[nodiscard]] Path path(NodeId from, NodeId to) const;
   // TCP does not survive a cut in one direction for long, but Raft has to. So in some runs such a cut leaves the
@@ -118,7 +118,7 @@ class Network {
   // Everything that has been sent so far arrives or is lost by this time.
   [[nodiscard]] MonoTime empty_at() const { return last_arrival_; }
   void note_arrival(MonoTime arrival) { last_arrival_ = std::max(last_arrival_, arrival); }
-  // The run is over, so connections that are closed from now on tell nobody.
+  // Ends the run. Connections that are closed afterwards do not notify their other end.
   void shut_down() { is_shut_down_ = true; }
   [[nodiscard]] bool is_shut_down() const { return is_shut_down_; }
 
@@ -126,7 +126,7 @@ class Network {
   struct Host {
     Listener listener;
     bool is_second_host = false;
-    unsigned generation = 0;  // Of its address.
+    unsigned generation = 0;  // Counts the changes of the machine's address.
     unsigned published = 0;   // The generation that the name service gives out.
     unsigned epoch = 0;
     bool has_power = true;

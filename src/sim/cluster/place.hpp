@@ -17,7 +17,8 @@ inline constexpr std::uint16_t peer_port = 2888;
   return fmt::format("{}{}", is_moved ? 't' : 's', raw(id));
 }
 
-// With what it is to be: a learner is an observer, unless it is on its way to its vote.
+// Returns the address with the role, as in a server line. `role` is the intended role, so pass `voter` for a learner
+// that is to be promoted.
 [[nodiscard]] inline std::string place_of(NodeId id, raft::MemberRole role, bool is_moved = false) {
   return fmt::format("{0}:{1}:3888:{2};{0}:2181", host_of(id, is_moved), peer_port,
                      role == raft::MemberRole::voter ? "participant" : "observer");

@@ -16,7 +16,7 @@ namespace quorate::sim {
 class ReloadedFile final : public host::ServerLineSource {
  public:
   using Lines = std::vector<formats::ServerLine>;
-  // Returns the file's lines, or nothing if the process is not to take them up.
+  // Returns the file's lines, or nothing if the process should not reload them.
   using Read = std::function<std::optional<Lines>()>;
 
   ReloadedFile(NodeId self, Lines at_start, Read read)

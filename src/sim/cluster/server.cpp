@@ -17,7 +17,7 @@ namespace {
 constexpr std::int64_t busy_turn_us = 10;
 constexpr std::int64_t snapshot_turn_us = 3'000;  // Entries are applied between the slices of a snapshot.
 
-// F-405: now and then a counter of milliseconds with 31 or 32 bits would end in this run.
+// F-405: in one draw of eight, a 31-bit or 32-bit counter of the uptime's milliseconds overflows within a minute.
 std::int64_t draw_uptime_us(Prng& prng) {
   const std::int64_t end_ms = std::int64_t{1} << prng.between(31, 32);
   const auto usual_us = static_cast<std::int64_t>(prng.below(1'000'000'000));
@@ -111,7 +111,7 @@ std::int64_t Server::pause_left_us() const {
   return std::max<std::int64_t>(0, elapsed_us(around_.scheduler.now(), paused_until_));
 }
 
-// ---- End.
+// ---- Ending a process.
 
 void Server::crash(bool power) {
   if (process_) {
@@ -130,7 +130,7 @@ void Server::crash(bool power) {
   } else {
     disk_.restart();
   }
-  if (is_paused()) {  // Perhaps with its clock (F-403), which goes on before anything is started there.
+  if (is_paused()) {  // The pause may have stopped the clock (F-403), which has to run again before the next start.
     clock_.set_drift(around_.scheduler.now(), 0);
   }
   paused_until_ = MonoTime{};
@@ -206,7 +206,7 @@ void Server::set_version(std::uint32_t feature_level) {
   version_ = std::min(feature_level, formats::known_feature_level());
 }
 
-// ---- What operators ask for.
+// ---- Requests of operators.
 
 Result<void> Server::change_members(std::vector<raft::Member> target, const MachineSet& moved) {
   if (!is_serving() || is_paused()) {
@@ -239,7 +239,7 @@ void Server::take_snapshot() {
   turn();
 }
 
-// ---- A turn.
+// ---- A turn of the event loop.
 
 void Server::run_turn(host::Member::Wakeup wakeup) {
   Process& process = *process_;
@@ -273,7 +273,7 @@ void Server::run_turn(host::Member::Wakeup wakeup) {
 }
 
 void Server::schedule_turn() {
-  constexpr std::int64_t wait_us_max = 200'000;  // The rate of the clock may change meanwhile.
+  constexpr std::int64_t wait_us_max = 200'000;  // Waits are limited, because the clock's rate may change.
   Process& process = *process_;
   std::int64_t wait_us = elapsed_us(now(), process.member->next_turn(now()));
   if (std::exchange(process.has_missed_turn, false) || process.node->has_output() || peers().has_work()) {
@@ -287,7 +287,7 @@ void Server::schedule_turn() {
   process.timer->set(after_us(around_.scheduler.now(), wait_us));
 }
 
-// F-205: now and then the processor is somebody else's for up to ten ticks.
+// F-205: a slow process occasionally loses the CPU for up to ten ticks.
 void Server::hold_up() {
   constexpr std::uint64_t rarity = 100;
   if (speed_percent_ < 100 && prng_.chance(1, rarity)) {
@@ -295,7 +295,7 @@ void Server::hold_up() {
   }
 }
 
-// A late message may reach a later process of its receiver, but not one that lacks what the earlier one had.
+// A delayed message is delivered even if its receiver has restarted, unless the receiver may have lost data.
 void Server::send_later(std::int64_t delay_us, formats::PeerEnvelope envelope, std::uint32_t id) {
   const Server& to = *(*machines_)[raw(envelope.to) - 1];
   around_.network.note_arrival(after_us(around_.scheduler.now(), delay_us));
@@ -361,7 +361,7 @@ void Server::tick(MonoTime /*now*/) {
   });
 }
 
-// ---- What the checkers see of it.
+// ---- Hooks that feed the checkers.
 
 void Server::before_link_event(const host::LinkEvent& event) {
   process_->checker->before_link_event(event);

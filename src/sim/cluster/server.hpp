@@ -1,8 +1,8 @@
 #pragma once
 
-// One machine of the simulated cluster. Its disk and its clock stay, and its process comes and goes. The process is the
-// production host::Member, with the production start, disk classes and peer layer. This class is its environment, and a
-// subclass supplies its application.
+// One machine of the simulated cluster. Its disk and its clock survive restarts of its process. The process is the
+// production host::Member, with the production startup code, disk classes and peer layer. This class is the member's
+// environment, and a subclass supplies its application.
 
 #include <cstddef>
 #include <cstdint>
@@ -37,7 +37,7 @@ namespace quorate::sim {
 
 struct MachineStart;
 
-// What a start found on the disk. The application's state went into Server::sink().
+// The data that a start has recovered from the disk. The application's state was loaded through Server::sink().
 struct Restart {
   node::NodeConfig config;
   node::StoredLog stored;
@@ -49,48 +49,47 @@ class Server : private host::DiskEnvironment,
                private host::MemberApplication,
                private host::MemberObserver {
  public:
-  // `founding`: the members that the cluster was founded with; this machine is one of them or not. Where
-  // restored servers elect the first member, the server that starts first sets it.
+  // `founding` is the cluster's initial configuration, which need not include this machine. If restored servers elect
+  // the first member, the server that starts first reduces `founding` to itself.
   Server(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder, std::uint64_t seed);
 
   ~Server() override;
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // ---- Its life.
-  // All machines, this one too, by id. Call it before the first start.
+  // ---- Starting and stopping.
+  // Passes the list of all machines, including this one, in the order of their ids. Call it before the first start.
   void meet(const std::vector<std::unique_ptr<Server>>& machines) { machines_ = &machines; }
   void start();
-  // The process ends; with `power` everything that was not synced may go too. An I/O that is under way may be cut
-  // short.
+  // Kills the process, which may interrupt I/O in progress. With `power`, unsynced data may be lost too.
   void crash(bool power);
-  // The process flushes its log and ends at once, without handing over. One that is paused or waits for its disk is
-  // killed.
+  // Makes the process flush its log and exit at once, without handing over its leadership. A process that is paused or
+  // has a stalled disk is killed instead.
   void stop();
-  // The process is asked to stop, as by SIGTERM, and ends when its member is over. It is up.
+  // Asks the process to shut down gracefully, as SIGTERM does. The server must be up.
   void request_stop();
   void pause(std::int64_t microseconds);
-  // The disk is replaced by an empty one: another incarnation (F-311). It is down.
+  // Replaces the disk with an empty one, which makes the server a new incarnation (F-311). The server must be down.
   void wipe();
-  // An operator restores a backup onto the disk, which is empty.
+  // Restores a backup onto the disk, which must be empty.
   void restore_backup();
   [[nodiscard]] bool is_up() const { return process_ != nullptr; }
   [[nodiscard]] bool is_serving() const { return is_up() && !is_out_; }
-  // Its disk is damaged so that it does not start without help.
+  // Returns whether the disk is so damaged that the server cannot start without help.
   [[nodiscard]] bool is_out() const { return is_out_; }
-  // It is out, and has told the operator to empty its directory.
+  // Returns whether the server refuses to start until the operator empties its directory.
   [[nodiscard]] bool needs_operator() const { return is_out_ && leader_wait_ == nullptr; }
-  // Its start runs the bootstrap protocol, to find its cluster or to check that there is no second one.
+  // Returns whether the server is running the bootstrap protocol, to find its cluster or to rule out a second one.
   [[nodiscard]] bool is_bootstrapping() const { return bootstrap_ != nullptr; }
-  // A process has run with this disk as a member of the cluster.
+  // Returns whether a process has run with this disk as a member of the cluster.
   [[nodiscard]] bool has_joined() const { return has_joined_; }
   [[nodiscard]] bool is_paused() const { return paused_until_ > around_.scheduler.now(); }
   [[nodiscard]] std::int64_t pause_left_us() const;
-  // A flush that began while its disk hung (F-308) is not over: it can promise nothing.
+  // Returns whether a stalled flush is still in progress (F-308), so that the server cannot acknowledge anything.
   [[nodiscard]] bool waits_for_disk() const;
 
-  // ---- What comes in.
-  // Runs a turn of the member, which is up, because something has come in. A pause delays that.
+  // ---- Inputs.
+  // Runs one iteration of the member's event loop, to handle new input. A pause delays it. The server must be up.
   void turn() { run_turn(host::Member::Wakeup::other); }
   void count_refused_stranger() { ++counters_.refused_strangers; }
   // An operator's request. The members in `moved` get the address of their second host.
@@ -104,108 +103,110 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] const Disk& disk() const { return disk_; }
   [[nodiscard]] Clock& clock() { return clock_; }
   void set_flush_lag(std::int64_t microseconds) { flush_lag_us_ = microseconds; }
-  // What is written from now on does not end while its process lives (F-308).
+  // While this is set, new writes never complete (F-308).
   void set_hung(bool is_hung) { is_hung_ = is_hung; }
   [[nodiscard]] bool is_hung() const { return is_hung_; }
-  // Its process gets so many per cent of the time that it wants: less than 100 also hold it up between any two of its
-  // acts (F-205).
+  // Sets the speed of the process, where 100 is normal. A slower process is also paused at random (F-205).
   void set_speed(std::int64_t percent) { speed_percent_ = percent; }
-  // No other client finds a descriptor here (F-208).
+  // While this is set, the server has no file descriptor for a new client (F-208).
   void set_crowded(bool is_crowded) { is_crowded_ = is_crowded; }
-  // From its next start on it runs the version that knows this feature level (F-207), as far as this binary has it.
+  // Sets the highest feature level that the server supports from its next start on (F-207). It is capped at the level
+  // of this binary.
   void set_version(std::uint32_t feature_level);
-  // Its configuration file and binary from its next start on (F-507). Nullopt: as the cluster began.
+  // Installs a configuration file and a binary for the next start (F-507). Without a deployment, the server has the
+  // initial ones.
   void deploy(const Deployment& deployment) { deployment_ = deployment; }
   [[nodiscard]] const std::optional<Deployment>& deployment() const { return deployment_; }
-  // A fault has passed for which a start may have refused, so somebody starts it again.
+  // Lets the server start again after a transient fault, which may have made it refuse to start.
   void try_again() {
     is_out_ = needs_operator() && disk_.holds("data/diverged");
     leader_wait_.reset();
     has_found_leader_ = false;
   }
-  // Disk and clock are well from now on, and nothing more happens to them.
+  // Ends the faults of the disk and the clock for the rest of the run.
   void heal();
   [[nodiscard]] Wear& wear() { return wear_; }
   [[nodiscard]] const Wear& wear() const { return wear_; }
   void remember_disk() { wear_.earlier = disk_; }
-  // A bit flips in the memory of its process (F-312). `is_in_digest`: so that only the comparison with the others shows
-  // it. False: its application has no such fault.
+  // Flips a bit in the memory of the process (F-312). With `is_in_digest`, only a comparison with the other servers can
+  // detect it. Returns false if the application does not simulate this fault.
   virtual bool flip_memory(bool /*is_in_digest*/) { return false; }
-  // F-706: the machine is put back to an image, of when the disk was remembered. It is down. False: there is none.
+  // F-706: rolls the disk back to the image that remember_disk() saved. Returns false if there is no image. The server
+  // must be down.
   bool goes_back();
-  // F-706: it is started with a copy of that server's directory in place of its own, and gets its own back. Whether it
-  // served. It is down.
+  // F-706: tries to start this server with a copy of the directory of `other`, and returns whether it served.
+  // Afterwards the server has its own directory again. It must be down.
   bool serves_from(const Server& other);
-  // F-706: the disk as it was remembered takes the place of what is there, copied file by file. It is down. False:
-  // nobody has remembered it since it was new.
+  // F-706: replaces the disk with a file-by-file copy of the image that remember_disk() saved. Returns false if this
+  // incarnation has no image. The server must be down.
   bool put_back_copy();
-  // Some of what it promised may be missing, now or after its next start.
+  // Returns whether acknowledged data may be missing, now or after the next start.
   [[nodiscard]] bool is_in_doubt() const { return wear_.is_in_doubt; }
 
-  // ---- What can be seen.
+  // ---- Accessors.
   [[nodiscard]] NodeId id() const { return id_; }
   [[nodiscard]] virtual const formats::ContentFormat& format() const = 0;
   [[nodiscard]] const raft::Configuration& founding() const { return founding_; }
-  // Of the last process that has run as a member.
+  // Returns the cluster in which this server last ran as a member.
   [[nodiscard]] const paxos::Cluster& cluster() const { return cluster_; }
   [[nodiscard]] bool is_of_successor() const;
-  [[nodiscard]] const host::StorageService& storage() const;  // It is up.
+  [[nodiscard]] const host::StorageService& storage() const;  // The server must be up.
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
   // The highest feature level that its running process supports.
   [[nodiscard]] std::uint32_t version() const { return version_; }
-  // What its program's membership policy has yet to achieve; empty if nothing. It is up.
+  // Describes the work that the membership policy has left, or returns an empty string. The server must be up.
   [[nodiscard]] virtual std::string unfinished_membership_work() const { return {}; }
   // The highest feature level that a process of this machine has known.
   [[nodiscard]] std::uint32_t newest_version() const { return newest_version_; }
-  // Returns the server lines of a file, which is that of the cluster's beginning without a deployment.
+  // Returns the server lines of the deployment's file, or those of the initial file if there is no deployment.
   [[nodiscard]] std::vector<formats::ServerLine> server_lines(const std::optional<Deployment>& deployment) const;
   [[nodiscard]] std::vector<formats::ServerLine> all_server_lines() const;
-  // These are of the process that is up.
+  // These require that the server is up.
   [[nodiscard]] const host::PeerService& peers() const;
   [[nodiscard]] Transport& transport() const;
   [[nodiscard]] formats::PeerIdentity peer_identity() const;
   [[nodiscard]] std::string host() const;
-  // Bits of its disk have rotted, once: it may lack something that its earlier process acknowledged.
+  // Returns whether the disk was ever damaged, so that it may lack data that an earlier process acknowledged.
   [[nodiscard]] bool was_damaged() const { return wear_.was_damaged; }
   [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
   [[nodiscard]] raft::Member as_member(raft::MemberRole role) const;
-  [[nodiscard]] const raft::Core& core() const;  // It is up and serving.
-  [[nodiscard]] bool takes_clients() const;      // The same.
-  [[nodiscard]] const node::Node& node() const;  // The same.
+  [[nodiscard]] const raft::Core& core() const;  // Requires is_serving().
+  [[nodiscard]] bool takes_clients() const;      // Requires is_serving().
+  [[nodiscard]] const node::Node& node() const;  // Requires is_serving().
   [[nodiscard]] const Counters& counters() const { return counters_; }
-  // What its process, which serves, has under way on the disk; empty: nothing.
+  // Describes the disk work in progress, or returns an empty string if there is none. Requires is_serving().
   [[nodiscard]] std::string work() const;
 
  protected:
-  // ---- The application of a process, in the order of its life.
-  // A process starts, and may still change what its start is told.
+  // ---- Hooks for the application, in the order in which a process calls them.
+  // Called when a process starts. The application may change `options`.
   virtual void boot(host::StartOptions& options, Counters& counters) = 0;
   // Forgets what the start has loaded so far, and returns the sink for a snapshot.
   virtual formats::SnapshotSink sink() = 0;
-  // Its data has been read. The node must live until ended().
+  // Called when the data has been recovered. The returned node must live until ended().
   virtual node::Node& begin(Restart restart, Counters& counters) = 0;
-  // It may change how the member deals with its peers.
+  // Lets the application change the options of the peer layer.
   virtual void configure(host::PeerOptions& /*options*/) {}
-  // See host::StartEnvironment. Only the whole replica goes on after an accepted loss.
+  // See host::StartEnvironment. Only the `replica` program continues after an operator has accepted a loss.
   virtual Result<void> rescue(node::StoredLog&& /*stored*/, const node::NewCluster& /*cluster*/,
                               const node::WriteFirstSnapshot& /*write*/) {
     return failure(ErrorCode::refused, "this program ends with its cluster");
   }
-  // The node has returned an output, which is not carried out yet.
+  // Called with each output of the node, before it is carried out.
   virtual void observe_output(const node::Output& /*output*/) {}
   // Applies all that is committed and durable here.
   virtual void apply_all() = 0;
   // `output` holds only read barriers.
   virtual void answer_reads(const node::Output& output) = 0;
   virtual void before_snapshot() {}
-  // Of the state, without a flipped bit.
+  // Returns the digest that the state would have without any injected bit flip.
   [[nodiscard]] virtual std::uint64_t true_digest() const;
   virtual void mend_memory() {}
   virtual void after_installation() {}
-  // That process has ended, by a loss of power or not.
+  // Called when the process has ended. `power` says whether the machine lost power.
   virtual void ended(bool power) = 0;
 
-  // What happens later, if this process still lives then; after a pause, when it is over.
+  // Runs `call` after the delay, unless this process has ended by then. A pause postpones the call.
   template <class Call>
   void later(std::int64_t microseconds, const Call& call) {
     around_.scheduler.after(microseconds, [this, life = lives_, call] {
@@ -213,7 +214,7 @@ class Server : private host::DiskEnvironment,
         return;
       }
       if (is_paused()) {
-        // Behind the messages that waited meanwhile.
+        // Run after the messages that arrived during the pause.
         later(elapsed_us(around_.scheduler.now(), paused_until_) + 1, call);
         return;
       }
@@ -221,22 +222,22 @@ class Server : private host::DiskEnvironment,
     });
   }
 
-  // When the node was last given the time, by the world's clock.
+  // Returns the true simulated time of the node's last tick.
   [[nodiscard]] MonoTime ticked_at() const;
   [[nodiscard]] MonoTime deadline(MonoTime now) const override;
-  // The log takes no writes of clients now.
+  // Returns whether the disk is too full to accept client writes.
   [[nodiscard]] bool is_low_on_space() const;
   [[nodiscard]] bool is_crowded() const { return is_crowded_; }
   [[nodiscard]] const Surroundings& around() const { return around_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
-  // By its own clock.
+  // Returns the time on this machine's own clock.
   [[nodiscard]] MonoTime now() const override { return clock_.monotonic(around_.scheduler.now()); }
   [[nodiscard]] MonoTime paused_until() const { return paused_until_; }
 
  private:
   struct Process;
 
-  // The start.
+  // Starting a process.
   [[nodiscard]] host::Started<host::OpenedData> open_data(MachineStart& start);
   [[nodiscard]] host::Logger logger();
   [[nodiscard]] host::PeerOptions peer_options();
@@ -250,13 +251,13 @@ class Server : private host::DiskEnvironment,
   void begin_member(const paxos::Cluster& cluster);
   void judge_cluster(const host::OpenedData& data);
 
-  // A turn.
+  // Running a turn of the event loop.
   void run_turn(host::Member::Wakeup wakeup);
   void schedule_turn();
   void hold_up();
   void send_later(std::int64_t delay_us, formats::PeerEnvelope envelope, std::uint32_t id);
   [[nodiscard]] bool has_work() const override { return false; }
-  void take_requests(MonoTime /*now*/) override {}  // The simulated clients submit theirs between two turns.
+  void take_requests(MonoTime /*now*/) override {}  // Simulated clients submit their requests between turns.
   void on_output(const node::Output& output, MonoTime now) override;
   bool apply(std::int64_t budget_ms) override;
   [[nodiscard]] bool wants_snapshot(MonoTime now) override;
@@ -274,7 +275,7 @@ class Server : private host::DiskEnvironment,
   void judge_syncs(std::uint64_t syncs);
   void watch_repair();
 
-  // The end.
+  // Ending a process.
   [[nodiscard]] bool agree_on_version();
   void end_member();
   void judge_handover() const;
@@ -298,9 +299,9 @@ class Server : private host::DiskEnvironment,
   void run_task(host::DiskThread thread);
   void run_loop_tasks();
   void flush_all() override;
-  // Now and then the process dies in the midst of the disk's operations that follow (F-202), or one of them fails.
+  // Occasionally arranges that one of the next disk operations fails, or crashes the process (F-202).
   void tempt_fate();
-  // It did.
+  // Ends the process and returns true if the disk has reached such a crash.
   [[nodiscard]] bool has_met_fate();
   void fail_stop(const Error& error);
   [[nodiscard]] raft::Config config();
@@ -330,9 +331,9 @@ class Server : private host::DiskEnvironment,
   bool is_hung_ = false;
   std::int64_t speed_percent_ = 100;
   std::unique_ptr<Process> process_;
-  // These belong to the incarnation.
+  // The following fields describe the current incarnation.
   std::unique_ptr<WaitingStart> bootstrap_;
-  std::unique_ptr<WaitingStart> leader_wait_;  // It runs from a start that has found damage until there is a leader.
+  std::unique_ptr<WaitingStart> leader_wait_;  // Set while a start that has found damage waits for a leader.
   std::optional<bool> has_found_member_;       // The answer of the check for a second cluster, for the next start.
   bool has_found_leader_ = false;
   bool has_joined_ = false;

@@ -1,5 +1,5 @@
-// A server's start, and the threads on which its disk classes work. The decisions are those of the host's production
-// code. This file lets each task take its time, and any of them may be the last thing that the process does.
+// The start of a simulated server, and its disk threads. The production code in host/ makes all decisions. This file
+// gives each disk task a duration, and lets the process crash during any of them.
 
 #include <algorithm>
 #include <array>
@@ -27,16 +27,17 @@ using host::DiskThread;
 constexpr std::int64_t house_keeping_us = 2'000;
 constexpr std::int64_t snapshot_step_us = 3'000;
 constexpr std::int64_t read_us = 300;
-// A leader whose reads hang for longer catches up nobody; F-308 is about writes.
+// Limits the delay of reads, or a leader could never catch up a follower. F-308 is only about stalled writes.
 constexpr std::int64_t read_lag_us_max = 4'000'000;
 constexpr std::size_t snapshots_kept = 2;
 
-// Nothing of it, all of it, or as far as one of its first operations; `tears`: up to its sync.
+// Runs a task that a crash interrupts. At random it runs fully, not at all, or up to one of its first disk operations.
+// With `tears` it always stops at its sync.
 void run_cut_short(host::Task& task, bool tears, Prng& prng, Disk& disk, Counters& counters) {
   const std::uint64_t fate = tears ? 1 : prng.below(3);
   if (fate == 1) {
     const std::uint64_t operation =
-        tears ? 2 : 1 + prng.below(prng.chance(1, 2) ? 2 : 6);  // Most are a write and that.
+        tears ? 2 : 1 + prng.below(prng.chance(1, 2) ? 2 : 6);  // Most tasks are one write and one sync.
     disk.crash_at(operation, prng.chance(1, 2));
     ++counters.torn_flushes;
   }
@@ -49,7 +50,7 @@ std::size_t count_snapshots(const Disk& disk) {
   return disk.count("data/snapshots/") - disk.count("data/snapshots/", ".attached");
 }
 
-// What a start has set aside last; empty if nothing.
+// Returns the identity file of the data that was last set aside, or an empty string if there is none.
 std::string set_aside_on(const Disk& disk) {
   const std::string path = storage::set_aside_paths(machine_paths).data + "/identity";
   return disk.holds(path) ? disk.contents(path) : std::string();
@@ -75,8 +76,8 @@ raft::Config Server::config() {
                       .codec = formats::configuration_codec()};
 }
 
-// Until a supervisor edits them all files are the same: spare machines are listed nowhere, and somebody has to ask for
-// them.
+// All machines have the same file until a supervisor edits it. That file does not list the spare machines, which join
+// only on request.
 std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deployment>& deployment) const {
   const Knobs& knobs = around_.knobs;
   std::vector<formats::ServerLine> lines;
@@ -88,7 +89,7 @@ std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deploy
     const auto role = votes ? raft::MemberRole::voter : raft::MemberRole::learner;
     const auto line =
         node::parse_line(NodeId{id}, place_of(NodeId{id}, role, deployment && deployment->moved.contains(NodeId{id})));
-    ensure(line.has_value(), "a machine's place is a server line");
+    ensure(line.has_value(), "place_of() returns a valid server line");
     lines.push_back(*line);
   }
   return lines;
@@ -101,7 +102,8 @@ std::vector<formats::ServerLine> Server::all_server_lines() const {
 
 void Server::restore_backup() {
   tell("copy", "of a backup");
-  // The backup of an imported cluster's first server becomes the cluster. Any other one finds it running.
+  // An initial member's backup gets the simulated cluster's id. Any other backup will find that cluster already
+  // running.
   const storage::Identity identity{.cluster_high = is_founder_ ? simulated_cluster.high : incarnation_,
                                    .cluster_low = simulated_cluster.low,
                                    .node = id_,
@@ -113,7 +115,7 @@ void Server::restore_backup() {
 }
 
 void Server::start() {
-  ensure(process_ == nullptr && !is_out_, "only what is down is started");
+  ensure(process_ == nullptr && !is_out_, "a server is started only if it is down and able to start");
   around_.network.set_power(id_, true);
   const Scenario scenario = around_.knobs.scenario;
   if (lives_ == 0 && is_founder_ &&
@@ -138,7 +140,7 @@ void Server::start() {
       !may_begin_anew()) {
     around_.judges.violate("R-117", fmt::format("server {} sets its data aside, and knows of no leader", raw(id_)));
   }
-  if (disk_.has_crashed()) {  // In the midst of its recovery (F-206).
+  if (disk_.has_crashed()) {  // The process crashed during its recovery (F-206).
     ++counters_.cut_short_recoveries;
     data = host::start_failure({}, {});
     (void)has_met_fate();
@@ -218,7 +220,7 @@ void Server::refuse_start(const host::StartFailure& failure) {
 }
 
 host::PeerOptions Server::peer_options() {
-  // Whoever founds the cluster draws the id that the judges know.
+  // The first two random numbers are fixed, so that a bootstrap yields the cluster id that the checkers expect.
   host::PeerOptions options{.node = id_,
                             .reconfig_enabled = around_.knobs.scenario != Scenario::files,
                             .random =
@@ -244,12 +246,12 @@ host::PeerOptions Server::peer_options() {
   return options;
 }
 
-// With `own_cluster` it is a sole voter that checks for a second cluster. Otherwise it looks for its cluster.
+// With `own_cluster`, the server is a sole voter and checks for a second cluster. Otherwise it looks for its cluster.
 void Server::begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster) {
   auto waiting = std::make_unique<WaitingStart>();
   host::PeerOptions& options = waiting->options;
   options = peer_options();
-  // Where operators change the members, they give a new machine a file in which it finds those of today.
+  // An operator would give a new machine a file that lists the current members.
   if (!own_cluster && around_.knobs.spares > 0 && around_.knobs.scenario != Scenario::files && !is_after_loss()) {
     options.cluster.servers = all_server_lines();
   }
@@ -277,7 +279,8 @@ void Server::begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster) {
   bootstrap_ = std::move(waiting);
 }
 
-// A real start would go on from here. This one is repeated, and finds the answer on its disk or in its environment.
+// When the stage is over, a real start would continue. A simulated start is repeated instead, and finds the stage's
+// result on the disk or in its MachineStart.
 void Server::after_bootstrap_turn(const Result<void>& turned) {
   if (!turned) {
     return fail_stop(turned.error());
@@ -295,7 +298,7 @@ void Server::after_bootstrap_turn(const Result<void>& turned) {
   start();
 }
 
-// The wait has no end here. When it has succeeded, somebody starts this machine again.
+// Waits without a timeout until the other servers have a leader. The nemesis then starts this server again.
 void Server::begin_leader_wait(const storage::Identity& identity) {
   leader_wait_ = std::make_unique<WaitingStart>();
   host::PeerOptions& options = leader_wait_->options;
@@ -316,7 +319,7 @@ void Server::adopt_incarnation(std::uint64_t stored) {
   if (stored != incarnation_) {
     tell("wipe", "it has set its data aside");
     ++counters_.resyncs;
-    disk_.mend_sectors();  // They are in files that nobody reads any more.
+    disk_.mend_sectors();  // Any bad sectors are in files that are no longer read.
     become(stored);
   }
 }
@@ -351,7 +354,7 @@ void Server::begin_process(host::OpenedData data) {
                   .prng = Prng(prng_.next_u64())};
   raft::Recovered& log = restart.stored.log;
   if (log.configuration_entry == raft::LogId{} && !is_of_successor()) {
-    log.configuration = founding_;  // It may have learners, which a bootstrap cannot name.
+    log.configuration = founding_;  // Unlike the result of a bootstrap, this may include learners.
     log.hard_state.term = std::max(log.hard_state.term, is_founder_ ? knobs.first_term : Term{});
   }
   process_ = std::make_unique<Process>();
@@ -367,8 +370,8 @@ void Server::begin_process(host::OpenedData data) {
   process_->was_in_doubt = may_lack_last || log.loss || data.directory->is_in_doubt();
   tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(log.snapshot), log.entries.size()));
   process_->node = &begin(std::move(restart), counters_);
-  // Until the faults end, some followers lose the entries that they need, as they do at a server that would have to
-  // keep too many.
+  // Until healing, every second process keeps only four segments for lagging followers. Some followers then lose the
+  // entries that they need, as they do when a real server reaches its limit.
   const host::StorageOptions options{.snapshots_kept = snapshots_kept,
                                      .snapshot_items_a_turn = knobs.snapshot_items,
                                      .snapshot_part_bytes = knobs.snapshot_part_bytes,
@@ -399,7 +402,7 @@ void Server::begin_member(const paxos::Cluster& cluster) {
   turn();
 }
 
-// A trace shows what an operator would be warned of.
+// Returns a logger that writes warnings and errors to the trace.
 host::Logger Server::logger() {
   return {[this](host::LogLevel level, std::string_view line) {
     if (level >= host::LogLevel::warning) {
@@ -417,7 +420,7 @@ void Server::Process::cut_short(bool tears, Prng& prng, Disk& disk, Counters& co
       run_cut_short(tasks_of(thread).front(), tears && thread == DiskThread::flush, prng, disk, counters);
     }
   }
-  disk.crash_at(1, false);  // A destructor of a process that is killed does not run.
+  disk.crash_at(1, false);  // A killed process runs no destructors, so they must not change the disk.
 }
 
 void Server::run_on(DiskThread thread, host::Task task) {
@@ -441,12 +444,12 @@ void Server::schedule_task(DiskThread thread) {
   } else if (thread == DiskThread::mark) {
     lag_us = around_.knobs.flush_max_us + flush_lag_us_ + (is_hung_ ? for_ever_us : 0);
   } else if (thread == DiskThread::catch_up) {
-    lag_us = read_us + std::min(flush_lag_us_, read_lag_us_max);  // Slow disks are slow for all.
+    lag_us = read_us + std::min(flush_lag_us_, read_lag_us_max);  // A slow disk delays reads too.
   }
   later(lag_us, [this, thread] { run_task(thread); });
 }
 
-// A task takes effect at the end of its time, and the loop hears of it at once.
+// A task takes effect when its duration has passed, and the event loop is notified at once.
 void Server::run_task(DiskThread thread) {
   Process& process = *process_;
   host::StorageService& storage = *process.storage;
@@ -523,7 +526,7 @@ void Server::on_snapshot_installed(raft::LogId point) {
   around_.judges.snapshot_installed(id_, point, true_digest());
 }
 
-// each part goes behind the one before, and what is installed is whole.
+// snapshot chunks are written in order, and an installed snapshot is complete.
 void Server::on_snapshot_refused(const Error& why) {
   if (around_.judges.checks("R-605") && why.code == ErrorCode::invalid) {
     around_.judges.violate("R-605", fmt::format("server {} {}", raw(id_), why.message));
@@ -544,14 +547,14 @@ std::string Server::work() const {
   return process.tasks_of(DiskThread::catch_up).empty() ? "" : "reads or writes for its peers";
 }
 
-// I-406: of what the disk holds beside the log. A snapshot may be on its way to the disk, and another one from a peer;
-// one may be damaged, and a crash may have come before an old one went. A flush may have had a segment at hand that it
-// did not need.
+// I-406: checks the number of files besides the log. Four extra snapshots are allowed: one being written, one being
+// received, a damaged one, and an old one that a crash has left. One extra spare segment is allowed, because a flush
+// may have reserved a segment that it did not need.
 void Server::judge_files() const {
   const std::size_t spares = std::max<std::size_t>(around_.knobs.recycled_segments, 1) + 1;
   const std::size_t snapshots = std::max(snapshots_kept + 4, process_->snapshots_at_start + 2);
   around_.judges.judge_limit(id_, "snapshots", count_snapshots(disk_), snapshots);
-  // Two more may be held for peers, and a repair keeps those of the snapshots that it has set aside.
+  // Two more sets of attachments may be held for peers. A repair also keeps one set for each salvaged snapshot.
   around_.judges.judge_limit(id_, "sets of attachments", disk_.count("data/snapshots/", ".0-"),
                              snapshots + 2 + disk_.count("data/salvage/"));
   around_.judges.judge_limit(id_, "spare segments", disk_.count("datalog/log/spare"), spares);

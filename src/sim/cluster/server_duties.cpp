@@ -1,4 +1,4 @@
-// How the process of a Server ends, and what is checked of one whose disk or state is wrong.
+// The end of a Server's process, and the checks of a server whose disk or state is damaged.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -11,8 +11,8 @@
 
 namespace quorate::sim {
 
-// Returns false if the cluster writes what this version cannot read. The process then ends, and somebody
-// installs the newer version.
+// returns false if the cluster's feature level is too new for this version. The process then exits, and restarts
+// in the newer version.
 bool Server::agree_on_version() {
   Process& process = *process_;
   const std::uint32_t level = process.node->state().feature_level();
@@ -33,7 +33,7 @@ bool Server::agree_on_version() {
   return true;
 }
 
-// The member is over. The machine's supervisor starts the next process.
+// Ends the process after its member has finished. The nemesis starts the next process.
 void Server::end_member() {
   const host::Member& member = *process_->member;
   if (const std::optional<Error> failure = member.disk_failure()) {
@@ -69,7 +69,7 @@ void Server::finish_member() {
   if (!process_->node->has_diverged()) {
     around_.judges.turned(core());  // The last flush may have committed entries, and the log's mark says so.
   }
-  // The process has the final mark in its memory even if it could not write it.
+  // Read the final mark from the disk, because the process has it in memory even if writing it failed.
   Disk durable = disk_.durable_copy();
   const auto directory = storage::DataDirectory::peek(format(), durable, machine_paths, NodeId{});
   const auto mark = directory && *directory ? (*directory)->mark() : std::nullopt;
@@ -79,8 +79,8 @@ void Server::finish_member() {
   }
 }
 
-// a flush takes one sync, and one more for a new term, vote or configuration. So an election, which waits for
-// the candidate's vote and for a voter's, waits for two more.
+// a flush takes one sync, plus one if it has a new term, vote or configuration. An election therefore costs two
+// extra syncs, one at the candidate and one at the voter.
 void Server::judge_syncs(std::uint64_t syncs) {
   Process& process = *process_;
   const std::uint64_t allowed = process.marks_owed > 0 ? 2 : 1;
@@ -117,8 +117,8 @@ std::uint64_t Server::true_digest() const {
   return process_->node->application().digest();
 }
 
-// Whoever has what the others have lost ends, with its data as it is. Without such a loss, or a flipped bit, no
-// states differ.
+// Stops a server whose state differs from the others', and leaves its data untouched. A divergence is a
+// violation unless a majority was rolled back or a bit was flipped.
 void Server::stop_diverged(const node::Divergence& divergence) {
   const bool was_flipped = wear_.was_flipped && divergence.kind != node::Divergence::Kind::history;
   if (around_.judges.checks("R-907", around_.judges.unless_rolled_back(), unless("flipped-bit", was_flipped))) {
@@ -127,7 +127,7 @@ void Server::stop_diverged(const node::Divergence& divergence) {
   }
   ++(was_flipped ? counters_.healed_states : counters_.last_witnesses);
   tell("exits", divergence.reason);
-  // With the mark, its next start refuses or heals by itself.
+  // Finishing records the divergence on disk, so that the next start either refuses to run or repairs the state.
   finish_member();
   const bool is_marked = process_->member->remedy().has_value();
   wear_.has_wrong_digest = false;

@@ -20,15 +20,15 @@
 namespace quorate::sim {
 
 struct Server::Process {
-  // The process ends now. What is under way on the disk happens completely, in part or not at all.
+  // Interrupts the disk tasks at a crash. Each task in progress runs completely, in part or not at all.
   void cut_short(bool tears, Prng& prng, Disk& disk, Counters& counters);
 
   [[nodiscard]] std::deque<host::Task>& tasks_of(host::DiskThread thread) { return tasks[std::to_underlying(thread)]; }
 
-  // A part refers only to those above it.
+  // Each of these fields may refer only to those declared before it.
   node::Node* node = nullptr;  // The application owns it.
   std::optional<host::StorageService> storage;
-  std::array<std::deque<host::Task>, host::disk_threads> tasks;  // By thread. The first one of each is under way.
+  std::array<std::deque<host::Task>, host::disk_threads> tasks;  // One queue per thread, with its running task first.
   std::deque<host::Task> for_loop;
   std::optional<Transport> transport;
   std::optional<MessageFaults> message_faults;
@@ -39,14 +39,14 @@ struct Server::Process {
   std::vector<host::TransportEvent> events;
   node::Output barriers;  // It holds only the read barriers that have not been delivered yet.
   bool is_in_turn = false;
-  bool has_missed_turn = false;            // Something has come in during a turn.
+  bool has_missed_turn = false;            // New input arrived during the current turn.
   std::optional<MonoTime> stop_requested;  // By the machine's clock.
   bool is_second_host = false;
   std::uint32_t version = 0;
-  std::uint32_t feature_level = 0;  // It was in force after the last turn.
-  bool is_too_old = false;          // The others refuse this version.
+  std::uint32_t feature_level = 0;  // The level that was in force after the last turn.
+  bool is_too_old = false;          // Another server uses a feature level that this version lacks.
 
-  std::optional<raft::SnapshotId> staging;  // This is coming from a peer.
+  std::optional<raft::SnapshotId> staging;  // The snapshot that is being received from a peer.
   bool is_snapshot_ordered = false;
   std::size_t snapshots_at_start = 0;  // Each crash between a snapshot and its purge may have left one more file.
 
@@ -55,10 +55,11 @@ struct Server::Process {
   std::uint64_t repaired = 0;  // These two are the scrubber's counts after the last turn.
   std::uint64_t scrub_passes = 0;
   raft::LogId staged_configuration{};
-  std::uint64_t marks_owed = 0;      // Changes of term, vote or configuration that may still cost a sync.
-  std::optional<Index> next_marked;  // The next mark covers this index. It is empty while a mark is being written.
-  Index closed_through{};            // Entries up to here are in earlier segments of the log than the newest one.
-  MonoTime writes_end{};             // Every write to the log or to a received snapshot is over by then.
+  std::uint64_t marks_owed = 0;  // Changes of term, vote or configuration that may still cost a sync.
+  // The index that the next log mark will cover. Empty while a mark is being written.
+  std::optional<Index> next_marked;
+  Index closed_through{};  // Entries up to this index are in closed log segments.
+  MonoTime writes_end{};   // When all pending writes to the log or to a received snapshot will be done.
 };
 
 }  // namespace quorate::sim

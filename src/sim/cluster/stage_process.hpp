@@ -19,7 +19,7 @@ class StageProcess {
     const Clock& clock;
     const MonoTime& paused_until;
   };
-  // It gets the outcome of each turn, and may destroy the process.
+  // A callback that gets the outcome of each turn. It may destroy the StageProcess.
   using AfterTurn = std::function<void(const Result<void>&)>;
 
   // The references must outlive the process.

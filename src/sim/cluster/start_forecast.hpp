@@ -1,7 +1,7 @@
 #pragma once
 
 // StartForecast makes a dry run before a simulated start, and compares it with what the start then does. It
-// checks only that the two agree. Whether they are right is for the checkers that know the disk's true bytes.
+// checks only that the two agree. Other checkers, which know the disk's real contents, check that the start is right.
 
 #include <optional>
 #include <string>

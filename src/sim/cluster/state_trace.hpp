@@ -21,7 +21,7 @@ class StateTrace {
   void observe(Server& server, MonoTime now);
 
  private:
-  // It is compared after every step, so it holds no text of its own.
+  // The traced state of a server. It is built and compared after every step, so it allocates no strings.
   struct Summary {
     std::string_view status;
     std::string_view role;

@@ -12,10 +12,10 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::int64_t retransmission_us = 200'000;  // Linux waits at least this long, and doubles it each time.
+constexpr std::int64_t retransmission_us = 200'000;  // Linux's minimum retransmission timeout, which then doubles.
 constexpr std::int64_t rejection_us = 2'000;
 
-// Returns whether the last frame that begins in `bytes` says that it is longer.
+// Returns whether the length field of the last frame in `bytes` points beyond their end.
 bool announces_more(ByteView bytes) {
   constexpr std::size_t length_at = 8;
   std::size_t end = 0;

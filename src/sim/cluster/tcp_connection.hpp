@@ -31,17 +31,17 @@ struct TracedMessage {
 class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
  public:
   enum Side : std::uint8_t { dialer, acceptor };
-  // It must not call the connection.
+  // Reports an event to the process. The callback must not call back into the connection.
   using Notify = std::function<void(const host::TransportEvent&)>;
 
   TcpConnection(const Surroundings& around, NodeId machine);
   void dial(const net::Address& address);
 
-  // ---- What a process does with its end. See host::Connection.
+  // ---- The socket calls of a process. See host::Connection.
   void attach(Side side, std::uint32_t number, std::int64_t give_up_ms, Notify notify);
   [[nodiscard]] const Result<void>& connect_outcome() const { return outcome_; }
   net::Transfer read(Side side, std::span<char> into);
-  // It takes `messages` if it takes the bytes.
+  // If the bytes are accepted, the traced `messages` are moved into the connection with them.
   net::Transfer send(Side side, ByteView bytes, std::vector<TracedMessage>& messages);
   [[nodiscard]] std::uint64_t unacknowledged(Side side) const { return ends_[side].unacknowledged; }
   void close(Side side);
@@ -58,9 +58,9 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
 
  private:
   struct Segment {
-    std::string bytes;  // It is empty at the end of the stream.
+    std::string bytes;  // An empty segment marks the end of the stream.
     MonoTime arrival{};
-    bool is_large = false;  // It is on the bulk lane, and more than a greeting or a ping.
+    bool is_large = false;  // The segment is on the bulk lane, and holds more than a greeting or a ping.
     bool resets = false;
     std::vector<TracedMessage> messages = {};
   };
@@ -81,7 +81,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
     std::uint64_t unacknowledged = 0;
     bool is_blocked = false;
     std::int64_t give_up_us = 60'000'000;
-    std::optional<MonoTime> stuck_since;  // The first segment has not been getting through since then.
+    std::optional<MonoTime> stuck_since;  // When the first outgoing segment was first dropped.
   };
 
   void arrive(const net::Address& address);

@@ -12,7 +12,7 @@
 namespace quorate::sim {
 namespace {
 
-// All text here is made by the program; quotes, backslashes and ends of lines are all that could stand in it.
+// Returns a JSON string. The simulator generates all texts, so only quotes, backslashes and newlines need escaping.
 std::string quoted(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
@@ -70,7 +70,7 @@ std::string_view first_word(std::string_view message) {
   return message.substr(0, message.find(' '));
 }
 
-// What `send`, `receive` and `lost` have in common.
+// Returns the JSON fields that the events `send`, `receive` and `lost` share.
 std::string message_keys(std::string_view direction, NodeId other, std::string_view message, std::uint32_t id,
                          std::string_view type) {
   return fmt::format(R"("{}":{},"message":{},"id":{},"type":"{}")", direction, raw(other), quoted(message), id, type);

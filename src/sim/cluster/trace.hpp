@@ -1,7 +1,7 @@
 #pragma once
 
-// What happened, one JSON object a line (docs/internals/formats/trace.md describes each). Equal seeds give equal bytes
-// (I-501). Nothing is put together unless somebody wants it.
+// Records the events of a run, one JSON object per line (docs/internals/formats/trace.md). The same seed gives the same
+// bytes (I-501). Without a sink, nothing is formatted.
 
 #include <cstdint>
 #include <deque>
@@ -18,14 +18,14 @@ namespace quorate::sim {
 
 class Trace {
  public:
-  // Gets each line, without its end.
+  // Receives each line, without the newline.
   using Sink = std::function<void(std::string_view line)>;
 
   Trace(const Scheduler& scheduler, Sink sink) : scheduler_(scheduler), sink_(std::move(sink)) {}
 
   [[nodiscard]] bool is_on() const { return sink_ != nullptr; }
 
-  // The first line: what runs.
+  // Writes the first line, which describes the run.
   void plan(std::uint64_t seed, std::string_view profile, std::string_view program, unsigned voters, unsigned learners,
             unsigned spares);
   void role(NodeId server, raft::Role role, Term term);
@@ -39,9 +39,9 @@ class Trace {
   // Returns the message's id, or 0 if the trace is off. `copy_of` is the id of the message that the network duplicates.
   std::uint32_t send(NodeId from, NodeId to, const formats::PeerMessage& message, std::uint32_t copy_of = 0);
   void receive(NodeId from, NodeId to, const formats::PeerMessage& message, std::uint32_t id);
-  // The message never arrives. Does nothing for id 0.
+  // Records that a message was lost. Does nothing for id 0.
   void drop(NodeId from, NodeId to, const formats::PeerMessage& message, std::uint32_t id, std::string_view reason);
-  // The same for messages in their notation, whose first word is their type.
+  // These overloads take a message as text, whose first word is the message's type.
   std::uint32_t send(NodeId from, NodeId to, std::string_view message, std::uint32_t copy_of = 0);
   void receive(NodeId from, NodeId to, std::string_view message, std::uint32_t id);
   void drop(NodeId from, NodeId to, std::string_view message, std::uint32_t id, std::string_view reason);
@@ -50,9 +50,9 @@ class Trace {
   // `fields` are the members of a JSON object, without its braces.
   void state(NodeId server, std::string_view fields);
   void bootstrap_state(NodeId server, bool is_up, std::string_view disk);
-  // Nothing gets from one to the other any more, or again.
+  // Records that one direction of a link was cut or restored.
   void link(NodeId from, NodeId to, bool is_cut);
-  // crash, start, fault, heal, snapshot, client ...: in words.
+  // Records any other event, such as a crash, a start or a fault. `words` is free text.
   void event(NodeId server, std::string_view what, std::string_view words = {});
 
  private:
@@ -63,7 +63,7 @@ class Trace {
   std::uint32_t last_message_id_ = 0;
 };
 
-// The last lines of a run, bounded.
+// Keeps the last `lines_max` lines of a trace.
 class RecentLines {
  public:
   explicit RecentLines(std::size_t lines_max) : lines_max_(lines_max) {}

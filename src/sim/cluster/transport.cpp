@@ -9,7 +9,7 @@
 
 namespace quorate::sim {
 
-// One end of a TcpConnection in the hands of a process.
+// The end of a TcpConnection that a process holds.
 class Transport::Socket final : public host::Connection {
  public:
   Socket(Transport& transport, std::shared_ptr<TcpConnection> tcp, TcpConnection::Side side)
@@ -35,7 +35,7 @@ class Transport::Socket final : public host::Connection {
     tcp_->attach(side_, number, give_up_ms, std::bind_front(&Transport::post, &transport_));
     return {};
   }
-  void watch_output(bool /*is_on*/) override {}  // Room is reported only after a send has been blocked.
+  void watch_output(bool /*is_on*/) override {}  // Writability is reported only after a send has blocked.
   [[nodiscard]] Result<void> connect_outcome() const override { return tcp_->connect_outcome(); }
   [[nodiscard]] std::uint64_t unacknowledged() const override { return tcp_->unacknowledged(side_); }
 
@@ -87,7 +87,7 @@ class Transport::Socket final : public host::Connection {
   std::optional<MonoTime> last_read_;
 };
 
-// A question to the name service, which answers after the network's delay for names.
+// A name lookup, which completes after the network's lookup delay.
 class Transport::Lookup final : public host::Lookup {
  public:
   Lookup(Transport& transport, const std::string& host, std::uint16_t port)

@@ -18,10 +18,10 @@
 namespace quorate::sim {
 
 // The sockets, name lookups and clocks of one simulated process. It also records what the process has read, for the
-// checkers, and checks that of two connections the later one wins.
+// checkers, and checks that an older connection never replaces a newer one.
 class Transport final : public host::Transport {
  public:
-  // It listens on the machine's first or second host, and calls `on_events` in a step of its own when there are any.
+  // Listens on the machine's first or second host. When events are pending, `on_events` runs in a new scheduler step.
   Transport(const Surroundings& around, NodeId machine, bool is_second_host, const Clock& clock,
             std::function<void()> on_events);
   ~Transport() override;
@@ -37,13 +37,13 @@ class Transport final : public host::Transport {
   // ---- The trace.
   // The process is about to send this message.
   void trace_send(NodeId to, const formats::PeerMessage& message, std::uint32_t id);
-  // Reports the messages that the peer port has had no connection for.
+  // Traces as lost the messages for which the peer port had no connection.
   void trace_unsent();
 
   // ---- What the checkers see.
-  // Returns when the process last read from a Raft lane with `peer` that is still healthy, by the world's clock.
+  // Returns the true simulated time at which the process last read from a healthy Raft connection to `peer`.
   [[nodiscard]] std::optional<MonoTime> last_heard(NodeId peer) const;
-  // Returns the incarnation whose Raft lane the process has read last under this id.
+  // Returns the incarnation of `peer` from which the process last read Raft traffic.
   [[nodiscard]] std::uint64_t last_speaker(NodeId peer) const { return speakers_[raw(peer)]; }
   // Returns when the process last learned that TCP had given up on `peer`, by the machine's clock.
   [[nodiscard]] MonoTime last_timeout(NodeId peer) const { return timeouts_[raw(peer)]; }
@@ -71,7 +71,8 @@ class Transport final : public host::Transport {
   std::array<std::uint64_t, Network::servers_max> speakers_{};
   std::array<MonoTime, Network::servers_max> timeouts_{};
   std::array<std::array<std::vector<TracedMessage>, 2>, Network::servers_max> unsent_;  // By peer, and by lane.
-  // The hellos of the healthy connections that the process has closed without a refusal, in the step `closed_step_`.
+  // The hellos of the healthy connections that the process closed in scheduler step `closed_step_`. Refused connections
+  // are not included.
   std::vector<formats::Hello> closed_;
   std::uint64_t closed_step_ = 0;
   std::deque<std::unique_ptr<host::Connection>> backlog_;
