@@ -62,7 +62,7 @@ bool CloneGreeter::is_original_dispensable() const {
 void CloneGreeter::repeat() {
   constexpr std::int64_t interval_us = 100'000;
   if (!is_over()) {
-    member_->turn();  // It reads what is waiting, so that nothing but the greeting changes its links.
+    member_->turn();  // Handle pending input first, so that only the hello can change the member's links.
   }
   if (is_over()) {
     return;

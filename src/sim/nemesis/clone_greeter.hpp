@@ -12,18 +12,18 @@
 
 namespace quorate::sim {
 
-// The fault `clone` (F-706): a copy of a running server's directory is started on another machine, and greets the peer
-// port of one member again and again. It does so only while that member hears the original, because otherwise the
-// member cannot tell it from a restart.
+// Carries out the fault `clone` (F-706). It acts as a second machine that was started from a copy of a running server's
+// data directory, and repeatedly sends a hello to one member's peer port. It does so only while that member hears the
+// original server, because otherwise the member cannot tell a clone from a restart.
 //
-// The copy must never be admitted. A marked copy is refused at once if there is a majority without it, and any other
-// one when the original has kept answering.
+// The clone must never be admitted. If its hello marks it as a copy, and there is a majority without the original, it
+// must be refused at once. Otherwise it must be refused once the original has kept answering for a while.
 class CloneGreeter {
  public:
   enum class Kind : std::uint8_t {
-    file_copy,  // It knows that it is a copy.
-    snapshot,   // It is unmarked, and has another address.
-    image,      // It is unmarked, has the original's zoo.cfg, and listens on all addresses.
+    file_copy,  // The clone knows that it is a copy, and says so in its hello.
+    snapshot,   // The clone does not know that it is a copy, and has its own address.
+    image,      // Like `snapshot`, but the clone has the original's zoo.cfg and listens on all addresses.
   };
   using Servers = std::vector<std::unique_ptr<Server>>;
 
@@ -37,7 +37,7 @@ class CloneGreeter {
   [[nodiscard]] bool is_over() const;
   [[nodiscard]] bool hears_original() const;
   [[nodiscard]] bool is_original_dispensable() const;
-  // Returns whether the member has not decided yet.
+  // Sends one hello. Returns true if the member has not decided about the clone yet.
   [[nodiscard]] bool greet_once();
 
   Surroundings around_;

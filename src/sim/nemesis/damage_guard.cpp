@@ -33,7 +33,7 @@ DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
   const raft::HardState hard_state = cut ? cut->hard_state : recovery->log.recovered.hard_state;
   const bool may_use_log = cut || recovery->may_start();
   if (!founding || (!*founding && server.wear().faults.has_damaged_identity)) {
-    // It keeps its identity only if the others can tell it the cluster again.
+    // The bootstrap record is lost, so the server keeps its identity only if its peers can supply that record.
     return {.keeps_identity = false, .may_use_log = may_use_log, .hard_state = hard_state, .reach = reach};
   }
   return {.keeps_identity = may_use_log,
@@ -46,20 +46,21 @@ DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
           .reach = reach};
 }
 
-// Outside the window a start must notice what is missing, which the judges check when it comes.
+// Returns whether the damage looks like writes that a crash prevented, so that no start can detect it. A start
+// must detect all other damage, and the invariant checkers verify that.
 bool DamageGuard::is_in_window(const Server& server, const Forecast& start) const {
   const Wear& wear = server.wear();
   const LogModel& promised = around_.judges.durable_log(server.id());
   const bool lacks_entries = start.reach < raft::LogId{.term = promised.back().term, .index = promised.last()} &&
                              start.reach.index >= wear.marked.front();
-  // The older slot is as old as the mark before.
+  // If a slot of the identity file is lost, the other slot may hold an older term and vote.
   const raft::HardState said = around_.judges.durable_hard_state(server.id());
   const bool lacks_vote = (start.has_lost_slot || wear.faults.has_damaged_identity) &&
                           storage::later_of(start.hard_state, said) != start.hard_state;
   return wear.faults.has_blank && !wear.was_stopped_cleanly && start.may_use_log && (lacks_entries || lacks_vote);
 }
 
-// The forecast is the server's own code, so it is checked before anything is excused by it.
+// The forecast comes from the production recovery code, so it is checked before the guard relies on it.
 void DamageGuard::judge_forecast(const Server& server, const Forecast& start) const {
   const Wear& wear = server.wear();
   const bool is_unsound = wear.faults.has_damaged_identity || wear.is_lost || start.has_lost_slot;
@@ -78,7 +79,7 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
                             has_forgetful || has_passing_fault() || around_.judges.expects_loss())) {
     return false;
   }
-  // The files of a running process have to stay the same objects, so the damage is tried on a copy.
+  // Try the damage on a copy. Undoing it on the real disk would invalidate the open files of a running process.
   Wear& wear = server.wear();
   const Disk* const earlier = wear.earlier ? &*wear.earlier : nullptr;
   Disk trial = server.disk();
@@ -87,7 +88,7 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
   if (done.words.empty()) {
     return false;
   }
-  // Later snapshots inherit a damaged attachment, so it may cost all that the server has.
+  // Later snapshots inherit a damaged attachment, so the server may lose all of its data.
   if (done.path.ends_with(".attached") && !is_ruthless &&
       around_.judges.spares("needed-attachment", !may_lose(server))) {
     return false;
@@ -110,7 +111,7 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
     wear.faults = before;
     return false;
   }
-  if (start.has_salvage) {  // It may take the only trace of how far the log went before a fault that has passed.
+  if (start.has_salvage) {  // Record how far the log went, because the damage may destroy the only evidence of that.
     Disk so_far = server.disk().durable_copy();
     wear.reach = std::max(wear.reach, find_reach(server.format(), so_far, machine_paths));
   }
@@ -134,7 +135,7 @@ bool DamageGuard::is_lost(const raft::Member& member) const {
                                 !supervisor_.is_listed(member.id) || supervisor_.is_observer(member.id)));
 }
 
-// What a start makes of a disk cannot be foreseen then.
+// During a transient disk fault, the result of a start cannot be predicted.
 bool DamageGuard::has_passing_fault() const {
   return std::ranges::any_of(servers_, [](const auto& each) { return each->disk().passing().has_value(); });
 }
@@ -146,7 +147,7 @@ bool DamageGuard::has_majority() const {
   });
 }
 
-// A change of the members could make any loss a majority's, so none may be under way.
+// No disk may be lost during a membership change, because the new majority might depend on that disk.
 bool DamageGuard::may_lose(const Server& server) const {
   const std::vector<const raft::Configuration*> open = configurations();
   const bool is_changing =
@@ -161,7 +162,7 @@ bool DamageGuard::may_lose(const Server& server) const {
   for (const raft::Member& member : open.front()->members) {
     if (member.role == raft::MemberRole::learner && around_.knobs.spares == 0 &&
         raw(member.id) > around_.knobs.servers) {
-      continue;  // What it promised counts for nobody, and it will never vote.
+      continue;  // A permanent learner never counts towards a quorum.
     }
     if (around_.judges.spares("loss-during-change", member.role != raft::MemberRole::voter)) {
       return false;
@@ -174,7 +175,8 @@ bool DamageGuard::may_lose(const Server& server) const {
   return !around_.judges.spares("needed-disk", !is_dispensable);
 }
 
-// Otherwise the cluster may have to wait for the operator, which would take up the rest of most runs.
+// Returns whether a majority knows where its logs ended, or true after allow_waits(). Without such a majority the
+// cluster may have to wait for the operator, which would waste the rest of the run.
 bool DamageGuard::has_sure_majority(const Server* without) const {
   const auto is_sure = [&](const raft::Member& member) {
     const Server& server = *servers_[raw(member.id) - 1];

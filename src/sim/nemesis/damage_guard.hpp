@@ -1,7 +1,8 @@
 #pragma once
 
-// DamageGuard damages disks at any time, and takes back what no cluster could survive (F-004). It leaves one good copy
-// of each entry that counts, and a majority with its identity, term and vote. It also spares the window of R-124.
+// DamageGuard damages disks, but withholds any damage that no cluster could survive (F-004). One good copy remains of
+// each entry that may be committed, and a majority keeps its identity, term and vote. It also never blanks the last
+// writes before a crash, because no server could detect that (the window of R-124).
 
 #include <memory>
 #include <vector>
@@ -19,31 +20,32 @@ class DamageGuard {
               const Supervisor& supervisor)
       : around_(around), servers_(servers), workload_(workload), supervisor_(supervisor) {}
 
-  // From now on a majority may also lose track of where its logs ended, so that only the operator can go on.
+  // Also allows damage after which a majority does not know where its logs ended. Only an operator can fix that
+  //
   void allow_waits() { allows_waits_ = true; }
-  // False: nothing was damaged. `is_ruthless`: only the window is spared.
+  // Returns false if nothing was damaged. With `is_ruthless`, only undetectable damage is withheld.
   bool damage(Server& server, Damage how, bool is_ruthless, Prng& prng);
-  // Whether the others can do without everything that this server has.
+  // Returns whether the cluster would survive the loss of this server's whole disk.
   [[nodiscard]] bool may_lose(const Server& server) const;
-  // Whether the disks as they are leave the cluster what it needs to heal.
+  // Returns whether every entry that may be committed has a good copy on some voter other than `without`.
   [[nodiscard]] bool has_copies(const Server* without = nullptr) const;
   [[nodiscard]] bool has_majority() const;
-  // Whether the cluster has to wait for the operator, because too few voters can know that the longest log has all
-  // that they have acknowledged. All servers that can start are running. A server's doubt counts only
-  // as far as the true bytes of its disk justify it.
+  // Returns whether the cluster has to wait for the operator. That is so if too few voters can be sure that the
+  // longest log holds every entry that they acknowledged. A voter counts as unsure only if the real contents of its
+  // disk justify that. Call it when all servers that can start are running.
   [[nodiscard]] bool needs_operator() const;
 
  private:
-  // What a start would make of a disk.
+  // The predicted result of starting a server from a disk.
   struct Forecast {
     bool keeps_identity = true;
     bool may_use_log = false;
     bool has_loss = false;
-    bool has_lost_slot = false;  // A loss of power may tear one.
-    bool has_salvage = false;    // Of an earlier start, whose repair is not over.
+    bool has_lost_slot = false;  // A slot of the identity file is invalid, which a power loss alone can cause.
+    bool has_salvage = false;    // An earlier start set files aside for a repair that is not finished.
     bool knows_end = true;
     raft::HardState hard_state = {};
-    raft::LogId reach = {};  // The end of its log, or its ceiling.
+    raft::LogId reach = {};  // The last entry of the log, or after a loss, the highest that it may have held.
   };
   [[nodiscard]] static Forecast forecast(const Server& server, Disk& disk);
   [[nodiscard]] bool is_in_window(const Server& server, const Forecast& start) const;

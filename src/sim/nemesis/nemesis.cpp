@@ -9,7 +9,7 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::int64_t standing_ppm = -990'000;  // Nearly.
+constexpr std::int64_t standing_ppm = -990'000;  // A frozen clock runs at 1 % of its speed.
 
 }  // namespace
 
@@ -80,8 +80,8 @@ void Nemesis::until(std::int64_t for_us, std::function<void()> undo) {
   });
 }
 
-// What the fault found to strike is told and counted: a leader that is not there, or a disk that the others could not
-// do without, is spared.
+// Injects a fault, and traces and counts it. A fault that has no target, or that the cluster could not survive, is
+// traced as "spared" and is not counted.
 void Nemesis::strike(const Fault& drawn) {
   if (drawn.kind <= Fault::Kind::long_road) {
     may_hide_answers_ = true;
@@ -100,7 +100,7 @@ void Nemesis::strike(const Fault& drawn) {
   }
 }
 
-// By the groups of the kinds, in their order.
+// This dispatch relies on the order of the groups in Fault::Kind.
 bool Nemesis::strike(const Fault& fault, Server& server) {
   using Kind = Fault::Kind;
   if (fault.kind <= Kind::stray) {
@@ -152,7 +152,7 @@ void Nemesis::strike_weather(const Fault& fault) {
     case Kind::stray:
       return send_strays(after_us(around_.scheduler.now(), fault.for_us));
     default:
-      fail("only the whole network is struck here");
+      fail("the fault is not a network fault");
   }
 }
 
@@ -171,7 +171,7 @@ void Nemesis::send_strays(MonoTime end) {
 
 // ---- Links.
 
-// False: between so few servers that is no cut.
+// Cuts the selected links for the fault's duration. Returns false if the cluster is too small to have such a link.
 bool Nemesis::cut_for(const Fault& fault, const std::function<bool(NodeId from, NodeId to)>& is_cut) {
   std::vector<std::pair<NodeId, NodeId>> cuts;
   for (const auto& from : servers_) {
@@ -194,7 +194,8 @@ bool Nemesis::cut_for(const Fault& fault, const std::function<bool(NodeId from, 
 bool Nemesis::strike_links(const Fault& fault, Server& server) {
   const NodeId id = server.id();
   const auto side = [sides = fault.amount](NodeId of) { return (sides >> (raw(of) - 1)) & 1; };
-  const auto half = [id](NodeId of) { return (raw(of) - (of > id ? 1U : 0U)) % 2; };  // Of the others.
+  // Splits the other servers in two.
+  const auto half = [id](NodeId of) { return (raw(of) - (of > id ? 1U : 0U)) % 2; };
   switch (fault.kind) {
     case Fault::Kind::isolate:
       return cut_for(fault, [id](NodeId from, NodeId to) { return (from == id) != (to == id); });
@@ -254,11 +255,11 @@ bool Nemesis::strike_links(const Fault& fault, Server& server) {
     case Fault::Kind::long_road:
       return strike_road(fault, id);
     default:
-      fail("only links are struck here");
+      fail("the fault is not a link fault");
   }
 }
 
-// Another neighbour for each fault.
+// Degrades the link from `from` to one peer. The fault's start time selects the peer.
 bool Nemesis::strike_road(const Fault& fault, NodeId from) {
   if (servers_.size() < 2) {
     return false;
@@ -280,7 +281,8 @@ bool Nemesis::strike_road(const Fault& fault, NodeId from) {
   return true;
 }
 
-// Each link keeps its order, so what is sent afterwards waits for that, too; but for what is overtaken.
+// Delays the messages to or from a server. Links keep their order, so messages sent after the fault wait for the
+// delayed ones. Only the fault `overtaken` reorders them.
 bool Nemesis::be_late(const Fault& fault, NodeId id) {
   const auto set = [this, id, kind = fault.kind](std::int64_t late_us) {
     for (const auto& other : servers_) {
@@ -331,7 +333,7 @@ void Nemesis::down(Server& server, bool power, std::int64_t for_us, bool is_clea
   if ((!server.is_up() && !server.is_bootstrapping() && !power) || is_occupied(server)) {
     return;
   }
-  // Of a machine whose process is down, too: what that had not synced was there still (F-302).
+  // A power loss also affects a machine whose process is down, because its page cache may hold unsynced data (F-302).
   if (is_clean) {
     server.stop();
   } else {
@@ -339,7 +341,7 @@ void Nemesis::down(Server& server, bool power, std::int64_t for_us, bool is_clea
   }
 }
 
-// As in a rolling restart, the process gets the time to hand over.
+// Stops the server gracefully, as a rolling restart does, so that it has time to hand over its leadership.
 void Nemesis::restart(Server& server, std::int64_t for_us) {
   if (!server.is_up() || server.is_paused()) {
     return down(server, false, for_us);
@@ -429,13 +431,13 @@ bool Nemesis::strike_process(const Fault& fault, Server& server) {
       restart(server, fault.for_us);
       return was_up;
     default:
-      fail("only processes are struck here");
+      fail("the fault is not a process fault");
   }
 }
 
 // ---- Disks.
 
-// No signal ends a process that waits for its disk.
+// Cuts the machine's power, because no signal can kill a process that is blocked on its disk.
 void Nemesis::end_hang(Server& server) {
   server.set_hung(false);
   down(server, true, start_us);
@@ -498,7 +500,7 @@ bool Nemesis::strike_disk(const Fault& fault, Server& server) {
     case Fault::Kind::wipe:
       return lose_some(fault, server, std::nullopt);
     default:
-      fail("only disks are struck here");
+      fail("the fault is not a disk fault");
   }
 }
 
@@ -536,7 +538,7 @@ bool Nemesis::strike_clock(const Fault& fault, Server& server) {
       }
       return may_stand();
     default:
-      fail("only clocks are struck here");
+      fail("the fault is not a clock fault");
   }
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// Carries a plan's faults out, and does what operators do: starts what is down, clears the disks of removed servers,
-// and changes the members. A DamageGuard limits the damage to disks (F-004).
+// Injects the faults of a plan. It also acts as the operator, by restarting stopped servers, wiping the disks of
+// removed servers and changing the membership. A DamageGuard limits the damage to disks (F-004).
 
 #include <cstdint>
 #include <functional>
@@ -27,28 +27,28 @@ class Nemesis {
           Prng prng);
 
   void begin(const std::vector<Fault>& faults);
-  // Everything is well again from now on, as far as machines and links go; but for the outcasts, if there are any.
+  // Ends all faults of machines and links. Only the servers in Knobs::outcasts stay faulty.
   void heal();
 
-  // Operators leave the members as they are from now on.
+  // Stops the operator from wiping removed servers, so that the membership stays as it is.
   void rest() { is_at_rest_ = true; }
 
   [[nodiscard]] const PassingFaults& passing() const { return passing_; }
-  // Nobody leads, because damage has taken the last copy of an entry or the identities of a majority (F-004), or has
-  // left a doubt that only an operator can end.
+  // Returns whether damage has left the cluster without a leader for good. The last copy of an entry or the identities
+  // of a majority are lost (F-004), or the servers wait for an operator to accept a possible loss.
   [[nodiscard]] bool is_beyond_repair() const {
     return (ruin_ > Ruin::borne || awaits_operator_) && leader() == nullptr;
   }
   [[nodiscard]] bool awaits_operator() const { return awaits_operator_; }
-  // Most disks have forgotten what was committed (F-706): nothing is as it should be any more, but for R-907.
+  // Returns whether a majority was rolled back and has lost committed entries (F-706). Such a run tests R-907.
   [[nodiscard]] bool has_relapsed() const { return has_relapsed_; }
-  // Who leads the highest term, if anybody does.
+  // Returns the leader with the highest term, or null if there is none.
   [[nodiscard]] Server* leader() const;
   [[nodiscard]] const std::vector<std::uint64_t>& counts() const { return counts_; }
 
  private:
   void strike(const Fault& drawn);
-  // These tell whether there was something to strike.
+  // These inject a fault. They return false if it had no target or was withheld.
   bool strike(const Fault& fault, Server& server);
   void strike_weather(const Fault& fault);
   bool strike_links(const Fault& fault, Server& server);
@@ -103,16 +103,16 @@ class Nemesis {
   [[nodiscard]] Server& chosen(NodeId id) const;
   [[nodiscard]] Server* find(NodeId id) const;
   [[nodiscard]] NodeId neighbour(NodeId id, int step) const;
-  // What is put right when its time is over, unless everything was healed before.
+  // Calls `undo` after `for_us`, unless heal() has been called by then.
   void until(std::int64_t for_us, std::function<void()> undo);
 
-  // Its incarnation is never a member again.
+  // Returns whether the server's incarnation was removed, and so can never be a member again.
   [[nodiscard]] static bool was_removed(const raft::Configuration& now, const Server& server);
   [[nodiscard]] static bool is_settled(const raft::Core& core) {
     return !raft::is_joint(core.configuration()) && core.configuration_id().index <= core.commit_index();
   }
 
-  static constexpr std::int64_t start_us = 20'000;  // A start takes so long at least.
+  static constexpr std::int64_t start_us = 20'000;  // The shortest time that a restart takes.
 
   Surroundings around_;
   std::vector<std::unique_ptr<Server>>& servers_;
@@ -121,27 +121,28 @@ class Nemesis {
   Supervisor supervisor_;
   DamageGuard guard_{around_, servers_, workload_, supervisor_};
   PassingFaults passing_{around_, servers_, guard_, [this](Server& server) { halt(server, start_us); }};
-  MachineSet relocated_;  // An operator has asked for their second hosts.
+  MachineSet relocated_;  // The machines that an operator has asked to move to their second host.
   bool is_healed_ = false;
   bool is_at_rest_ = false;
   enum class Ruin : std::uint8_t { none, borne, entry_lost, majority_lost };
   Ruin ruin_ = Ruin::none;
-  MonoTime led_{};  // When there was a leader last, or a reason not to accept a loss.
+  MonoTime led_{};  // When the cluster last had a leader, or another reason not to call the operator.
   bool awaits_operator_ = false;
   bool has_relapsed_ = false;
   bool may_hide_answers_ = false;          // A fault may have kept a start from hearing the other servers in time.
-  std::optional<Stranger> other_cluster_;  // It runs on the second machine.
+  std::optional<Stranger> other_cluster_;  // A server of another cluster, which runs on the second machine.
   std::map<NodeId, std::unique_ptr<Stranger>> twins_;  // By the id that they use.
   std::vector<MonoTime> down_until_;
-  // F-502: waits for so many configurations more that a leader appends, until then.
+  // F-502: a pending fault that interrupts a membership change. It lets leaders append `steps` configurations, and
+  // strikes at the next one. It expires at `until`.
   struct Ambush {
     Fault fault;
     std::uint64_t steps = 0;
     MonoTime until{};
   };
   std::optional<Ambush> ambush_;
-  MonoTime disk_lost_{};               // The newest time, which the leader may not know of yet.
-  std::vector<std::uint64_t> counts_;  // By kind.
+  MonoTime disk_lost_{};               // When a disk was last lost or damaged. The leader may not know of it yet.
+  std::vector<std::uint64_t> counts_;  // The number of injected faults, indexed by Fault::Kind.
 };
 
 }  // namespace quorate::sim

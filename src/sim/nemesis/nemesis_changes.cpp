@@ -1,4 +1,4 @@
-// Changes of the members that are struck on their way (F-502), or asked for too early.
+// Membership changes that a fault interrupts (F-502), or that are requested too early in a term.
 
 #include <algorithm>
 #include <utility>
@@ -8,15 +8,15 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::int64_t patience_us = 5'000'000;  // Until the step comes at which a change is struck.
-constexpr std::int64_t insist_us = 500;          // Between two requests.
+constexpr std::int64_t patience_us = 5'000'000;  // How long a fault waits for its step of the change.
+constexpr std::int64_t insist_us = 500;          // The interval between two requests for a change.
 constexpr std::size_t voters_left = 3;
 
 bool contains(const std::vector<NodeId>& ids, NodeId id) {
   return std::ranges::find(ids, id) != ids.end();
 }
 
-// The smallest majority of the newest voters, with its leader: first who comes, then who stays.
+// Returns a minimal majority of the new voters, always with the leader. Joining voters are preferred to old ones.
 std::vector<NodeId> new_side(const raft::Configuration& newest, NodeId leader) {
   std::vector<NodeId> side;
   for (const raft::Member& member : newest.members) {
@@ -38,7 +38,8 @@ std::vector<NodeId> new_side(const raft::Configuration& newest, NodeId leader) {
 
 }  // namespace
 
-// All who can come, for all but as many of the others as are needed: the new majority could do without the old one.
+// Draws a change that replaces as many members as possible, so that the new majority need not overlap the old one. It
+// keeps the leader and adds all available servers. Other members stay only to reach a size of `voters_left`.
 std::vector<raft::Member> Nemesis::draw_exchange(const Server& leading, std::uint64_t seed) const {
   const raft::Configuration& now = leading.core().configuration();
   std::vector<raft::Member> target;
@@ -75,7 +76,7 @@ bool Nemesis::strike_amid_change(const Fault& fault) {
   return from->change_members(draw_change(*from, seed)).has_value() || workload_.changes_members();
 }
 
-// A leader has appended a configuration, and nobody else has heard of it.
+// Called when a leader has appended a configuration that no other server has received yet. Triggers a pending Ambush.
 void Nemesis::lie_in_wait(NodeId leader) {
   if (!ambush_ || ambush_->until < around_.scheduler.now()) {
     return;
@@ -98,24 +99,24 @@ void Nemesis::spring(const Fault& fault, Server& leading) {
   const std::vector<NodeId> side = new_side(leading.core().configuration(), id);
   around_.trace.event(id, "amid", "a change of the members");
   switch (fault.amount / 6 % 4) {
-    case 0:  // It is the only one who has that configuration.
+    case 0:  // Isolate the leader, so that only it has the new configuration.
       (void)cut_for(fault, [id](NodeId from, NodeId to) { return (from == id) != (to == id); });
       break;
-    case 1:  // One more has it.
+    case 1:  // Let the new configuration reach only one follower.
       (void)cut_for(fault, [id, confidant](NodeId from, NodeId to) {
         return (from == id) != (to == id) && from != confidant && to != confidant;
       });
       break;
-    case 2:  // The others do, and it is gone.
+    case 2:  // Kill the leader after it has sent the new configuration.
       down(leading, false, fault.for_us);
       break;
-    default:  // A majority of the new ones has it, and is alone.
+    default:  // Cut a majority of the new voters, with the leader, off from the rest.
       (void)cut_for(fault, [side](NodeId from, NodeId to) { return contains(side, from) != contains(side, to); });
       break;
   }
 }
 
-// As an operator in a hurry does, who does not read why he is refused.
+// Repeats a request for a membership change until a leader accepts it, as an impatient operator would.
 void Nemesis::insist(std::uint64_t seed, MonoTime end) {
   Server* from = who_changes_members();
   const bool is_taken = from != nullptr && from->change_members(draw_change(*from, seed)).has_value();

@@ -1,4 +1,4 @@
-// Disks that lose what they held: by damage, or because a majority of them is put back to an earlier time (F-706).
+// Faults in which disks lose data, either by damage or because a majority is rolled back to an older image (F-706).
 
 #include <algorithm>
 
@@ -8,13 +8,13 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t look_us = 20'000;
-constexpr std::int64_t remembered_us_max = 2'500'000;  // No image is older.
+constexpr std::int64_t remembered_us_max = 2'500'000;  // The maximum age of a saved disk image.
 constexpr std::int64_t reunion_us_max = 10'000'000;
-constexpr std::uint64_t spread = 40;  // Entries.
+constexpr std::uint64_t spread = 40;  // The range, in entries, over which relapse() varies the new log's length.
 
 }  // namespace
 
-// The leader is the real one: a majority that is up agrees on it.
+// Returns whether a majority of the voters is running and follows this leader in its term.
 bool Nemesis::is_followed(const Server& leading) const {
   const raft::Configuration& configuration = leading.core().configuration();
   const auto is_voter = [&configuration](const auto& server) { return raft::is_voter(configuration, server->id()); };
@@ -25,19 +25,19 @@ bool Nemesis::is_followed(const Server& leading) const {
   return std::ranges::count_if(servers_, follows) > std::ranges::count_if(servers_, is_voter) / 2;
 }
 
-// By an operator's stop, a kill or a loss of power.
+// Ends the process at random by a clean stop, a kill or a power loss.
 void Nemesis::halt(Server& server, std::int64_t for_us) {
   const std::uint64_t how = prng_.below(3);
   down(server, how == 0, for_us, how == 1);
 }
 
-// Without a damage: all of the disk.
+// Damages one of the server's files, or wipes its whole disk if `damage` is empty.
 bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage> damage) {
   if (!damage && !guard_.may_lose(server)) {
     return false;
   }
   disk_lost_ = around_.scheduler.now();
-  // The others cannot know of damage under a running process, and might make that server their only voter.
+  // Damage to a running server's files is invisible to its peers, which might make that server their only voter.
   const bool may_run_on = damage && may_strike_open_file(*damage) &&
                           !around_.judges.spares("hidden-damage", around_.knobs.spares > 0 && !guard_.may_lose(server));
   if (!may_run_on || prng_.chance(1, 2)) {
@@ -54,7 +54,8 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
   return true;
 }
 
-// The servers come back at different times, so that the first ones have to wait for the one that has the rest.
+// Stops all servers and damages random disks. The servers restart at different times, so the early ones may have to
+// wait for the server that has their missing entries.
 bool Nemesis::scatter(const Fault& fault) {
   disk_lost_ = around_.scheduler.now();
   for (const auto& server : servers_) {
@@ -68,7 +69,8 @@ bool Nemesis::scatter(const Fault& fault) {
   return has_struck;
 }
 
-// The others may be able to mend it, or not: then the cluster has to stop, and nobody may answer for what is missing.
+// Heavily damages the disks of the servers in the bit mask `of`. If the cluster cannot repair that, it has to stop, and
+// no server may answer clients without the lost data.
 void Nemesis::ruin(std::uint64_t of) {
   for (const auto& server : servers_) {
     halt(*server, start_us);
@@ -82,7 +84,7 @@ void Nemesis::ruin(std::uint64_t of) {
   ruin_ = !guard_.has_majority() ? Ruin::majority_lost : guard_.has_copies() ? Ruin::borne : Ruin::entry_lost;
 }
 
-// Once everything runs again, a wait that no server can end is left to the operator.
+// Detects that a healed cluster cannot elect a leader until an operator accepts a possible loss.
 void Nemesis::watch_repairs() {
   constexpr std::int64_t patience_timeouts = 15;
   const MonoTime now = around_.scheduler.now();
@@ -103,10 +105,11 @@ void Nemesis::watch_repairs() {
   }
 }
 
-// The last witness is cut off until the others have written nearly as much as they lost, or somewhat more: so their
-// leader finds its log shorter than that one's, or longer, or has only a snapshot of that time.
+// Rolls back all servers except `witness`, which then has committed entries that the others lack. It stays cut off
+// until they have written about as many entries as they lost. The new leader's log may then be shorter or longer than
+// the witness's, or be compacted past the fork.
 bool Nemesis::relapse(Server& witness) {
-  // Terms that are counted once more, with other entries, are for the digests of the whole replica to tell.
+  // A rollback past an election could reuse a term for other entries. Only the replica's digests could detect that.
   const MonoTime since = around_.judges.reign(around_.judges.newest_reign()).since;
   const bool may_count_terms_twice = elapsed_us(since, around_.scheduler.now()) < remembered_us_max;
   if (!witness.is_serving() || around_.knobs.servers < 3 ||

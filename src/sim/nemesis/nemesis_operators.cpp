@@ -1,4 +1,4 @@
-// What operators do: they change the members, start what is down, replace what is lost, and in the end heal everything.
+// The actions of operators: changing the membership, restarting servers, replacing disks and healing all faults.
 
 #include <algorithm>
 #include <utility>
@@ -12,7 +12,8 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t supervision_us = 200'000;
-constexpr std::uint64_t awaited_looks = 10;  // Until a removed server's disk is cleared, on average.
+// The mean number of checks until a removed server that is needed is wiped.
+constexpr std::uint64_t awaited_looks = 10;
 
 }  // namespace
 
@@ -65,7 +66,7 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
       return may_write;
     }
     default:
-      fail("operators do nothing else");
+      fail("the fault is not an operator's action");
   }
 }
 
@@ -96,15 +97,15 @@ void Nemesis::relocate(Server& server) {
     if (member != nullptr && member->address == place_of(member->id, member->role, true)) {
       return supervisor_.move(server);
     }
-    if (!is_healed_ && !leading->node().is_forming()) {  // A cluster that serves nobody takes no reconfig.
+    if (!is_healed_ && !leading->node().is_forming()) {  // A cluster that is still forming accepts no reconfig.
       (void)leading->change_members(committed.members, relocated_);
     }
   }
   around_.scheduler.after(supervision_us, [this, &server] { relocate(server); });
 }
 
-// The leader may still take a lost joiner for a healthy one, and give it its vote: the others have to be able to do
-// without it then.
+// Returns whether the new voters would keep a healthy majority after losing one more server. That is needed because the
+// leader may still promote a joining server that has just lost its disk.
 bool Nemesis::may_join_lost(const raft::Core& leading) const {
   const auto& change = leading.change();
   std::ptrdiff_t voters = 0;
@@ -119,7 +120,7 @@ bool Nemesis::may_join_lost(const raft::Core& leading) const {
   return sound - 1 > voters / 2;
 }
 
-// Who is no voter yet has promised nothing that counts: it may lose its disk at any time.
+// Wipes the disk of a member that does not vote yet. That is safe, because no quorum has counted on it.
 bool Nemesis::lose_joiner(const Fault& fault) {
   const Server* leading = leader();
   if (leading == nullptr ||
@@ -143,7 +144,7 @@ bool Nemesis::lose_joiner(const Fault& fault) {
   return false;
 }
 
-// F-706: whoever is started there is not who the others know by that id, and has to say so.
+// F-706: starts a server with another server's data directory. It must notice the wrong id and refuse to run.
 bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
   const Server* other = find(neighbour(server.id(), 1));
   if (other == nullptr || other == &server || !other->is_serving() || other->is_in_doubt() || server.is_out() ||
@@ -157,7 +158,8 @@ bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
   return true;
 }
 
-// F-706: it has forgotten votes and entries, so the others have to be able to do without it (docs/backups.md).
+// F-706: restores a server from an older copy of its directory. It forgets votes and entries, so this is done only if
+// the cluster can do without that server (docs/backups.md).
 bool Nemesis::put_back(const Fault& fault, Server& server) {
   const Server* leading = leader();
   const bool has_doubt = std::ranges::any_of(
@@ -170,7 +172,7 @@ bool Nemesis::put_back(const Fault& fault, Server& server) {
   return server.put_back_copy();
 }
 
-// The leader, once it knows of every disk that was lost.
+// Returns the leader, or null if a disk was lost so recently that the leader may not know of it.
 Server* Nemesis::who_changes_members() const {
   const MonoTime known = after_us(disk_lost_, 2 * around_.knobs.timing.election_us);
   return around_.judges.spares("change-after-loss", raw(disk_lost_) != 0 && around_.scheduler.now() < known) ? nullptr
@@ -183,7 +185,7 @@ bool Nemesis::strike_members(const Fault& fault) {
          from->change_members(draw_members(*from, static_cast<std::uint64_t>(fault.amount))).has_value();
 }
 
-// F-506: the first one wins, and every other one is told so, wherever he asks.
+// F-506: requests a second membership change while one is in progress. Every server must refuse it.
 bool Nemesis::strike_rivals(const Fault& fault) {
   if (!strike_members(fault)) {
     return false;
@@ -197,13 +199,13 @@ bool Nemesis::strike_rivals(const Fault& fault) {
     const bool may_take_it =
         server->is_serving() && server.get() != first && server->core().role() == raft::Role::leader;
     if (around_.judges.checks("F-506", unless("second-leader", may_take_it)) && server->change_members(wanted)) {
-      around_.judges.violate("F-506", "two changes of the members are taken at once");
+      around_.judges.violate("F-506", "two membership changes are accepted at once");
     }
   }
   return true;
 }
 
-// Each machine flips with some chance: out of the cluster, or into it as voter or learner, or from one to the other.
+// Draws a new membership, in which each machine may be added, removed, promoted or demoted.
 std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint64_t seed) const {
   std::vector<raft::Member> target = leading.core().configuration().members;
   Prng choice(seed);
@@ -226,8 +228,8 @@ std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint
     }
   }
   std::ranges::sort(target, {}, &raft::Member::id);
-  // A server runs on with damaged files, and may lose its data at its next start. That must stay a minority's loss
-  // (F-004).
+  // A running server with damaged files may lose its data at its next start. Such servers must remain a minority of the
+  // voters (F-004).
   std::size_t voters = 0;
   std::size_t doomed = 0;
   for (const raft::Member& member : target) {
@@ -240,7 +242,7 @@ std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint
              : target;
 }
 
-// Somebody starts what is down, and takes care of what cannot start or is not who it was.
+// Periodically restarts stopped servers, and wipes those that cannot start or were removed.
 void Nemesis::supervise() {
   if (around_.judges.is_retired()) {
     return;
@@ -269,7 +271,7 @@ bool Nemesis::was_removed(const raft::Configuration& now, const Server& server) 
   });
 }
 
-// The members admit a server with an empty disk by themselves.
+// Wipes the disks of removed servers. The members then admit an empty server without an operator's help.
 void Nemesis::clear_removed() {
   const Server* from = leader();
   if (is_at_rest_ || around_.knobs.scenario == Scenario::files || from == nullptr || !is_settled(from->core())) {
@@ -281,10 +283,10 @@ void Nemesis::clear_removed() {
     const bool is_gone = was_removed(now, *server);
     const bool is_awaited = member != nullptr && raft::is_awaited(*member);
     const bool is_another = member != nullptr && member->incarnation_high != server->incarnation();  // F-702.
-    // F-504: it may run on, unless somebody waits for that machine.
+    // F-504: a removed server may keep running for long, unless the configuration lists its id again.
     const std::uint64_t looks = is_awaited || is_another ? awaited_looks : around_.knobs.removed_looks;
     if ((member == nullptr || is_awaited || is_another) && is_gone && prng_.chance(1, looks) && !server->is_paused()) {
-      // Whoever wants the machine back begins with an empty disk.
+      // A removed machine can rejoin only with an empty disk.
       down(*server, false, start_us);
       server->wipe();
       return;
@@ -292,7 +294,7 @@ void Nemesis::clear_removed() {
   }
 }
 
-// F-003: for ever, whatever else is healed. Between two blows it is well for a moment.
+// F-003: keeps pausing, killing or cutting off a server even after healing, with short breaks between the faults.
 void Nemesis::harass(Server& server) {
   if (around_.judges.is_retired()) {
     return;

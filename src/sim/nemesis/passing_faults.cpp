@@ -28,7 +28,8 @@ Disk::Passing draw_passing(const Fault& fault, Prng& prng) {
   return passing;
 }
 
-// While it repairs, a server's mark says how far its log goes. Afterwards only the newest segment does.
+// Returns whether the server is repairing its log. During a repair, the identity file records how far the log went.
+// Afterwards only the newest segment shows that.
 bool is_repairing(Server& server) {
   const auto directory = storage::DataDirectory::peek(server.format(), server.disk(), machine_paths, NodeId{});
   return directory && *directory && (*directory)->loss();
@@ -69,7 +70,7 @@ bool PassingFaults::begin(const Fault& fault, Prng& prng) {
 }
 
 void PassingFaults::end() {
-  std::erase_if(struck_, [](const Server* server) { return !server->disk().passing(); });  // It has begun anew.
+  std::erase_if(struck_, [](const Server* server) { return !server->disk().passing(); });  // Skip new incarnations.
   for (Server* const server : struck_) {
     failed_calls_ += kind_ == Fault::Kind::bad_call && server->disk().passing()->call == 0 ? 1U : 0U;
     server->disk().set_passing(std::nullopt);
@@ -82,8 +83,8 @@ void PassingFaults::end() {
   struck_.clear();
 }
 
-// A volume hides what was written to its mount point meanwhile: a leader's entries, or the end of a repaired log. If
-// that is the last copy of an entry, the volumes stay away instead (F-004).
+// Mounts the log volumes again. That hides whatever was written to the mount points meanwhile, such as new entries or
+// the end of a repaired log. If it would hide the last copy of an entry, the volumes stay unmounted (F-004).
 void PassingFaults::mount_volumes() {
   const auto exchange = [](Server* server) { server->disk().exchange(machine_paths.log, unmounted_directory); };
   std::ranges::for_each(struck_, exchange);

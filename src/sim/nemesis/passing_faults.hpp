@@ -17,12 +17,12 @@ namespace quorate::sim {
 
 class PassingFaults {
  public:
-  // `halt` ends a server's process in any way. Somebody else starts it again.
+  // `halt` must end a server's process. The caller is responsible for restarting it.
   PassingFaults(const Surroundings& around, const std::vector<std::unique_ptr<Server>>& servers,
                 const DamageGuard& guard, std::function<void(Server&)> halt)
       : around_(around), servers_(servers), guard_(guard), halt_(std::move(halt)) {}
 
-  // False: nothing was struck.
+  // Starts the fault. Returns false if no server was affected.
   bool begin(const Fault& fault, Prng& prng);
   void end();
   // How many single calls have failed.
@@ -38,7 +38,7 @@ class PassingFaults {
   Fault::Kind kind_{};
   std::vector<Server*> struck_;
   std::uint64_t failed_calls_ = 0;
-  std::uint64_t leaders_ = 0;  // Those that had ended when the fault began.
+  std::uint64_t leaders_ = 0;  // The number of past leaders when the fault began, without the current one.
 };
 
 }  // namespace quorate::sim

@@ -14,7 +14,7 @@ namespace {
 constexpr paxos::ClusterId another_cluster{.high = simulated_cluster.high + 1, .low = simulated_cluster.low + 1};
 constexpr std::uint64_t stranger_incarnation_offset = 50;
 
-// A connection that brings one hello, and keeps the answer.
+// A fake connection that delivers one hello, and records the answer.
 class HelloConnection final : public host::Connection {
  public:
   HelloConnection(Transport& transport, const formats::Hello& hello, std::shared_ptr<std::string> answer)

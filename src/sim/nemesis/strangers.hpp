@@ -1,6 +1,6 @@
 #pragma once
 
-// Processes that use the id of a server, and are not that server.
+// Simulated processes that wrongly use the id of one of the cluster's servers.
 
 #include <memory>
 #include <optional>
@@ -12,8 +12,8 @@
 
 namespace quorate::sim {
 
-// Connects to a member that is running, without the network, and sends it `hello`. Returns its verdict, or nothing if
-// its process has ended meanwhile. The connection is of no use afterwards.
+// Sends `hello` to a running member on a one-off connection that bypasses the simulated network. Returns the member's
+// verdict, or nothing if its process has ended meanwhile.
 [[nodiscard]] std::optional<formats::Verdict> greet(Server& member, const formats::Hello& hello);
 
 // F-111: a server of another cluster with the same ids dials this member, which has to refuse it.
@@ -23,8 +23,8 @@ void greet_from_other_cluster(const Surroundings& around, Server& member, const 
 class Stranger final : private host::StartStage {
  public:
   enum class Kind : std::uint8_t {
-    twin,           // F-702: it runs on another machine with an empty disk, and asks all servers to be let in.
-    other_cluster,  // F-704: it runs at the server's own address, in another cluster that has a leader.
+    twin,           // F-702: an empty server on another machine, which asks all servers to admit it.
+    other_cluster,  // F-704: a member of another working cluster, which runs at the real server's address.
   };
 
   // `lines` lists all machines.

@@ -20,7 +20,7 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   Prng prng(seed);
   const bool edits_roles = observers_.size() > 0 || (seed % 4 == 1 && listed_.size() > 2);
   is_reloading_ = seed % 3 == 0 && !edits_roles;
-  // Servers that leave while they run keep voting until they are out, so that no majority has to stay.
+  // In a reload, unlisted servers keep running and voting until they are removed, so even a majority may be unlisted.
   const unsigned removals_max = is_reloading_ ? listed_.size() - 1 : (listed_.size() - 1) / 2;
   const std::optional<MachineSet> next =
       edits_roles ? listed_ : draw_listing(listed_, static_cast<unsigned>(servers_.size()), removals_max, prng);
@@ -43,7 +43,11 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   steps_.insert(steps_.begin(), upgrades.begin(), upgrades.end());
   const NodeId mover{1 + static_cast<std::uint32_t>(prng.below(servers_.size()))};
   if (!is_reloading_ && listed_.contains(mover) && next->contains(mover)) {
-    moved_.contains(mover) ? moved_.erase(mover) : moved_.insert(mover);
+    if (moved_.contains(mover)) {
+      moved_.erase(mover);
+    } else {
+      moved_.insert(mover);
+    }
   }
   listed_ = *next;
   observers_ = edits_roles ? draw_observers(prng) : observers_;
@@ -51,7 +55,8 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   return true;
 }
 
-// At least two servers keep voting. Other edits wait until there is no observer, so half of these make none.
+// Draws the observers, and leaves at least two voters. Half of the draws promote all existing observers, because the
+// other kinds of edit happen only while there are none.
 MachineSet Supervisor::draw_observers(Prng& prng) const {
   MachineSet observers;
   if (observers_.size() > 0 && prng.chance(1, 2)) {

@@ -22,11 +22,11 @@ class Supervisor {
  public:
   using Servers = std::vector<std::unique_ptr<Server>>;
 
-  // `stop` ends a server's process; whoever starts stopped servers asks is_switched_off() first.
+  // `stop` ends a server's process. The caller restarts stopped servers, unless is_switched_off() is true for them.
   Supervisor(const Surroundings& around, Servers& servers, std::function<void(Server&)> stop);
 
-  // Starts one edit, drawn from `seed`, with `pace_us` between two restarts. `current` is the leader's settled
-  // configuration. False: the previous edit has not taken effect yet, or a member has lost data.
+  // Starts one edit, drawn from `seed`, with `pace_us` between two restarts. `current` is the leader's committed
+  // configuration. Returns false if the previous edit has not taken effect yet, or if a member has lost data.
   bool edit(const raft::Configuration& current, std::uint64_t seed, std::int64_t pace_us);
   // Restarts the server on its second host. Only its own file is edited.
   void move(Server& server);
@@ -55,7 +55,7 @@ class Supervisor {
   MachineSet observers_;
   MachineSet off_;
   bool is_reloading_ = false;  // The edit under way restarts no member.
-  std::vector<Step> steps_;    // The last one is next.
+  std::vector<Step> steps_;    // The remaining steps in reverse order, so the next one is at the back.
 };
 
 }  // namespace quorate::sim
