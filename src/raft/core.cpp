@@ -107,7 +107,7 @@ void Core::tick_leader() {
   }
   append_sender_.forget_departed();
   if (transfer_.expire()) {
-    members_.leave_joint();  // This step may have been waiting for the transfer.
+    members_.leave_joint();  // A joint configuration cannot end during a transfer, so try again now.
   }
   transfer_.advance();
   members_.advance();
@@ -126,8 +126,8 @@ Result<void> Core::step(NodeId from, Message message) {
 }
 
 // Figure 2, rules for all servers: "If RPC request or response contains term T > currentTerm: set currentTerm = T,
-// convert to follower." There are two exceptions. A pre-vote only proposes its term. And a vote request that stickiness
-// ignores must not depose the leader by its term either.
+// convert to follower." There are two exceptions. The term in a pre-vote is only a proposal. And a vote request that is
+// ignored to protect a working leader (see Stickiness) must not raise the term, which would depose that leader.
 Result<void> Core::observe_term(NodeId from, const Message& message) {
   const Term seen = term_of(message);
   if (seen <= term()) {
@@ -274,8 +274,8 @@ void Core::snapshot_installed(const SnapshotId& id, Configuration configuration,
 
 // ---- Peers.
 
-// A leader also forgets what that process has acknowledged. The peer's next start may find its last write damaged, and
-// cannot tell that from a write that the crash interrupted. So the new process has to acknowledge again (R-123).
+// When the peer restarts, it may find its last write damaged and discard it as incomplete, although the write was
+// acknowledged. A leader therefore forgets the peer's acknowledgements, and the new process has to repeat them (R-123).
 void Core::process_is_gone(NodeId peer) {
   if (Progress* const progress = state_.find_peer(peer)) {
     progress->ask_anew();

@@ -1,8 +1,8 @@
 #pragma once
 
-// Start reading here. Core is one Raft server, and passes each input to one of its parts.
+// Start reading here. Core is one Raft server, and passes each input to one of its components.
 //
-//   common/      The messages, the log, the quorum arithmetic, and the state that all parts share.
+//   common/      The messages, the log, the quorum arithmetic, and the state that all components share.
 //   basic/       The algorithm of Figure 2 in the Raft paper. Comments quote each rule where it is implemented.
 //   extensions/  What the paper's later sections, Ongaro's dissertation and this project add. One class is one idea.
 //   recovery/    The two extensions that replace a follower's log: installing a snapshot, and repairing damage.
@@ -80,8 +80,8 @@ class Core {
   [[nodiscard]] Result<Index> propose(std::span<const Blob> commands, WallTime time) {
     return committer_.propose(commands, time);
   }
-  // The write with this token, and every earlier one, is on disk. Repeating an old token says that the disk has
-  // completed some other flush, and so is not stalled.
+  // Reports that the write with this token, and every earlier write, is on disk. The host may repeat an old token after
+  // any other completed flush, to show that the disk is not stalled.
   void persisted(PersistToken token);
   // The state machine has applied everything up to `index`.
   void applied(Index index);
@@ -119,7 +119,8 @@ class Core {
 
   // ---- What the host knows about peers and its disk.
 
-  // There is proof that the process of `peer` has ended. If it was the leader, an election starts almost at once.
+  // Call this with proof that the process of `peer` has ended. If `peer` was the leader, an election starts almost at
+  // once.
   void process_is_gone(NodeId peer);
   // Messages to `peer` have been lost. `is_undelivered` says that the network failed to deliver them, as opposed to a
   // connection that was closed or a queue that was full.
@@ -145,7 +146,7 @@ class Core {
   void snapshot_stored(const SnapshotId& id, std::uint64_t offset) { snapshot_receiver_.on_stored(id, offset); }
   // This answers Output::snapshot_install: the snapshot has replaced the state machine and the log on disk.
   void snapshot_installed(const SnapshotId& id, Configuration configuration, WallTime time);
-  // This answers either of the two: the snapshot could not be written, or is invalid.
+  // This answers Output::snapshot_writes or snapshot_install: the snapshot could not be written, or is invalid.
   void snapshot_failed(const SnapshotId& id) { incoming_.on_failed(id); }
 
   // ---- Queries on any server.
@@ -173,7 +174,7 @@ class Core {
   [[nodiscard]] std::int64_t flush_wait_us() const { return disk_.wait_us(); }
   // Returns when a leader was last heard, rounded up to the next tick.
   [[nodiscard]] MonoTime leader_heard() const { return stickiness_.leader_heard(); }
-  // Returns when a leader last heard from a quorum, or when another server last heard from a leader.
+  // On a leader, returns when a quorum last answered. On any other server, returns when a leader was last heard.
   [[nodiscard]] MonoTime contact() const;
   // Returns whether this server may lack entries that it acknowledged before it started. See Doubt.
   [[nodiscard]] bool is_in_doubt() const { return doubt_.is_active(); }
@@ -195,7 +196,7 @@ class Core {
   [[nodiscard]] const std::optional<Transfer>& transfer() const { return transfer_.current(); }
   // Returns the best voter to transfer the leadership to, other than those in `besides`.
   [[nodiscard]] NodeId successor(std::span<const NodeId> besides) const { return transfer_.successor(besides); }
-  // Returns the priority that `peer` has announced, or the default if it has announced none or this is no leader.
+  // Returns the priority that `peer` has announced. Returns the default if there is none or this server does not lead.
   [[nodiscard]] unsigned priority_of(NodeId peer) const;
   // Returns the first index that a responsive follower still needs from the log, or `otherwise` if that is lower.
   [[nodiscard]] Index first_needed(Index otherwise) const { return snapshot_sender_.first_needed(otherwise); }
@@ -210,7 +211,7 @@ class Core {
   [[nodiscard]] std::size_t unconfirmed_reads() const { return reads_.rounds().size(); }
 
  private:
-  Core() = default;  // Only connects the parts to each other. The copy and move constructors use it.
+  Core() = default;  // Only connects the components to each other. The copy and move constructors use it.
 
   void restore(Recovered& recovered);
   void tick_follower();
@@ -219,7 +220,7 @@ class Core {
   Result<void> dispatch(NodeId from, Message& message);
   void check_invariants() const;
 
-  // A part refers only to parts that are declared before it.
+  // A component refers only to components that are declared before it.
   State state_;
   DiskQueue disk_{state_};
   Outbox outbox_{state_, disk_};

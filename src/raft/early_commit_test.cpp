@@ -1,4 +1,5 @@
-// A follower commits what it and its leader have flushed. Each test moves messages and disks by hand.
+// Tests that a follower commits the entries that both it and its leader have flushed. Each test delivers the
+// messages and completes the flushes explicitly.
 
 #include <algorithm>
 #include <gtest/gtest.h>
@@ -68,7 +69,7 @@ class EarlyCommit : public ::testing::Test {
     }
     collect(id);
   }
-  // Delivers the messages of these kinds, or all, that are on their way to `to`. Returns how many there were.
+  // Delivers the pending messages for `to` whose type is in `Kinds`, or all if `Kinds` is empty. Returns their number.
   template <class... Kinds>
   std::size_t deliver(NodeId to) {
     std::size_t count = 0;

@@ -21,7 +21,7 @@ Result<void> AppendReceiver::on_append(NodeId from, const AppendRequest& request
   if (Result<void> followed = roles_->follow(from); !followed) {
     return followed;
   }
-  // The log is about to be replaced, or uses too much memory. The leader treats the message as lost, and repeats it.
+  // Drop the append if the log is about to be replaced or uses too much memory. The leader will send it again.
   if (incoming_->is_installing() || apply_queue_->has_backlog()) {
     return {};
   }
@@ -113,8 +113,8 @@ void AppendReceiver::on_persisted() {
   }
 }
 
-// A heartbeat names no previous entry. Its commit index is safe all the same, because the leader limits it to what this
-// follower has acknowledged in this term.
+// A heartbeat has no prevLogIndex to check. Its commit index is safe to use all the same, because the leader caps that
+// index at what this follower has acknowledged in this term.
 Result<void> AppendReceiver::on_heartbeat(NodeId from, const Heartbeat& heartbeat) {
   if (heartbeat.term < state_->term()) {
     outbox_->send(from, HeartbeatReply{.term = state_->term(), .round = 0});
@@ -128,8 +128,8 @@ Result<void> AppendReceiver::on_heartbeat(NodeId from, const Heartbeat& heartbea
     return followed;
   }
   Follower& follower = *state_->as_follower();
-  // After damage, the log may no longer have the entries that this server acknowledged. It may even have older ones at
-  // the same indexes. Only an append, which checks the previous entry, can commit them.
+  // Ignore the heartbeat's commit index during a repair. A damaged log may lack entries that this server acknowledged,
+  // or have older ones at the same indexes. Only an append, which checks the previous entry, can commit safely.
   if (!incoming_->is_installing() && !doubt_->is_repairing()) {
     follower_log_->commit_up_to(heartbeat.commit);
     follower.verified = std::max(follower.verified, heartbeat.commit);
@@ -137,7 +137,8 @@ Result<void> AppendReceiver::on_heartbeat(NodeId from, const Heartbeat& heartbea
   if (disk_->is_term_durable()) {
     outbox_->send(from, HeartbeatReply{.term = state_->term(), .round = heartbeat.round});
   } else {
-    follower.unanswered_round = heartbeat.round;  // Deferring every reply would pile them up behind a stalled disk.
+    // The reply must wait until the term is on disk. Keep only the newest round, so that replies do not pile up.
+    follower.unanswered_round = heartbeat.round;
   }
   return {};
 }

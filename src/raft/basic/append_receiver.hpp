@@ -17,8 +17,8 @@ namespace quorate::raft {
 
 // The follower's side of log replication: the receiver of the AppendEntries RPC in Figure 2 (Raft paper 5.3).
 //
-// Each append names the entry that comes before its own. The follower accepts the append only if it has that entry. By
-// induction, its log then equals the leader's up to the last entry of the message.
+// Each append identifies the entry that precedes its first one. The follower accepts the append only if it has that
+// preceding entry. By induction, the follower's log then equals the leader's up to the last entry of the message.
 //
 // Two things differ from the paper. Heartbeats are separate messages, so that large appends cannot delay them. And a
 // follower does not reply to each append. It acknowledges whenever more of the leader's log has reached its disk.

@@ -46,7 +46,7 @@ Result<void> AppendSender::on_heartbeat_reply(NodeId from, const HeartbeatReply&
   }
   peer->heard = state_->now;
   peer->confirmed_round = std::max(peer->confirmed_round, reply.round);
-  // Reads can cause many rounds in a short time, and most of their replies say nothing about lost appends.
+  // Reads can cause many heartbeat rounds in a short time, so check for lost appends at most twice per interval.
   if (elapsed_us(peer->nudged, state_->now) >= state_->timing().heartbeat_us / 2) {
     peer->nudged = state_->now;
     check_for_loss(*peer);
@@ -67,7 +67,7 @@ void AppendSender::check_for_loss(Progress& peer) {
   if (const std::optional<Term> term = state_->log.known_term(before)) {
     send_entries(peer, LogId{.term = *term, .index = before}, {});
   } else if (peer.state() == ProgressState::replicate) {
-    peer.become_probe();  // That term is only on disk, so the missing entries are read again.
+    peer.become_probe();  // prevLogTerm is only on disk. Probing reads it from there, with the missing entries.
   }
   state_->as_leader()->must_replicate = true;
 }
@@ -164,8 +164,8 @@ bool AppendSender::on_accepted(Progress& peer, const AppendReply& reply) {
   ensure(reply.match <= state_->log.last().index, "matchIndex lies within the leader's log (I-103)");
   peer.ahead_since.reset();
   const bool has_advanced = peer.accepted(reply.match);
-  // This is also how a snapshot transfer ends. The follower has installed this snapshot, or an older one from which the
-  // log continues.
+  // An acknowledgement also ends a snapshot transfer, if the follower has installed either the snapshot being sent or
+  // an older one from which the leader's log can continue.
   if (peer.state() == ProgressState::snapshot && peer.snapshot->id) {
     const bool log_continues = has_advanced && state_->log.known_term(reply.match).has_value();
     if (log_continues || peer.snapshot->id->point.index <= reply.match) {
@@ -189,8 +189,8 @@ void AppendSender::on_rejected(Progress& peer, const AppendReply& reply) {
 }
 
 // Extension. The follower has committed entries that this leader lacks, so a majority of the disks must have
-// lost data. The leader sends it the position of its last entry. The follower usually finds that this contradicts its
-// own log, and stops with its data intact. If it continues for an election timeout, its connection is closed.
+// lost data. The leader sends the position of its own last entry. The follower usually detects the contradiction, and
+// stops with its data intact. If the follower is still ahead after an election timeout, the connection is closed.
 Result<void> AppendSender::on_follower_ahead(Progress& peer) {
   ensure(state_->role() == Role::leader, "only a leader takes acknowledgements");
   if (!peer.ahead_since) {
@@ -265,7 +265,8 @@ void AppendSender::on_log_unavailable(NodeId id) {
   }
   ensure(peer->state() != ProgressState::snapshot, "a follower that gets a snapshot gets no entries (R-306)");
   if (peer->match() >= state_->log.start().index) {
-    state_->as_leader()->must_replicate = true;  // An acknowledgement during the read has made the disk unnecessary.
+    // The follower has advanced during the read, and now needs only entries that are in memory.
+    state_->as_leader()->must_replicate = true;
   } else {
     snapshots_->begin(*peer);
   }

@@ -35,7 +35,7 @@ class AppendSender {
   // acknowledgements for an election timeout.
   Result<void> on_follower_ahead(Progress& peer);
   Result<void> on_heartbeat_reply(NodeId from, const HeartbeatReply& reply);
-  // Core::unreachable() describes this.
+  // See Core::unreachable().
   void on_unreachable(NodeId id, bool is_undelivered);
 
   // These take the host's answers to Output::log_reads.

@@ -54,9 +54,9 @@ void ApplyQueue::compacted(LogId point) {
   state_->configurations.compact(point.index);
 }
 
-// The other servers commit without this one, so a slow state machine would let the log in memory grow without bound
-// . A backlog always includes entries to apply, so it ends by itself. The entries that were loaded at startup do
-// not count, because a restarted server may be needed for a quorum at once.
+// The other servers can commit without this one, so a slow state machine would let the log in memory grow without bound
+// . A backlog is reported only while committed entries wait to be applied, so applying them always ends it.
+// Entries that were loaded at startup do not count, because a restarted server may be needed for a quorum at once.
 bool ApplyQueue::has_backlog() const {
   return state_->applied < state_->commit && state_->log.bytes() > restored_bytes_ + state_->limits().backlog_bytes_max;
 }

@@ -39,8 +39,8 @@ class ApplyQueue {
   [[nodiscard]] Index applicable() const { return std::min(state_->commit, state_->log.durable()); }
 
   PartRef<State> state_;
-  Index handed_out_{};              // The host has been given everything up to here.
-  std::size_t restored_bytes_ = 0;  // At most this much of the log in memory was loaded at startup.
+  Index handed_out_{};              // The last index that the host has been given to apply.
+  std::size_t restored_bytes_ = 0;  // An upper bound on the bytes that were loaded at startup and are still in memory.
 };
 
 }  // namespace quorate::raft

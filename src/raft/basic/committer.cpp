@@ -56,7 +56,8 @@ Result<void> Committer::on_append_reply(NodeId from, const AppendReply& reply) {
   return {};
 }
 
-// The leader writes its own log in parallel with the followers, so it counts only as far as its own disk has come.
+// The leader writes its log in parallel with the followers, so it counts toward the quorum only up to its durable
+// index.
 Index Committer::index_of_quorum() const {
   const auto reached = state_->electorate.quorum_value<Index>([this](NodeId voter) {
     if (voter == state_->self()) {

@@ -35,7 +35,7 @@ class Committer {
         transfer_(transfer),
         members_(members) {}
 
-  // Core::propose() and Core::room() describe these two.
+  // See Core::propose() and Core::room().
   [[nodiscard]] Result<Index> propose(std::span<const Blob> commands, WallTime time);
   [[nodiscard]] ProposalRoom room() const;
 

@@ -66,8 +66,8 @@ void Election::on_timeout_now(NodeId from, const TimeoutNow& message) {
   }
 }
 
-// A voter whose removal is not committed yet still campaigns. It may have the longest log, and then the cluster needs
-// it to commit that removal (dissertation 4.2.2). A server that could not vote for its own log does not campaign.
+// A voter whose removal is not committed yet still campaigns, because it may have the longest log and so be the only
+// server that can win (dissertation 4.2.2). A server does not campaign if Doubt forbids it to vote for itself.
 bool Election::may_campaign() const {
   ensure(state_->role() != Role::leader, "a leader does not campaign");
   const bool is_voter = state_->is_voter_in(state_->configuration()) ||
@@ -108,7 +108,8 @@ void Election::request_votes() {
     if (candidate.is_pre) {
       outbox_->send(voter, request);
     } else {
-      outbox_->send_durable(voter, request);  // It claims a term, a vote and a log, which a crash must not take back.
+      // The request reports this server's term, vote and last entry, so all three must be on disk first.
+      outbox_->send_durable(voter, request);
     }
   };
   const Electorate& electorate = state_->electorate;
@@ -120,8 +121,8 @@ void Election::request_votes() {
   }
 }
 
-// A candidate's own vote counts when it is on disk. The requests leave only now, and the voters' disks may be as slow
-// as this one, so the timeout is extended if necessary (F-308).
+// A candidate counts its own vote, and its vote requests are sent, only once that vote is on disk. The voters' disks
+// may need as long as the candidate's did, so the election deadline is extended to leave them time (F-308).
 void Election::on_persisted() {
   Candidate& candidate = *state_->as_candidate();
   if (!candidate.is_pre && !answer_of(candidate, state_->self()) && disk_->is_term_durable()) {
@@ -144,7 +145,7 @@ void Election::on_vote_reply(NodeId from, const VoteReply& reply) {
     note_late_voter(from, reply.term);
   }
   if (reply.campaign != candidate->campaign || reply.is_pre != candidate->is_pre) {
-    return;  // It answers another campaign.
+    return;  // The reply belongs to another campaign.
   }
   if (!answer_of(*candidate, from)) {
     candidate->answers.emplace_back(from, reply.is_granted);
@@ -161,7 +162,7 @@ void Election::count_votes() {
     return;
   }
   if (verdict == Verdict::lost) {
-    // A lost election may be a split vote, which a longer timeout avoids. A refused pre-vote has disturbed no one.
+    // A lost election may be a split vote, which a longer timeout avoids. A lost pre-vote needs no longer timeout.
     timer_->on_campaign_lost(!candidate.is_pre);
     roles_->step_down();
   } else if (!candidate.is_pre) {
@@ -169,13 +170,14 @@ void Election::count_votes() {
   } else if (may_campaign()) {
     campaign(false, false);
   } else {
-    roles_->step_down();  // Something has changed during the pre-vote. For example, its removal has been committed.
+    // This server may no longer campaign, for example because its removal was committed during the pre-vote.
+    roles_->step_down();
   }
 }
 
-// Extension (F-308). A vote that arrives after its election has ended shows a disk that is slower than an election
-// timeout. Each new term would give that disk another write, and the vote would be late again. So the candidate waits
-// for this voter for as long as the elections since then have taken.
+// Extension (F-308). A vote that arrives after its election has ended shows that the voter's disk is slower than an
+// election timeout. In each new term the voter would have to write again, and would be late again. So the candidate
+// prolongs the current election by about the time that the late vote took to arrive.
 void Election::note_late_voter(NodeId voter, Term term) {
   Candidate& candidate = *state_->as_candidate();
   ensure(term < state_->term() && !candidate.is_pre, "a late vote is from a term before the current election");
@@ -243,7 +245,7 @@ void Election::answer_vote(NodeId from, const VoteRequest& request) {
     disk_->save(HardState{.term = state_->term(), .vote = from});
   }
   if (state_->role() == Role::candidate) {
-    roles_->step_down();  // It was in a pre-vote, and has now voted for another server.
+    roles_->step_down();  // This server was in a pre-vote, and has now voted for another server.
   }
   // Figure 2, rules for followers: granting a vote restarts the election timer. The reply waits until the vote is on
   // disk.

@@ -39,7 +39,8 @@ class Election {
 
   // The only voter of a cluster has no other leader to wait for, so it elects itself at startup.
   void campaign_if_alone();
-  // Starts a campaign if the follower's timeout has ended. Returns true if it has ended, but no campaign is possible.
+  // Starts a campaign if the election timeout has expired. Returns true only if the timeout has expired and this server
+  // cannot campaign.
   bool tick_follower();
   void tick_candidate();
   // The leader is transferring its leadership to this server.

@@ -30,7 +30,8 @@ std::int64_t ElectionTimer::priority_delay_us(std::int64_t wait_us) const {
 
 MonoTime ElectionTimer::draw_deadline() {
   const Timing& timing = state_->timing();
-  // A fast failover waits only for the votes. They take a round trip and a disk write, whose duration is unknown.
+  // If the leader is known to be dead, the timeout only has to be long enough to collect the votes. That takes a round
+  // trip and a disk write of unknown duration, so start at one heartbeat interval and double after each failure.
   const std::int64_t fast_us = timing.heartbeat_us << std::min(doublings_, doublings_max);
   if (stickiness_->is_leader_dead() && fast_us < timing.election_us) {
     const std::int64_t spread_us = doublings_ == 0 ? timing.heartbeat_us / 5 : fast_us;
@@ -69,8 +70,8 @@ void ElectionTimer::on_leader_heard(NodeId leader) {
   state_->as_follower()->deadline = draw_deadline();
 }
 
-// With leases there is no fast failover. A wrong proof of death would then allow stale reads, and not only cost an
-// election.
+// Fast failover is disabled while leases are on. If a live leader were wrongly reported dead, it would serve stale
+// reads under its lease. Without leases, such a mistake costs only an election.
 void ElectionTimer::on_process_gone(NodeId peer) {
   ensure(peer != state_->self(), "the process that has ended is another server's (R-221)");
   Follower* const follower = state_->as_follower();
@@ -91,8 +92,8 @@ void ElectionTimer::on_campaign_lost(bool may_be_too_short) {
   }
 }
 
-// The fast failover does not end yet. A second candidate that won its pre-vote just before this election ended can
-// still depose the winner, and may be unable to win itself. The winner should then campaign again quickly.
+// Winning does not end the fast failover. A rival that has just won its pre-vote can still depose this leader by
+// raising the term, without being able to win. In that case this server should campaign again quickly.
 void ElectionTimer::on_campaign_won() {
   ensure(state_->role() == Role::candidate, "only a candidate wins a campaign");
   lost_campaigns_ = 0;

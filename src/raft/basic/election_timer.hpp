@@ -33,7 +33,7 @@ class ElectionTimer {
   void on_leader_heard(NodeId leader);
   // The process of `peer` has ended. If it was the leader, the timeout ends almost at once.
   void on_process_gone(NodeId peer);
-  // A campaign has ended without a leader. `may_be_too_short` doubles the timeout of a fast failover.
+  // This server has lost a campaign. If `may_be_too_short` is set, the timeout of a fast failover doubles.
   void on_campaign_lost(bool may_be_too_short);
   void on_campaign_won();
   // Call this on every tick of a leader.

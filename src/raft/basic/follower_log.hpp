@@ -19,17 +19,17 @@ class FollowerLog {
   FollowerLog(State& state, DiskQueue& disk, IncomingSnapshot& incoming)
       : state_(state), disk_(disk), incoming_(incoming) {}
 
-  // Returns the entries from the first one that this log lacks, or has with another term.
+  // Returns the suffix of `entries` that starts at the first entry which this log lacks or has with a different term.
   [[nodiscard]] Entries new_part_of(const Entries& entries) const;
   // Returns whether the entry's timestamp is earlier than that of the entry before it in this log.
   [[nodiscard]] bool goes_back_in_time(const Entry& entry) const;
   // Returns the first index at which the request contradicts an entry that is committed here.
   [[nodiscard]] std::optional<Index> find_lost_commit(const AppendRequest& request) const;
-  // Returns the error that reports such a contradiction. The host stops the server for it.
+  // Returns the error for a contradiction that find_lost_commit() has found. The host stops the server on this error.
   [[nodiscard]] std::unexpected<Error> lost_commit_error(Index index) const;
 
-  // Replaces the log from the first of these entries on. If one of them is an invalid configuration, it fails and
-  // changes nothing.
+  // Appends `entries`, after deleting any entries of this log at or after their first index. Fails and changes nothing
+  // if `entries` contains an invalid configuration.
   Result<void> merge(const Entries& entries);
   // Raises the commit index. A lower index is ignored.
   void commit_up_to(Index index);

@@ -38,7 +38,7 @@ void RoleChanges::become_candidate(bool is_pre, bool is_transfer) {
   } else {
     // The vote for itself is counted when it is on disk, in Election::on_persisted().
     disk_->save(HardState{.term = next(state_->term()), .vote = state_->self()});
-    extensions_->incoming->discard();  // The next leader will start its own transfer.
+    extensions_->incoming->discard();  // The next leader will send its own snapshot.
   }
   state_->role_state = std::move(candidate);
 }
@@ -50,7 +50,7 @@ void RoleChanges::become_leader() {
   ensure(state_->role() == Role::candidate, "only a candidate becomes the leader");
   ensure(state_->hard_state.vote == state_->self(), "a leader has voted for itself");
   timer_->on_campaign_won();
-  extensions_->doubt->end();  // Its log is now the reference for all others.
+  extensions_->doubt->end();  // A leader's log is authoritative, so it counts as complete.
   extensions_->repair->end_fetch();
   extensions_->repair_source->abandon();
   extensions_->proposals->begin();
@@ -64,8 +64,8 @@ void RoleChanges::become_leader() {
   state_->append(EntryKind::noop, {&noop_payload_, 1}, state_->newest_time);
 }
 
-// Every request that waits for the old role gets an answer. The log stays as it is, so the next leader may still commit
-// the entries that this one has proposed.
+// Fails all pending requests that depend on the old role. The log stays as it is, so the next leader may still commit
+// the entries that this server has proposed.
 void RoleChanges::leave_role() {
   extensions_->reads->abandon();
   extensions_->members->abandon();
@@ -76,7 +76,8 @@ void RoleChanges::leave_role() {
 // Figure 2, rules for candidates: "If AppendEntries RPC received from new leader: convert to follower." For a follower,
 // such a message restarts the election timeout.
 Result<void> RoleChanges::follow(NodeId leader) {
-  // Two members that lead in one term would be a bug, and stop the process. A non-member must not be able to do that.
+  // Two leaders in one term would be a bug, and the assertion below stops the process for it. A non-member must not be
+  // able to trigger that assertion, so its claim is only rejected.
   const bool is_second = state_->leader() != NodeId{} && state_->leader() != leader;
   if (is_second && find_member(state_->configuration(), leader) == nullptr) {
     return failure(ErrorCode::invalid, "a non-member claims to lead a term that already has a leader");
@@ -88,7 +89,8 @@ Result<void> RoleChanges::follow(NodeId leader) {
   const bool is_new_leader = std::exchange(state_->as_follower()->leader, leader) != leader;
   timer_->on_leader_heard(leader);
 
-  // The leader takes over a repair. Its snapshot file may differ from the one that a peer has been sending.
+  // The leader will now repair this log, so stop fetching from a peer. Discard a partly fetched snapshot, because the
+  // leader's file may differ from the peer's.
   if (extensions_->repair->fetch()) {
     extensions_->incoming->discard();
     extensions_->repair->end_fetch();

@@ -34,7 +34,7 @@ struct RoleExtensions {
   PartRef<RepairSource> repair_source;
 };
 
-// The transitions between follower, candidate and leader (Figure 4 of the Raft paper). No other part changes the role
+// The transitions between follower, candidate and leader (Figure 4 of the Raft paper). No other class changes the role
 // or the term.
 class RoleChanges {
  public:

@@ -23,8 +23,8 @@ enum class MemberRole : std::uint8_t {
 
 struct Member {
   NodeId id{};
-  // The random identity of the member's data directory. Both halves are 0 for a learner that has never run. Any
-  // directory may take that place, which is safe because a learner has no vote.
+  // The random identity of the member's data directory. Both halves are 0 for a learner that has never run. Such a
+  // learner may join with any data directory, which is safe because it has no vote.
   std::uint64_t incarnation_high = 0;
   std::uint64_t incarnation_low = 0;
   MemberRole role = MemberRole::voter;
@@ -56,10 +56,11 @@ struct Configuration {
 [[nodiscard]] inline bool is_joint(const Configuration& configuration) {
   return !configuration.outgoing.empty();
 }
-// The low half of the incarnation, with a high half of 0, of a voter that was added before it had ever run. It counts
-// in the size of a majority, but no server can vote or acknowledge as it until an entry names a real incarnation.
+// The placeholder incarnation (with a high half of 0) of a voter that was added before it had ever run. Such a voter
+// counts when the size of a majority is computed, but cannot vote or acknowledge until a configuration entry records
+// its real incarnation.
 inline constexpr std::uint64_t vacant_incarnation_low = UINT64_MAX;
-// Returns whether the member has never run. The first data directory with its id takes its place.
+// Returns whether the member has never run. The first server that joins with this id becomes that member.
 [[nodiscard]] inline bool is_awaited(const Member& member) {
   return member.incarnation_high == 0 && (member.incarnation_low == vacant_incarnation_low ||
                                           (member.role == MemberRole::learner && member.incarnation_low == 0));

@@ -55,7 +55,7 @@ class DiskQueue {
  private:
   struct PendingWrite {
     PersistToken token;
-    Index last;  // The log is durable up to here once this write is.
+    Index last;  // The last index of the log that this write makes durable.
     Term term;
     MonoTime since;
   };

@@ -41,8 +41,9 @@ struct Entry {
   friend bool operator==(const Entry&, const Entry&) = default;
 };
 
-// A "row" of consecutive entries, which is immutable and reference-counted. The log, the disk write, the messages and
-// the state machine all share one row. Copying or slicing takes constant time, and keeps the whole row in memory.
+// A view of consecutive entries in an immutable, reference-counted array, which the code calls a "row". The log, the
+// disk write, the messages and the state machine all share that array. Copying or slicing a view takes constant time,
+// and keeps the whole array in memory.
 class Entries {
  public:
   Entries() = default;
@@ -59,7 +60,7 @@ class Entries {
     return Entries(row, entries);
   }
 
-  // Returns a part of this row. The range must lie inside it.
+  // Returns a view of `length` entries from `offset` on. The range must lie inside this view.
   [[nodiscard]] Entries slice(std::size_t offset, std::size_t length) const;
   // Returns everything after the first `offset` entries.
   [[nodiscard]] Entries from(std::size_t offset) const { return slice(offset, view_.size() - offset); }

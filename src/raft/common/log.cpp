@@ -65,7 +65,8 @@ void Log::note_released_term() {
   released_.push_back(start_);
 }
 
-// The vector is compacted only when most of it is unused, so that dropping a row takes amortized constant time.
+// `rows_` is compacted only when most of it is unused, so that dropping its oldest element takes amortized constant
+// time.
 void Log::drop_oldest_row() {
   ensure(rows_[dropped_].back().index <= start_.index, "a row is dropped only after all its entries are released");
   rows_[dropped_] = {};
@@ -199,7 +200,7 @@ const Entries& Log::row_of(Index index) const {
     return rows_.back();
   }
   if (rows_.size() > dropped_ + 1 && rows_[rows_.size() - 2].front().index <= index) {
-    return rows_[rows_.size() - 2];  // A new append needs the term of the entry before it.
+    return rows_[rows_.size() - 2];  // A fast path for a common lookup: the entry just before the newest append.
   }
   const auto after = std::ranges::upper_bound(std::span(rows_).subspan(dropped_), index, {},
                                               [](const Entries& row) { return row.front().index; });

@@ -22,8 +22,8 @@ class Log {
 
   // The first of the entries must directly follow last().
   void append(Entries entries);
-  // Appends the entries that were found on disk. They are split into short rows, so that memory is freed while they
-  // are applied.
+  // Appends the entries that were found on disk. They are stored in many small arrays instead of a single large one, so
+  // that each array can be freed soon after its entries have been applied.
   void restore(std::vector<Entry> entries);
   // Drops the entries up to `index` from memory. They must be durable.
   void release(Index index);
@@ -52,9 +52,9 @@ class Log {
   [[nodiscard]] bool holds(LogId id) const { return term_at(id.index) == id.term; }
   // Returns the newest entry whose index and term are not above those of `bound`, or start() if memory has none.
   [[nodiscard]] LogId newest_up_to(LogId bound) const;
-  // Appends the entries from `first` to `last` to `into`, as slices of their rows.
+  // Appends the entries from `first` to `last` to `into` without copying them, as one view per underlying array.
   void rows(Index first, Index last, std::vector<Entries>& into) const;
-  // Returns the same entries as one row. They are copied only if they span several rows.
+  // Returns the entries from `first` to `last` as a single view. They are copied only if they span several arrays.
   [[nodiscard]] Entries range(Index first, Index last) const;
   // Returns as many entries from `from` on as the two limits allow, but at least one.
   [[nodiscard]] Entries range_within(Index from, std::size_t entries_max, std::size_t bytes_max) const;
@@ -70,9 +70,9 @@ class Log {
   LogId start_;
   LogId last_;
   std::vector<LogId> released_;  // The log's original start, and then the first released entry of each term.
-  // The rows in the order of their appends. None is empty, and a part of the oldest one may have been released.
+  // The entries, as one non-empty array per append, oldest first. The oldest array may start with released entries.
   std::vector<Entries> rows_;
-  std::size_t dropped_ = 0;  // This many rows at the front have been released completely.
+  std::size_t dropped_ = 0;  // The number of unused elements at the front of `rows_`, whose entries were all released.
   Index durable_{};
   Index handed_to_disk_{};
   std::size_t bytes_ = 0;

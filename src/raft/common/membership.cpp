@@ -67,7 +67,8 @@ std::vector<RemovedMember> removed_after(const Configuration& current, const std
   return removed;
 }
 
-// A change that was given up may have left two learners with one address. That must not block all later changes.
+// Returns whether both members already have this address in `current`. An abandoned change can leave two learners with
+// one address, and rejecting that existing duplicate would block all later changes.
 bool shares_address(const Configuration& current, const Member& member, const Member& other) {
   ensure(member.id != other.id, "the two members have different ids");
   const Member* one = find_member(current, member.id);

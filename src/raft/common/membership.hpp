@@ -17,8 +17,8 @@ struct StoredConfiguration {
   Configuration configuration;
 };
 
-// The configurations in the log that may still be needed. The newest one is in force, even before it is committed. A
-// new leader may delete its entry, and then the one before it is in force again.
+// The configurations in the log that may still be needed. The newest one is in force, even before it is committed. If a
+// new leader overwrites that uncommitted entry, the previous configuration is in force again.
 class ConfigurationHistory {
  public:
   explicit ConfigurationHistory(StoredConfiguration base);
@@ -32,9 +32,9 @@ class ConfigurationHistory {
   void append(LogId id, Configuration configuration);
   // The entries from `first` on have been deleted. Returns whether another configuration is in force now.
   bool truncate(Index first);
-  // Forgets the configurations that had been replaced by `index`.
+  // Forgets all configurations that are older than the one in force at `index`.
   void compact(Index index);
-  // A snapshot has replaced the whole log.
+  // Replaces all configurations with `base`. Call this when a snapshot has replaced the whole log.
   void reset(StoredConfiguration base);
 
  private:

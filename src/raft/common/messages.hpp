@@ -60,7 +60,7 @@ struct AppendReply {
 // The host sends heartbeats on a connection of their own, so that large appends cannot delay them.
 struct Heartbeat {
   Term term{};
-  Index commit{};           // This is never above the receiver's matchIndex.
+  Index commit{};           // The leader's commit index, capped at the receiver's matchIndex.
   std::uint64_t round = 0;  // The leader numbers its rounds of heartbeats. See ReadRounds.
 
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
@@ -133,15 +133,16 @@ struct LogReport {
   std::uint64_t incarnation = 0;  // The two halves of the sender's incarnation, combined by exclusive or.
   LogId last{};
   Index commit{};
-  LogId ceiling{};        // The highest entry that it may have acknowledged. It is `last` if no data is missing.
-  LogId configuration{};  // The newest configuration entry that it has stored.
+  LogId ceiling{};        // The last entry that the sender may have acknowledged. Equals `last` if none is lost.
+  LogId configuration{};  // The newest configuration entry that the sender has stored.
   bool is_inquiry = false;
-  bool accepts_loss = false;  // Only 0.3.0 sets it. It is ignored, because a loss ends the cluster.
+  // Ignored, and set only by release 0.3.0. Accepting a loss of entries now starts a successor cluster.
+  bool accepts_loss = false;
 
   friend bool operator==(const LogReport&, const LogReport&) = default;
 };
 
-// Asks a server that need not lead for the entries after `after`, or for the next part of a snapshot.
+// Asks a peer, during a repair without a leader, for the entries after `after` or for a snapshot's next chunk.
 struct RepairRequest {
   Term term{};
   LogId after{};

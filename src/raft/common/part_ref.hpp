@@ -2,10 +2,10 @@
 
 namespace quorate::raft {
 
-// A reference from one part of a Core to another part of the same Core.
+// A reference from one component of a Core to another component of the same Core.
 //
-// The model checker copies whole cores. With plain references, the parts of a copy would still use those of the
-// original. Assigning to a PartRef leaves it unchanged, so assigning one Core to another copies only their state.
+// The model checker copies whole cores. With plain references, the components of a copy would still refer to those of
+// the original. Assigning to a PartRef does nothing, so assigning one Core to another copies only the state.
 template <class Part>
 class PartRef {
  public:

@@ -19,17 +19,18 @@ enum class ProgressState : std::uint8_t {
 
 // The state of the snapshot that a leader is sending to one follower. SnapshotSender maintains it.
 struct SnapshotTransfer {
-  std::optional<SnapshotId> id;  // This is unknown until the host has read the first chunk.
+  std::optional<SnapshotId> id;  // The snapshot being sent. Unset until the host has read the first chunk.
   std::uint64_t offset = 0;      // The follower has all bytes before this offset.
   std::uint64_t total = 0;
   bool has_begun = false;                // It is false while the transfer is queued behind others.
   std::optional<std::uint64_t> reading;  // The host is reading the chunk at this offset.
   std::vector<std::uint64_t> in_flight;  // The end offsets of the chunks that are sent and not acknowledged.
   std::size_t window = 1;                // This many chunks may be in flight. It grows with each acknowledgement.
-  // After a loss the window stays at 1, because a follower of an earlier release drops a chunk while it writes another.
+  // Whether chunks were lost while several were in flight. If so, `window` stays at 1, because the follower may run an
+  // earlier release, which drops a chunk that arrives while another is being written.
   bool has_lost = false;
   MonoTime sent{};              // When the wait for the reply to the chunk at `offset` began.
-  std::int64_t timeout_us = 0;  // How long to wait for a reply. It follows the time that recent chunks took.
+  std::int64_t timeout_us = 0;  // How long to wait for a reply. It adapts to the time that recent chunks took.
   MonoTime deadline{};
   unsigned silent_rounds = 0;  // How often in a row the deadline has passed without progress.
 
@@ -65,7 +66,7 @@ class Progress {
   // The follower has rejected the append with this number, and the logs cannot match after `agreed`. Returns false if
   // the rejection is out of date.
   bool refused(std::uint64_t sequence, Index agreed);
-  // The log on disk has shown that the logs cannot match after `agreed`.
+  // Moves nextIndex back to just after `agreed`, because the log on disk shows that no later entry can match.
   void rewind(Index agreed);
   // The follower has answered a heartbeat, and the leader's log ends at `last`. Returns whether the leader should send
   // an append to find out if earlier ones were lost.
@@ -77,20 +78,20 @@ class Progress {
   // Sends no probe until the follower has answered a heartbeat.
   void pause() { probe_is_out_ = true; }
 
-  // The parts of the core keep their notes about this follower here.
+  // State that other components of the core keep about this follower.
   MonoTime heard{};                     // When its newest reply arrived.
   MonoTime nudged{};                    // When nudge() was last called.
   std::uint64_t confirmed_round = 0;    // The newest round of heartbeats that it has answered.
-  Index told_commit{};                  // The newest commit index that it has been sent in an append.
-  Index awaited{};                      // Its clients are waiting for the entries up to here.
-  MonoTime undelivered{};               // When the host last reported that the network does not deliver to it.
-  bool is_reading_log = false;          // The host is reading entries for it from disk.
-  std::optional<MonoTime> ahead_since;  // Since when it has acknowledged more entries than the leader has.
-  // The logs can match only at an entry of this term or an earlier one. It is set while those entries are not in
-  // memory.
+  Index told_commit{};                  // The newest commit index that was sent to the follower in an append.
+  Index awaited{};                      // The last index that the follower's clients are waiting for.
+  MonoTime undelivered{};               // When the host last reported a failed delivery to the follower.
+  bool is_reading_log = false;          // Whether the host is reading entries from disk for the follower.
+  std::optional<MonoTime> ahead_since;  // When the follower began to acknowledge entries that the leader lacks.
+  // The highest term at which the two logs can still match, according to the follower's rejection. It is set only while
+  // the search for the matching entry has to continue on disk.
   std::optional<Term> agrees_up_to;
-  std::optional<SnapshotTransfer> snapshot;  // This is set in the state `snapshot`.
-  std::optional<MonoTime> departs;           // It has been removed, and the leader stops sending to it at this time.
+  std::optional<SnapshotTransfer> snapshot;  // The running or queued transfer. Set only in the state `snapshot`.
+  std::optional<MonoTime> departs;           // When the leader stops sending. Set only for a removed follower.
   unsigned priority = priority_default;      // The election priority that it has announced.
 
  private:
@@ -107,12 +108,12 @@ class Progress {
   Index next_;
   bool probe_is_out_ = false;
   bool heard_since_nudge_ = true;
-  // This is false from a return to probing until matchIndex advances. Only one append is in flight during that time,
-  // because the follower's disk may be full.
+  // Whether matchIndex has advanced since the last return to probing. If not, the follower's disk may be full, so only
+  // one append is sent at a time.
   bool is_taking_ = true;
   std::uint64_t sequence_ = 0;
-  std::uint64_t first_valid_sequence_ = 1;  // Rejections of earlier appends are out of date.
-  std::vector<InFlight> inflight_;          // The oldest comes first. Those before inflight_head_ are acknowledged.
+  std::uint64_t first_valid_sequence_ = 1;  // The sequence number of the oldest append whose rejection still counts.
+  std::vector<InFlight> inflight_;  // The sent appends, oldest first. Those before inflight_head_ are acknowledged.
   std::size_t inflight_head_ = 0;
   std::size_t inflight_bytes_ = 0;
 };

@@ -17,7 +17,8 @@
 
 namespace quorate::raft {
 
-inline constexpr std::size_t voters_max = 7;  // This limits each of the two sets.
+// The maximum number of voters. In a joint configuration it applies to the old and the new voters separately.
+inline constexpr std::size_t voters_max = 7;
 
 class VoterSet {
  public:
@@ -44,7 +45,7 @@ class Electorate {
 
   [[nodiscard]] bool contains(NodeId id) const { return incoming_.contains(id) || outgoing_.contains(id); }
   [[nodiscard]] const VoterSet& incoming() const { return incoming_; }
-  [[nodiscard]] const VoterSet& outgoing() const { return outgoing_; }  // Only a joint configuration has any.
+  [[nodiscard]] const VoterSet& outgoing() const { return outgoing_; }  // Empty unless the configuration is joint.
   [[nodiscard]] bool is_alone(NodeId id) const;
 
   // Returns the largest value that a quorum has reached. `reached` returns the value of one voter.

@@ -30,12 +30,12 @@ struct Follower {
 struct Candidate {
   bool is_pre = false;         // This is a pre-vote: the server only asks whether it could win the next term.
   bool is_transfer = false;    // The leader has asked for this election.
-  std::uint64_t campaign = 0;  // Replies repeat this number, which tells them from replies to earlier campaigns.
+  std::uint64_t campaign = 0;  // The campaign's id. Replies repeat it, so that stale ones can be ignored.
   MonoTime since{};
   MonoTime deadline{};
   std::vector<std::pair<NodeId, bool>> answers;  // Each voter that has answered, and whether it granted its vote.
   std::int64_t flush_us = 0;                     // How long it took to write the candidate's own vote to disk.
-  // The voters whose vote for an earlier campaign arrived during this one, and until when each of them is waited for.
+  // The voters whose vote for an earlier campaign arrived during this one, each with a deadline for its next vote.
   std::vector<std::pair<NodeId, MonoTime>> late_voters = {};
 };
 
@@ -45,8 +45,8 @@ struct Leader {
   // nextIndex and matchIndex of every other member, and of servers that were removed recently. It is sorted by id.
   std::vector<Progress> peers;
   MonoTime next_heartbeat{};
-  bool must_replicate = false;  // Something has changed that the followers have to be sent in the next output.
-  Index announced{};            // A follower may have committed up to here before this leader has. See EarlyCommit.
+  bool must_replicate = false;  // Whether there is something new to send to the followers in the next output.
+  Index announced{};            // The highest index that this leader has announced as flushed. See EarlyCommit.
 };
 
 using RoleState = std::variant<Follower, Candidate, Leader>;

@@ -7,7 +7,7 @@
 namespace quorate::raft {
 namespace {
 
-// The leader keeps sending to a removed server for this many election timeouts, so that it learns of its removal.
+// The leader keeps sending to a removed server for this many election timeouts, to inform the server of its removal.
 constexpr std::int64_t departed_timeouts = 10;
 
 }  // namespace
@@ -81,7 +81,7 @@ void State::update_peers() {
   for (Progress& peer : tracked) {
     const bool is_member = find_member(configuration(), peer.id()) != nullptr;
     if (is_member && peer.departs) {
-      // A removed id returns only with a new data directory, which has none of what the old one acknowledged.
+      // A removed id can rejoin only with a new, empty data directory, so its old progress no longer applies.
       peer = Progress(peer.id(), next(log.last().index), now);
     } else if (!is_member && !peer.departs) {
       peer.departs = after_us(now, departed_timeouts * timing().election_us);

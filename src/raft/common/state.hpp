@@ -14,8 +14,8 @@
 
 namespace quorate::raft {
 
-// The box "State" of Figure 2 in the Raft paper. All parts of a Core share it. State that only one part needs is a
-// private member of that part.
+// The box "State" of Figure 2 in the Raft paper. All components of a Core share it. State that only one component needs
+// is a private member of that component.
 struct State {
   Config config{};
   MonoTime now{};  // The time of the last tick. The core has no other clock.
@@ -72,9 +72,9 @@ struct State {
   // The newest configuration in the log is in force, whether or not it is committed (dissertation 4.1).
   [[nodiscard]] const Configuration& configuration() const { return configurations.effective(); }
   [[nodiscard]] bool is_configuration_committed() const { return configurations.effective_id().index <= commit; }
-  // Call this whenever `configurations` has another newest configuration.
+  // Call this whenever the newest configuration in `configurations` has changed.
   void update_electorate();
-  // Returns whether `in` has this server as a voter, with this server's data directory.
+  // Returns whether the configuration `in` lists this server as a voter, with its current incarnation.
   [[nodiscard]] bool is_voter_in(const Configuration& in) const;
 
   // ---- For a leader. In another role there are no peers, and has_live_quorum(), append() and update_peers() must not

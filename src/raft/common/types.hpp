@@ -36,8 +36,8 @@ struct SalvagedRun {
 
 // Describes a log that has lost entries which it may have acknowledged. The term and the vote are intact.
 struct Loss {
-  LogId ceiling;        // The log did not go beyond this position.
-  LogId configuration;  // The newest configuration entry that it held, or a later position.
+  LogId ceiling;        // An upper bound on where the log ended before the damage.
+  LogId configuration;  // An upper bound on the position of the newest configuration entry before the damage.
   std::vector<SalvagedRun> salvage = {};
 };
 
@@ -50,8 +50,8 @@ struct Recovered {
   Index commit_hint{};          // The entries up to here are known to be committed.
   WallTime time{};              // The log's newest timestamp at the snapshot. No later entry has an earlier one.
   std::vector<Entry> entries;   // All entries after the snapshot, without a gap.
-  // An unreadable write followed the entries. A crash may have interrupted it, or it may have been acknowledged and
-  // damaged later. See Doubt.
+  // Whether the log ended with an unreadable write. A crash may have interrupted that write, or it may have been
+  // acknowledged and damaged later. See Doubt.
   bool may_lack_last = false;
   std::optional<Loss> loss = {};
 };
@@ -68,7 +68,7 @@ struct LogRead {
   NodeId peer{};
   LogId bound;
   Index up_to{};
-  std::size_t bytes_max = SIZE_MAX;  // The core cannot send more than this now.
+  std::size_t bytes_max = SIZE_MAX;  // The most bytes to read, which is as much as the core can send now.
 };
 
 // Asks the host for a chunk of a snapshot. It answers with Core::snapshot_chunk() or Core::snapshot_unavailable().
@@ -108,7 +108,7 @@ struct Output {
   std::vector<SnapshotWrite> snapshot_writes;
   std::optional<SnapshotId> snapshot_install;  // Verify this staged snapshot, and replace the log and the state by it.
   std::optional<Role> role;                    // This is set if the server's role has changed.
-  std::optional<ChangeOutcome> change;         // This is set if a change of members that it started has ended.
+  std::optional<ChangeOutcome> change;         // This is set if a membership change that this server started has ended.
 
   void clear();
   [[nodiscard]] bool empty() const;
@@ -117,16 +117,17 @@ struct Output {
 struct Limits {
   std::size_t uncommitted_bytes_max = 64U << 20;  // A leader refuses proposals beyond these two limits.
   std::size_t uncommitted_entries_max = 65536;
-  std::size_t tail_bytes_max = 16U << 20;      // Applied entries that stay in memory for followers that lag.
-  std::size_t tail_entries_max = 500;          // ZooKeeper calls this commitLogCount.
-  std::size_t backlog_bytes_max = 128U << 20;  // The log in memory, while entries wait to be applied.
-  std::size_t message_bytes_max = 1U << 20;    // The entries of one append. A single entry always fits.
+  std::size_t tail_bytes_max = 16U << 20;  // Applied entries that stay in memory for followers that lag.
+  std::size_t tail_entries_max = 500;      // ZooKeeper calls this commitLogCount.
+  // The size of the log in memory above which it takes no new entries until committed ones have been applied.
+  std::size_t backlog_bytes_max = 128U << 20;
+  std::size_t message_bytes_max = 1U << 20;  // The size limit of one append. A single entry may exceed it.
   std::size_t message_entries_max = 16384;
   std::size_t inflight_messages_max = 512;  // These two limit the unacknowledged appends to one follower.
   std::size_t inflight_bytes_max = 16U << 20;
   std::size_t waiting_reads_max = 65536;
   std::size_t snapshot_sends_max = 2;   // Snapshots that a leader sends at the same time.
-  std::size_t snapshot_parts_max = 16;  // Unacknowledged chunks of each of them.
+  std::size_t snapshot_parts_max = 16;  // Unacknowledged chunks of each snapshot transfer.
 };
 
 // Returns how many of these entries fit into one append. It is at least one.
@@ -136,8 +137,8 @@ struct Limits {
 struct Timing {
   std::int64_t heartbeat_us = 100'000;    // The interval between a leader's heartbeats.
   std::int64_t election_us = 1'000'000;   // Election timeouts are drawn between this and twice this.
-  std::int64_t stall_us = 2'000'000;      // A leader gives up if its disk confirms nothing for longer.
-  std::int64_t catch_up_us = 30'000'000;  // A change fails if a new voter makes no progress for longer.
+  std::int64_t stall_us = 2'000'000;      // A leader steps down if its disk completes no write for this long.
+  std::int64_t catch_up_us = 30'000'000;  // A membership change fails if a new voter makes no progress for this long.
 };
 
 // A server waits at most this many election timeouts for a disk that is known to be slow.
@@ -159,18 +160,19 @@ struct Incarnation {
 
 struct Config {
   NodeId self{};
-  // A configuration that has this server's id with another incarnation does not make it a voter. Hosts that never use
-  // an id twice may leave this unset.
+  // The identity of this server's data directory. If set, the server is a voter only in configurations that list both
+  // its id and this incarnation. Hosts that never reuse an id may leave it unset.
   std::optional<Incarnation> incarnation = {};
   Limits limits{};
   Timing timing{};
-  // A real server has all three. Tests and the lab turn them off to show what they prevent.
+  // These three are always on in a real server. Tests and the lab turn them off to show the failures that they prevent.
   bool has_pre_vote = true;
   bool has_check_quorum = true;
   bool has_stickiness = true;
   bool has_leases = false;  // See Core::set_leases().
   LeaseBound lease{};
-  unsigned priority = priority_default;  // With a lower one, a server campaigns later. With 0, it never does.
+  // The election priority. The lower it is, the later the server campaigns. With 0, the server never campaigns.
+  unsigned priority = priority_default;
   ConfigurationCodec codec{};
 };
 

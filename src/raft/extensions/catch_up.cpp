@@ -7,8 +7,9 @@
 namespace quorate::raft {
 namespace {
 
-constexpr unsigned slow_rounds_max = 10;       // As the dissertation suggests.
-constexpr unsigned snapshot_restarts_max = 8;  // After that, receiving parts of a snapshot is no longer progress.
+constexpr unsigned slow_rounds_max = 10;  // As the dissertation suggests.
+// After this many restarts of a snapshot transfer, received chunks no longer count as progress.
+constexpr unsigned snapshot_restarts_max = 8;
 
 }  // namespace
 
@@ -25,7 +26,8 @@ std::optional<std::string_view> CatchUp::update(const State& state) {
   const bool is_quick = elapsed_us(began, state.now) < state.timing().election_us;
   if (peer->match() >= goal) {
     is_done = is_quick;
-    // A large backlog may take many rounds, each shorter than the last. That ends by itself, so it is not counted.
+    // A slow round that is clearly shorter than the earlier ones is not counted, because the learner is working off a
+    // large backlog and will catch up.
     const std::int64_t took_us = elapsed_us(began, state.now);
     if (is_quick) {
       slow_rounds = 0;
@@ -73,7 +75,8 @@ void CatchUp::note_progress(const Progress& peer, MonoTime now) {
   offset = received;
 }
 
-// The leader resets a peer's matchIndex when that process has ended, so the last comparison detects a restart.
+// The last comparison excludes a learner that has just restarted, because the leader resets a peer's matchIndex when
+// the peer's process ends.
 bool CatchUp::is_ready(const State& state) const {
   const Progress* peer = state.find_peer(id);
   ensure(peer != nullptr, "a learner that catches up is a member");

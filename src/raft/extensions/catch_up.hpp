@@ -18,14 +18,16 @@ struct CatchUp {
   NodeId id{};
   Index goal{};      // The current round ends when the learner has this entry. It is 0 before the first round.
   MonoTime began{};  // When the current round began.
-  // How many rounds since the last quick one took longer than an election timeout, and did not gain on the leader.
+  // The number of slow rounds (an election timeout or longer) since the last quick round. A slow round that is clearly
+  // shorter than `shortest_us` is not counted, because the learner is gaining on the leader.
   unsigned slow_rounds = 0;
-  std::int64_t shortest_us = 0;  // The shortest of the rounds since then. It is 0 before the first one has ended.
-  bool is_done = false;          // The last round was quick, and the current one is not slow yet.
-  MonoTime moved{};              // When the learner last made progress.
-  Index match{};                 // The highest index that it has ever acknowledged.
-  std::uint64_t offset = 0;      // How many bytes of a snapshot it had at the last update.
-  unsigned restarts = 0;         // How often a snapshot has started over since it last acknowledged an entry.
+  // The duration of the shortest slow round since the last quick round, or 0 if there has been none.
+  std::int64_t shortest_us = 0;
+  bool is_done = false;  // Whether the last round, and the current one so far, each took less than an election timeout.
+  MonoTime moved{};      // When the learner last made progress.
+  Index match{};         // The highest index that the learner has ever acknowledged.
+  std::uint64_t offset = 0;  // How many bytes of a snapshot the learner had at the last update().
+  unsigned restarts = 0;     // How often a snapshot transfer has restarted since `match` last advanced.
 
   // Takes the leader's current view of the learner. Returns the reason if the learner should be given up.
   [[nodiscard]] std::optional<std::string_view> update(const State& state);

@@ -9,7 +9,8 @@ namespace {
 
 // A server in timed doubt does not vote until there has been no leader for this many election timeouts.
 constexpr std::int64_t abstain_timeouts = 3;
-// Until this many have passed, it votes only for the longest log that any candidate has shown.
+// Until this many election timeouts have passed, the server votes only for the longest log that any candidate has
+// shown.
 constexpr std::int64_t prefer_longest_timeouts = 9;
 // A lost write is assumed to have raised the term by less than this.
 constexpr std::uint64_t terms_forgotten_max = 1000;
@@ -38,9 +39,10 @@ void Doubt::tick(std::int64_t passed_us) {
   }
 }
 
-// If a lost entry was committed, other servers have it too. A leader that is elected without this server's vote
-// therefore has it. If no leader is elected for a long time, the others need this vote. An interrupted write is far
-// more likely than damage, so a timed doubt then gives way in two steps.
+// A server whose last write is unreadable abstains at first, because a leader that wins without its vote is certain to
+// have every committed entry. But the others may be unable to elect a leader alone, and most likely the write was only
+// interrupted and nothing was lost. So after `abstain_timeouts` the server votes for the longest log that it has seen,
+// and after `prefer_longest_timeouts` it votes normally.
 bool Doubt::allows_vote_for(LogId last) const {
   ensure(!is_active_ || state_->role() != Role::leader, "a leader is not in doubt (R-123)");
   if (!is_active_) {
@@ -56,8 +58,8 @@ bool Doubt::allows_vote_for(LogId last) const {
   return timeouts >= abstain_timeouts && (timeouts >= prefer_longest_timeouts || last >= longest_);
 }
 
-// Normally only voters count. But if this server believes that it is the only voter, a vote request shows that members
-// were added in entries that it has lost (F-706).
+// Candidates that are not voters are normally ignored. The exception is a server that believes it is the only voter: a
+// vote request then shows that members were added in entries which this server has lost (F-706).
 bool Doubt::note_candidate(NodeId candidate, LogId last) {
   const bool counts =
       is_active_ && (state_->electorate.contains(candidate) || state_->electorate.is_alone(state_->self()));
@@ -73,14 +75,15 @@ Term Doubt::skip_terms_after(Term known) {
   return Term{raw(known) + terms_forgotten_max};
 }
 
-// Telling a damaged peer that this log is complete acts like a vote, so a timed doubt delays it just as long.
+// A damaged peer may resume voting because this server reports a complete log. That report is as risky as a vote, so it
+// is withheld for as long as this server abstains.
 bool Doubt::may_vouch() const {
   ensure(state_->role() != Role::leader, "a leader does not answer a survey (R-125)");
   return !is_active_ || !is_timed_ || waited_us_ >= abstain_timeouts * state_->timing().election_us;
 }
 
-// The server lacks nothing once it holds everything that is committed now. It asks for that index as it would for a
-// linearizable read. The commit index in an append would not do, because that message may be older than the restart.
+// The doubt ends once this server holds everything that is committed now, so it asks the leader for a read index. The
+// commit index in an append is not enough, because the append may have been sent before this server restarted.
 void Doubt::on_leader_heard(bool is_new_leader) {
   ensure(state_->leader() != NodeId{} && state_->leader() != state_->self(),
          "the leader is known, and is another server");

@@ -28,7 +28,7 @@ class Doubt {
  public:
   Doubt(State& state, Outbox& outbox, LogRepair& repair) : state_(state), outbox_(outbox), repair_(repair) {}
 
-  // Call this at startup if data may be missing. `is_timed` says whether that includes a timed doubt.
+  // Call this at startup if data may be missing. `is_timed` starts a timed doubt, as described above.
   void begin(bool is_timed);
   // The doubt is over, because this server has been elected or has caught up.
   void end() { is_active_ = false; }
@@ -42,7 +42,8 @@ class Doubt {
 
   // Returns whether the doubt allows a vote for a candidate whose log ends at `last`.
   [[nodiscard]] bool allows_vote_for(LogId last) const;
-  // Remembers the longest log of any candidate, which a timed doubt prefers. Returns whether this candidate counts.
+  // Records where a candidate's log ends, because a server in timed doubt prefers the longest log. Returns false if the
+  // candidate was ignored.
   bool note_candidate(NodeId candidate, LogId last);
   [[nodiscard]] LogId longest_candidate_log() const { return longest_; }
   // Returns whether a vote may be among the lost data. The server must then skip some terms before it votes.
@@ -68,11 +69,11 @@ class Doubt {
   bool is_active_ = false;
   bool is_timed_ = false;
   bool may_have_voted_ = false;
-  std::int64_t waited_us_ = 0;  // How long there has been no leader, without the pauses of this process.
+  std::int64_t waited_us_ = 0;  // How long no leader has been heard, excluding pauses of this process.
   LogId longest_;
   std::uint64_t request_id_ = 0;  // The id of the newest ReadRequest to a leader.
   MonoTime ask_again_{};
-  std::optional<Index> needed_;  // The leader's answer.
+  std::optional<Index> needed_;  // The index that this server must reach to end the doubt, according to the leader.
 };
 
 }  // namespace quorate::raft

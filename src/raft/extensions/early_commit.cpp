@@ -13,9 +13,9 @@ void EarlyCommit::await_commit(NodeId peer) {
   }
 }
 
-// This leader and any one voter must be able to commit every uncommitted entry by the ordinary rule. So those entries
-// must be of the current term, and the three voters must not be changing. Leases rule it out, because a lease read uses
-// the leader's commit index without waiting, and could miss a write that a follower has already acknowledged.
+// An announcement is safe only if this leader and any one voter can commit every uncommitted entry by the ordinary
+// rule. So those entries must be of the current term, and the three voters must not be changing. Leases must be off,
+// because a lease read uses the leader's commit index, and could miss a write that a follower has committed early.
 bool EarlyCommit::may_announce() const {
   ensure(state_->role() == Role::leader, "only a leader announces its flush");
   const bool is_own_term = state_->has_committed_in_term();
@@ -52,7 +52,7 @@ bool EarlyCommit::note_flush(NodeId from, const LeaderFlushed& flushed) {
   return true;
 }
 
-// A server in doubt does not count itself toward a majority. Neither does one whose log is about to be replaced.
+// A follower does not commit early if it may have lost data (see Doubt), or if a snapshot is about to replace its log.
 Index EarlyCommit::committable() const {
   const Follower& follower = *state_->as_follower();
   const Index held = std::min({follower.leader_flushed, follower.verified, state_->log.durable()});

@@ -7,7 +7,7 @@
 namespace quorate::raft {
 
 // A chunk of an older snapshot is usually just delayed. But the leader may also have lost its newer snapshot, so the
-// older one is accepted once the newer one has been silent for an election timeout.
+// older snapshot is accepted once no chunk of the newer one has arrived for an election timeout.
 bool IncomingSnapshot::supersedes(const SnapshotId& other) const {
   ensure(id_ || !is_installing_, "a snapshot that is being installed has an id");
   const bool is_delayed = id_ && other < *id_ && elapsed_us(heard_, state_->now) < state_->timing().election_us;
@@ -29,7 +29,7 @@ void IncomingSnapshot::add(SnapshotChunk& chunk) {
     writes_.push_back(
         SnapshotWrite{.id = chunk.id, .offset = chunk.offset, .total = chunk.total, .bytes = std::move(chunk.bytes)});
   } else if (writing_.empty()) {
-    reply(false);  // While a write is in progress, its completion sends the reply.
+    reply(false);  // Report the expected offset. If a write were in progress, on_stored() would do that.
   }
 }
 

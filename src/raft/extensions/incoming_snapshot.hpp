@@ -27,8 +27,8 @@ class IncomingSnapshot {
   // Returns whether a chunk of the snapshot `other` has to be ignored, because this one takes precedence.
   [[nodiscard]] bool supersedes(const SnapshotId& other) const;
 
-  // Asks the host to store the chunk if it is the next one, and otherwise tells the leader which one is. A chunk of
-  // another snapshot discards this one.
+  // Asks the host to store the chunk if it has the expected offset, and otherwise sends that offset to the leader. If
+  // the chunk belongs to a different snapshot, the partly received snapshot is discarded first.
   void add(SnapshotChunk& chunk);
   // The host has stored the snapshot up to `offset`. Returns false if that write belongs to an earlier transfer.
   bool on_stored(const SnapshotId& id, std::uint64_t offset);
@@ -56,7 +56,7 @@ class IncomingSnapshot {
   MonoTime heard_{};                    // When its newest chunk arrived.
   std::vector<std::uint64_t> writing_;  // The end offsets of the chunks that the host is writing.
   bool is_installing_ = false;
-  std::vector<SnapshotWrite> writes_;  // These two wait for the next output.
+  std::vector<SnapshotWrite> writes_;  // This and `install_` are the requests to the host for the next output.
   std::optional<SnapshotId> install_;
 };
 

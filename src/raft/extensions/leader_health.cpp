@@ -33,10 +33,10 @@ void LeaderHealth::note_commits() {
   }
 }
 
-// Having committed nothing for a while is not enough, because the followers' disks may be slow or full, and then no
-// other leader would do better. The evidence is a connection that the host gave up since the last commit because it
-// could not deliver, while that follower still answers heartbeats. Those followers, together with the ones that entries
-// do reach, must also be a quorum. They can then elect a leader without this server.
+// Returns whether the network delivers this leader's heartbeats but not its entries. A long time without a commit does
+// not prove that: the followers' disks may be slow or full, and another leader would do no better. So also require:
+// - Some follower still answers heartbeats, although a delivery to it has failed since the last commit.
+// - Such followers and those that do receive entries are a quorum, so they can elect a leader without this server.
 bool LeaderHealth::are_entries_blocked() const {
   constexpr std::int64_t wait_us_min = 3'000'000;
   const Timing& timing = state_->timing();
@@ -65,7 +65,7 @@ std::int64_t LeaderHealth::stall_limit_us() const {
 
 LeaderHealth::Verdict LeaderHealth::check_disk() {
   if (is_best_left_leading()) {
-    disk_->restart_wait();  // The limit counts from the moment at which a majority can write again.
+    disk_->restart_wait();  // A full disk does not count as stalled until a majority can write again.
   }
   const bool is_stalled = disk_->wait_us() > stall_limit_us();
   if (!is_stalled || state_->electorate.is_alone(state_->self())) {

@@ -40,8 +40,9 @@ class LeaderHealth {
 
   // Says whether the file system is copy-on-write, and so full that not even a vote can be written.
   void set_overwrites_fail(bool do_fail) { overwrites_fail_ = do_fail; }
-  // Returns true if this disk is that full and the followers commit nothing without it. Their disks are then probably
-  // full too, so no successor could be elected. A leader that stays can at least serve reads.
+  // Returns true if this leader's disk is too full even for a vote, and the followers have committed nothing beyond its
+  // durable index. Their disks are then probably full too, so no successor could be elected. A leader that stays can at
+  // least serve reads.
   [[nodiscard]] bool is_best_left_leading() const {
     return overwrites_fail_ && state_->commit <= state_->log.durable();
   }
@@ -57,7 +58,7 @@ class LeaderHealth {
   PartRef<LeadershipTransfer> transfer_;
   bool overwrites_fail_ = false;
   std::int64_t flush_us_ = 0;
-  MonoTime progressed_{};  // The last tick at which the commit index had advanced, or had no reason to.
+  MonoTime progressed_{};  // The last tick at which the commit index had advanced or the leader was idle.
   Index committed_{};      // The commit index at that tick.
 };
 

@@ -10,7 +10,8 @@ namespace quorate::raft {
 
 namespace {
 
-constexpr std::size_t surveyed_max = 64;         // A survey of this many servers takes no more non-members.
+// Non-members are added to a survey only while it has fewer servers than this.
+constexpr std::size_t surveyed_max = 64;
 constexpr std::int64_t fetch_timeouts_max = 16;  // A fetch waits at most this many election timeouts for a message.
 
 // Returns a position in `log` that an entry of `run` is known to follow.
@@ -27,8 +28,8 @@ std::optional<LogId> find_link(const SalvagedRun& run, const Log& log, Index com
   }
   const Index before = previous(first.index);
   const std::optional<Term> term = before < commit ? std::nullopt : log.term_at(before);
-  // Otherwise the run may directly follow an entry of the log. That is certain if the run has recorded that entry's
-  // term, if both come from the same leader, or if both are committed.
+  // Otherwise the salvaged entries may directly follow the log's entry at `before`. That is certain if this entry has
+  // the term `run.previous_term`, if it has the same term as `first`, or if it and `first` are both committed.
   const bool is_link =
       term && (term == run.previous_term || term == first.term || (before == commit && run.commit >= first.index));
   return is_link ? std::optional(LogId{.term = *term, .index = before}) : std::nullopt;
@@ -146,9 +147,9 @@ bool LogRepair::have_all_answered(const Configuration& own, NodeId self) const {
   });
 }
 
-// The survey's proof goes as follows. No other voter has an entry beyond `last` now. So such an entry can only have
-// been on servers that have lost entries, whose ceilings show it. If those servers are not a quorum, it was never
-// committed.
+// The survey can prove that no entry after `last` was committed. If no other voter has such an entry now, only servers
+// that have lost data can have had one, and those report a `ceiling` above `last`. If they are not a quorum, no such
+// entry was ever committed.
 //
 // The count needs the right set of voters. So this log's newest configuration must be committed, and no voter may have
 // stored a later one.

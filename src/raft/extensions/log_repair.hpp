@@ -37,7 +37,7 @@ class LogRepair {
   struct Wait {
     std::vector<NodeId> absent;    // Voters that have not shown their logs lately.
     std::vector<NodeId> doubtful;  // Voters that are in doubt themselves.
-    NodeId source{};               // It is fetching from this server.
+    NodeId source{};               // The peer that this server is fetching from, or 0.
   };
 
   explicit LogRepair(const Timing& timing) : timing_(timing) {}
@@ -46,29 +46,30 @@ class LogRepair {
   void begin(Loss loss, std::uint64_t attempt);
   void end();
   [[nodiscard]] bool is_active() const { return loss_.has_value(); }
-  // These two need an active repair.
+  // Call these two only during a repair.
   [[nodiscard]] LogId ceiling() const { return loss_->ceiling; }
   [[nodiscard]] LogId configuration() const { return loss_->configuration; }
 
   // ---- Salvage.
-  // Removes a run that continues `log` at a known position, and returns it as if a peer had sent it. Runs that are
-  // wholly at or below `commit` are dropped.
+  // Finds a sequence of salvaged entries that is known to continue `log`, removes it from the salvage, and returns it
+  // as if a peer had sent it. Sequences that end at or below `commit` are dropped.
   [[nodiscard]] std::optional<RepairEntries> take_salvage(const Log& log, Index commit);
 
   // ---- The survey.
   // Returns the servers to ask now, which are the members and those from meet(). Each is asked once per heartbeat.
   [[nodiscard]] std::vector<NodeId> take_due(const StoredConfiguration& own, NodeId self, MonoTime now);
   [[nodiscard]] std::uint64_t attempt() const { return attempt_; }
-  // Adds a server to the survey. A shortened log may have lost the configuration that names it.
+  // Adds a server to the survey. The damage may have destroyed the configuration entry that lists this server.
   void meet(NodeId peer);
   void note(NodeId from, const LogReport& report, const StoredConfiguration& own, NodeId self, MonoTime now);
-  // Returns whether a log that durably ends at `last` holds every entry that has been committed, or could still be
-  // committed, by counting an acknowledgement that this server gave before the damage.
+  // Returns whether the repair can end with a log that is durable up to `last`. The log must hold every entry that this
+  // server's acknowledgements from before the damage have helped to commit, or could still help to commit.
   [[nodiscard]] bool is_complete(LogId last, Index commit, const StoredConfiguration& own, NodeId self) const;
   [[nodiscard]] Wait wait(const Configuration& own, NodeId self, MonoTime now) const;
 
   // ---- Fetching.
-  // Starts a fetch from the next peer that has reported more than this, unless one is running. Returns whether it did.
+  // Starts a fetch from the next peer whose report is ahead of `last` or `commit`, unless a fetch is running. Returns
+  // whether a fetch was started.
   bool begin_fetch(LogId last, Index commit, MonoTime now);
   [[nodiscard]] const std::optional<Fetch>& fetch() const { return fetch_; }
   [[nodiscard]] NodeId last_source() const { return last_source_; }
@@ -91,8 +92,9 @@ class LogRepair {
   std::map<NodeId, Peer> peers_;
   std::uint64_t attempt_ = 0;
   LogId surveyed_{};  // The configuration whose voters are asked.
-  // The survey has two rounds. A leader does not answer, so when all voters have answered once, no leader still counts
-  // an acknowledgement from before the damage. The survey is then "fenced", and only later answers count as proof.
+  // Whether the first of the survey's two rounds is complete. Leaders do not answer, so once all voters have answered,
+  // no leader can still be counting an acknowledgement from before the damage. Only the second round's answers are
+  // proof.
   bool is_fenced_ = false;
   MonoTime ask_again_{};
   std::optional<Fetch> fetch_;

@@ -39,7 +39,7 @@ Configuration with_learners(const Configuration& current, const std::vector<Memb
       grown.members.push_back(member);
       grown.members.back().role = MemberRole::learner;
     } else if (known != grown.members.end() && is_awaited(*known)) {
-      // This member was added before it had ever run, and the target names its data directory.
+      // This member was added before it had ever run, so take its incarnation from the target.
       known->incarnation_high = member.incarnation_high;
       known->incarnation_low = member.incarnation_low;
     }
@@ -60,7 +60,7 @@ Result<void> MemberChanges::may_start() const {
   if (!state_->has_committed_in_term()) {
     return failure(ErrorCode::refused, "this leader has not committed an entry of its own term yet; try again");
   }
-  // The previous change also counts until the host has taken its outcome.
+  // The previous change counts as running until the host has taken its outcome.
   if (change_ || outcome_ || !state_->is_configuration_committed() || is_joint(state_->configuration())) {
     return failure(ErrorCode::refused, "another change of the members is under way");
   }
@@ -70,9 +70,9 @@ Result<void> MemberChanges::may_start() const {
   return {};
 }
 
-// A change that leaves no working majority stops the cluster, and cannot be undone without one. A voter counts
-// if it answers and lacks only entries that are in memory. A new voter counts too, because it is promoted only when it
-// has caught up.
+// A change that leaves no working majority stops the cluster, and cannot be undone. A voter is healthy if it
+// answers and the leader has all its missing entries in memory. A future voter counts as healthy too, because it is
+// promoted only when it has caught up.
 bool MemberChanges::has_healthy_majority(const std::vector<Member>& target) const {
   std::size_t voters = 0;
   std::size_t healthy = 0;
@@ -150,7 +150,7 @@ void MemberChanges::advance() {
     }
     return;
   }
-  // One more entry here would make the log of the transfer's target too short to win the election.
+  // Wait during a leadership transfer. A new entry would leave the successor's log too short to win the election.
   if (transfer_->is_active()) {
     return;
   }
@@ -166,7 +166,7 @@ void MemberChanges::advance() {
   append(first_step(state_->configuration(), change_->target));
 }
 
-// Also ends the change if a learner has to be given up.
+// If a learner is too slow or does not answer, this also fails the whole change.
 bool MemberChanges::have_learners_caught_up() {
   ensure(change_ && !change_->is_switching, "learners catch up before the switch (R-406)");
   for (CatchUp& learner : change_->joining) {
@@ -187,7 +187,8 @@ void MemberChanges::leave_joint() {
   }
 }
 
-// The new configuration is in force from this moment, so its own commit is already counted by the new voters.
+// The new configuration is in force as soon as it is appended, so committing its entry needs a quorum of the new
+// voters.
 void MemberChanges::append(const Configuration& configuration) {
   ensure(state_->is_configuration_committed(), "at most one configuration is uncommitted (R-403, I-108)");
   const Blob encoded = state_->config.codec.encode(configuration);

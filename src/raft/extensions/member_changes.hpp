@@ -37,7 +37,7 @@ class MemberChanges {
 
   // Fails with the reason if no change can start now.
   [[nodiscard]] Result<void> may_start() const;
-  // Core::change_members() and Core::change_members_at_once() describe these two.
+  // See Core::change_members() and Core::change_members_at_once().
   Result<void> start(std::vector<Member> target, bool is_forced);
   Result<void> start_at_once(std::vector<Member> target);
 
@@ -63,7 +63,7 @@ class MemberChanges {
   PartRef<LeadershipTransfer> transfer_;
   PartRef<ReadIndex> reads_;
   std::optional<MemberChange> change_;
-  std::optional<ChangeOutcome> outcome_;  // It waits here for the next output.
+  std::optional<ChangeOutcome> outcome_;  // The result of the last change, kept until the next output.
 };
 
 }  // namespace quorate::raft

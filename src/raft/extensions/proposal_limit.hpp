@@ -19,8 +19,8 @@ class ProposalLimit {
  public:
   explicit ProposalLimit(State& state) : state_(state) {}
 
-  // Starts a leadership by counting the uncommitted commands of earlier leaders. Without them, each short leadership
-  // would let another full allowance into the log.
+  // Call this on becoming the leader. It counts the uncommitted commands that earlier leaders left in the log.
+  // Otherwise each of a series of short-lived leaders could add the full limit again.
   void begin();
   void end();
 

@@ -81,8 +81,8 @@ void ReadIndex::take_results(Output& into) {
 
 // ---- On the leader.
 
-// A follower's request always gets a round. A lease is checked against the time at which a read arrived, and the core
-// knows that time only for its own reads.
+// A follower's read is always confirmed by a round of heartbeats, never by the lease. Checking the lease needs the
+// exact time at which the read arrived, and the core is given that time only for this server's own reads.
 void ReadIndex::on_request(NodeId from, const ReadRequest& request) {
   Leader* const leader = state_->as_leader();
   if (leader == nullptr || request.term != state_->term() || rounds_.size() >= state_->limits().waiting_reads_max) {
@@ -98,8 +98,8 @@ void ReadIndex::refuse_request(NodeId from, const ReadRequest& request) {
   answer(ReadWaiter{.from = from, .id = request.attempt}, std::nullopt);
 }
 
-// A follower may have committed, and acknowledged to a client, everything that this leader has announced. So a read
-// has to wait for those entries too (see EarlyCommit).
+// A follower may already have committed the entries that this leader has announced as flushed, and answered its clients
+// (see EarlyCommit). So the read index has to include those entries.
 std::optional<Index> ReadIndex::read_point() const {
   if (!state_->has_committed_in_term()) {
     return std::nullopt;
@@ -126,11 +126,12 @@ std::uint64_t ReadIndex::round_of_quorum(Index held) const {
   return round;
 }
 
-// A read whose index is announced but not committed keeps waiting. If this leader were deposed, its successor's log
-// might never reach that index.
+// With EarlyCommit, a read's index can be above the commit index. Such a read is held back until its index is
+// committed, because if this leader were deposed, the next leader's log might never reach that index.
 void ReadIndex::confirm_rounds() {
   const std::uint64_t round = round_of_quorum(Index{});
-  // The term's first entry turns leases on, so a follower without that entry may not protect a lease yet.
+  // Followers learn from the term's first entry that leases are on, so only those that have it count for a lease
+  //
   const std::uint64_t leased = state_->config.has_leases ? round_of_quorum(state_->as_leader()->term_start) : 0;
   confirmed_.clear();
   rounds_.confirm(round, confirmed_, leased, state_->commit);
@@ -155,8 +156,8 @@ bool ReadIndex::holds_lease(MonoTime now) const {
   if (!config.has_leases || !config.has_stickiness || !config.has_check_quorum) {
     return false;
   }
-  // A leader that is being removed may leave a single voter behind. That voter elects itself at once after a restart,
-  // without waiting for any lease to end.
+  // A leader that is being removed has no lease. It may leave a single voter behind, which elects itself at once after
+  // a restart, without waiting for any lease to end.
   if (!state_->electorate.contains(state_->self())) {
     return false;
   }

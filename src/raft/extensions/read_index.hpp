@@ -57,7 +57,7 @@ class ReadIndex {
   [[nodiscard]] std::uint64_t begin_round();
   // Answers the reads whose round a quorum has acknowledged.
   void confirm_rounds();
-  // The commit index has advanced. `is_first` says that it has reached the leader's own term just now.
+  // The commit index has advanced. `is_first` says that this is the first commit of the leader's term.
   void on_commit(bool is_first);
   [[nodiscard]] const ReadRounds& rounds() const { return rounds_; }
 

@@ -5,7 +5,8 @@
 namespace quorate::raft {
 namespace {
 
-// The times of further unanswered rounds are not kept. That is safe, because a lease then counts from an earlier round.
+// The send times of at most this many unanswered rounds are kept. Omitting later ones is safe, because the lease then
+// counts from an earlier round and ends sooner.
 constexpr std::size_t sent_rounds_max = 64;
 
 }  // namespace

@@ -31,13 +31,13 @@ class ReadRounds {
   // Adds a read with its index. Before the first commit of the term there is no index, and fix() supplies it later.
   void add(ReadWaiter waiter, std::optional<Index> commit);
   void fix(Index commit);
-  // Returns whether a read has an index, but no round that covers it.
+  // Returns whether a read that has its index is waiting for a round of heartbeats to start.
   [[nodiscard]] bool wants_round() const { return uncovered_ > 0; }
   // Starts the next round, and returns its number.
   std::uint64_t begin(MonoTime now);
   [[nodiscard]] std::uint64_t newest() const { return newest_; }
-  // A quorum has answered `round`. This moves the reads that it or an earlier round covers to `into`, except those with
-  // an index above `commit`. Only the rounds up to `leased` extend the lease.
+  // Call this when a quorum has answered `round`. Moves the reads that were waiting for that round or an earlier one to
+  // `into`, except those with an index above `commit`. Only the rounds up to `leased` extend the lease.
   void confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, std::uint64_t leased = UINT64_MAX,
                Index commit = Index{UINT64_MAX});
   // Returns when the newest round that extends the lease was sent. The lease counts from that time.
@@ -52,14 +52,14 @@ class ReadRounds {
   struct Waiting {
     ReadWaiter waiter;
     std::optional<Index> index;
-    std::uint64_t round = 0;  // The round that covers it, or 0 if there is none yet.
+    std::uint64_t round = 0;  // The round of heartbeats that will confirm the read, or 0 if that has not started.
   };
   struct Sent {
     std::uint64_t round;
     MonoTime at;
   };
 
-  std::vector<Waiting> waiting_;  // They are in the order of arrival, so rounds and indexes rise along it.
+  std::vector<Waiting> waiting_;  // The reads in order of arrival, which is also the order of rounds and indexes.
   std::size_t uncovered_ = 0;     // How many of them have an index but no round.
   std::uint64_t newest_ = 0;
   std::vector<Sent> sent_;  // The rounds that no quorum has answered yet.

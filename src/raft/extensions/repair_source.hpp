@@ -12,7 +12,8 @@ namespace quorate::raft {
 
 // Gives entries and snapshots to a damaged peer while there is no leader. Repairer is the other side.
 //
-// It remembers only for which peers the host is reading the disk, so that it can tell those reads from a leader's.
+// Its only state is the list of peers for which it has requested a disk read. Core uses the list to pass each result
+// either here or to the leader's replication code.
 class RepairSource {
  public:
   RepairSource(State& state, DiskQueue& disk, Outbox& outbox) : state_(state), disk_(disk), outbox_(outbox) {}
@@ -20,7 +21,7 @@ class RepairSource {
   void on_request(NodeId from, const RepairRequest& request);
 
   [[nodiscard]] bool is_reading_for(NodeId peer) const;
-  // These take the host's answers to the reads for a peer for which is_reading_for() is true.
+  // These take the results of the disk reads. Call them only if is_reading_for(peer) is true.
   void on_log_read(NodeId peer, LogId before, const Entries& entries);
   void on_log_unavailable(NodeId peer);
   void on_chunk_read(NodeId peer, SnapshotChunk chunk);

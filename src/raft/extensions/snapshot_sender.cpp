@@ -97,7 +97,7 @@ void SnapshotSender::read_next_chunk(Progress& peer) {
 void SnapshotSender::on_chunk_read(NodeId id, SnapshotChunk chunk) {
   Progress* const peer = state_->find_peer(id);
   if (peer == nullptr || !peer->snapshot || !peer->snapshot->reading) {
-    return;  // The follower no longer needs it.
+    return;  // The follower no longer needs this chunk.
   }
   SnapshotTransfer& transfer = *peer->snapshot;
   chunk.term = state_->term();
@@ -109,7 +109,7 @@ void SnapshotSender::on_chunk_read(NodeId id, SnapshotChunk chunk) {
   }
   transfer.reading.reset();
   if (chunk.id.point.index <= peer->match()) {
-    give_up(*peer);  // The follower has everything in this snapshot, so the log is tried again.
+    give_up(*peer);  // The follower already has everything in this snapshot, so go back to sending entries.
     return;
   }
   if (!is_same_snapshot) {
@@ -158,7 +158,8 @@ Result<void> SnapshotSender::on_reply(NodeId from, const SnapshotReply& reply) {
   }
   ensure(transfer.has_begun, "only a transfer that has begun is answered (R-009)");
   if (reply.offset == transfer.offset) {
-    return {};  // This answers a repeated chunk. Sending one for it would keep the duplicates in flight for ever.
+    // Ignore the reply to a duplicate chunk. Answering it with another chunk would keep duplicates in flight for ever.
+    return {};
   }
   transfer.silent_rounds = 0;
   transfer.timeout_us = chunk_timeout_us(elapsed_us(transfer.sent, state_->now));
@@ -178,8 +179,8 @@ Result<void> SnapshotSender::on_reply(NodeId from, const SnapshotReply& reply) {
   return {};
 }
 
-// The chunks in flight are lost, so there is no point in a long wait. Repeating them will double the timeout, as if the
-// link were slow. Halving it here cancels that.
+// The chunks in flight are lost, so bring the deadline for resending them forward. start_or_repeat() will double the
+// timeout as if the link were slow, so halve the timeout here to compensate.
 void SnapshotSender::on_unreachable(NodeId id) {
   Progress* const peer = state_->find_peer(id);
   const MonoTime soon = after_us(state_->now, state_->timing().election_us);
@@ -189,7 +190,7 @@ void SnapshotSender::on_unreachable(NodeId id) {
   }
 }
 
-// The last reply may have been lost with the old connection, whose timeout may have been far longer.
+// The last reply may have been lost with the old connection, so wait for it for at most one more election timeout.
 void SnapshotSender::on_connected(NodeId id) {
   if (Progress* const peer = state_->find_peer(id); peer != nullptr && peer->snapshot) {
     peer->snapshot->deadline = std::min(peer->snapshot->deadline, after_us(state_->now, state_->timing().election_us));

@@ -32,7 +32,7 @@ class SnapshotSender {
   void on_unreachable(NodeId id);
   void on_connected(NodeId id);
 
-  // Core::first_needed() describes this.
+  // See Core::first_needed().
   [[nodiscard]] Index first_needed(Index otherwise) const;
 
  private:

@@ -6,8 +6,8 @@
 
 namespace quorate::raft {
 
-// A message that arrives between two ticks gets the time of the later one. An earlier time could let this server vote
-// while the leader's lease still runs.
+// A leader's message that arrives between two ticks counts as heard at the later tick. An earlier time could let this
+// server vote while the leader's lease still runs.
 bool Stickiness::tick() {
   if (!first_tick_) {
     first_tick_ = state_->now;
@@ -35,7 +35,7 @@ bool Stickiness::may_support_lease() const {
 }
 
 bool Stickiness::ignores(NodeId candidate) const {
-  // A restart forgets which leader was heard, so that leader's lease is waited out first.
+  // This server may have granted a lease before it restarted, so it does not vote for one election timeout.
   if (state_->config.has_leases && (!first_tick_ || is_recent(*first_tick_))) {
     return true;
   }
@@ -48,7 +48,7 @@ bool Stickiness::ignores(NodeId candidate) const {
   if (state_->role() == Role::leader) {
     return state_->has_live_quorum();
   }
-  // A leader that campaigns itself has stepped down, so it needs no protection.
+  // If the candidate is the known leader itself, that leader has stepped down and needs no protection.
   const NodeId leader = state_->leader();
   return leader != NodeId{} && leader != candidate && leader != dead_leader_ && is_recent(heard_at_);
 }

@@ -43,8 +43,8 @@ class Stickiness {
 
   PartRef<State> state_;
   std::optional<MonoTime> first_tick_;
-  // The leader that was heard last, in any term. It is kept across terms, because that leader may not know of the newer
-  // term yet, and may still use its lease.
+  // The leader that was heard last, in any term. The value survives a change of term, because that leader may not know
+  // of the newer term yet, and may still use its lease.
   NodeId heard_leader_{};
   MonoTime heard_at_{};
   bool was_heard_since_tick_ = false;

@@ -13,9 +13,9 @@ void Repairer::begin(Loss loss) {
   repair_->begin(std::move(loss), state_->last_request_id);
   take_salvage();
   end_if_complete();
-  // This server may have led the current term, and announced entries that it has now lost (see EarlyCommit). A follower
-  // could commit those even after it has answered the survey. A new term prevents that, because every server adopts it
-  // before it answers.
+  // This server may have led the current term, and announced entries as flushed that it has now lost (see EarlyCommit).
+  // A follower could commit those entries even after reporting to the survey that it lacks them. Starting a new term
+  // voids the announcements, because every server adopts that term before answering.
   const bool may_have_led = state_->hard_state.vote == state_->self() && !state_->electorate.is_alone(state_->self());
   if (repair_->is_active() && may_have_led) {
     roles_->become_follower(next(state_->term()), NodeId{});
@@ -39,7 +39,7 @@ void Repairer::tick() {
   const NodeId previous_source = repair_->last_source();
   if (repair_->begin_fetch(state_->log.last(), state_->commit, state_->now)) {
     if (repair_->last_source() != previous_source) {
-      incoming_->discard();  // Two servers' snapshots of the same state are different files.
+      incoming_->discard();  // Another peer's snapshot is a different file, so the download cannot be resumed.
     }
     // The fetch starts at the commit index and not at the end of the log. A lost write may have overwritten uncommitted
     // entries. Without that write, those outdated entries are in the log again, and may differ from the peer's.
@@ -106,7 +106,7 @@ void Repairer::take_salvage() {
   }
 }
 
-// Merges a part of another log into this one, and returns whether this log holds that part now.
+// Merges the entries of `found` into this log, and returns whether the log now holds them.
 //
 // The sender is not a leader, so its entries do not always win a conflict. They replace entries here only if a leader
 // could have done the same: if they are committed, or if the sender's log is more up to date than this one.

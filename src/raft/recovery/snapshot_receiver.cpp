@@ -103,7 +103,7 @@ void SnapshotReceiver::on_stored(const SnapshotId& id, std::uint64_t offset) {
     return;
   }
   if (state_->role() == Role::candidate) {
-    roles_->step_down();  // It was in a pre-vote, with a log that is about to be replaced.
+    roles_->step_down();  // Abandon the pre-vote, because the log is about to be replaced.
   }
   incoming_->begin_install();
 }

@@ -45,7 +45,7 @@ class SnapshotReceiver {
   Result<void> on_chunk(NodeId from, SnapshotChunk& chunk);
   // Takes a chunk from the peer that a repair is fetching from.
   Result<void> on_repair_chunk(NodeId from, SnapshotChunk& chunk);
-  // Core::snapshot_stored() and Core::snapshot_installed() describe these two.
+  // See Core::snapshot_stored() and Core::snapshot_installed().
   void on_stored(const SnapshotId& id, std::uint64_t offset);
   void on_installed(const SnapshotId& id, Configuration configuration, WallTime time);
 

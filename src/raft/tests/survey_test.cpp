@@ -9,7 +9,7 @@ namespace quorate::raft {
 namespace {
 
 // Server 1 has entries 1 to 5 left. The four others are intact, and all but server 3 have the same entries. The test
-// needs five voters: among three, servers 1 and 3 could have been a majority, which alone would keep the doubt.
+// needs five voters. With three, servers 1 and 3 would be a majority, and the doubt would remain for that reason alone.
 bool survey_ends_doubt(LogId last_of_third) {
   const NodeId surveyor{1};
   const LogId kept{.term = Term{1}, .index = Index{5}};
