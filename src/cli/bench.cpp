@@ -308,8 +308,8 @@ Result<void> Bench::run_load() {
 
 Result<void> Bench::run_watches() {
   const std::string path = options_.layout.root + "/watched";
-  // Create the znode before the watchers' sessions open. A server that has applied a later session has also applied the
-  // create.
+  // Every watcher's server must have the znode before the watch is set. Creating it before the watchers connect ensures
+  // this, because their sessions then come later in the log than the create.
   load::Fleet creator = make_fleet();
   if (Result<void> connected = connect(creator, 1); !connected) {
     return connected;
@@ -434,7 +434,8 @@ Result<void> Bench::find_cluster() {
   }
   settings_.timeout_ms = options_.connection.session_timeout_ms;
   settings_.auth_bodies = client::Operations::auth_bodies(session);
-  if (options_.layout.root.starts_with('/')) {  // Prefixing the chroot would make an invalid root look valid.
+  // A relative root is invalid. Leave it without the chroot prefix, so that it is still rejected.
+  if (options_.layout.root.starts_with('/')) {
     options_.layout.root.insert(0, target->chroot());
   }
   return {};
@@ -557,8 +558,8 @@ void add_bench(CLI::App& app, int& exit_code) {
     }
     options->threads = std::min(options->threads, options->connections);
     if (options->operations > 0) {
-      options->threads =
-          std::min<std::size_t>(options->threads, options->operations);  // A thread with a share of 0 would never stop.
+      // Give each thread at least one operation, because a limit of 0 means no limit.
+      options->threads = std::min<std::size_t>(options->threads, options->operations);
     }
     const Result<void> outcome = Bench(*options).run();
     if (!outcome) {

@@ -27,7 +27,7 @@ struct Measured {
   client::load::Losses losses;
 
   void merge(const Measured& other);
-  [[nodiscard]] std::optional<double> server_busy() const;  // In cores.
+  [[nodiscard]] std::optional<double> server_busy() const;  // The average number of cores that the servers used.
   // Whether the load generator was the bottleneck: one of its threads was saturated and the servers were not.
   [[nodiscard]] bool is_bounded_by_client() const;
 };

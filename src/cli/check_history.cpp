@@ -16,7 +16,8 @@ namespace {
 using server::ExitCode;
 
 constexpr std::size_t checked_history_bytes_max = 256U << 20;
-// The checker's work budget: a few seconds' worth, plus an amount per operation for the long histories of soak tests.
+// The limit on the checker's work is a base amount, which takes a few seconds, plus an amount per operation. The second
+// term lets the long histories of soak tests finish.
 constexpr std::uint64_t checked_history_work = 1'000'000'000;
 constexpr std::uint64_t checked_operation_work = 20'000;
 
@@ -60,7 +61,8 @@ ExitCode check_history_file(const std::string& path) {
 ExitCode check_history(const std::string& path) {
   try {
     return check_history_file(path);
-  } catch (const std::bad_alloc&) {  // main() would exit with the code that means "not linearizable".
+  } catch (const std::bad_alloc&) {
+    // Catch this here, because the handler in main() exits with the code that means "not linearizable".
     return unusable(path, "it does not fit into memory");
   }
 }

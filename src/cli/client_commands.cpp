@@ -69,8 +69,8 @@ class ZnodeCommand {
     return text("--backup", &znodes::Arguments::backup, "FILE", description);
   }
   void allow_large_requests() { arguments_->has_large_requests = true; }
-  // The commands that quorate prints for copying already name the cluster. A script that runs one may add the same flag
-  // again, so accept a repeated flag with an equal value.
+  // Accepts a repeated --server or --data-dir if the values are equal. The undo commands that quorate suggests already
+  // contain such a flag, and a script that runs them may add its own.
   void allow_naming_the_cluster_twice() {
     for (const char* name : {"--server", "--data-dir"}) {
       CLI::Option* option = command_->get_option(name);

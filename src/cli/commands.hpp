@@ -26,8 +26,8 @@ void add_report_commands(CLI::App& app, int& exit_code);  // sessions, locks, wh
 void add_generate(CLI::App& app, int& exit_code);
 void add_client_commands(CLI::App& app, int& exit_code);  // get, set, ls and the like, status and shell.
 
-// If the program's arguments, `words`, run `quorate shell`, replaces the leading zkCli flags with ours, such as -server
-// with --server. CLI11 cannot declare a long flag with a single dash.
+// For `quorate shell`, translates zkCli's flags into ours, such as -server into --server, because CLI11 cannot declare
+// a long flag with a single dash. `words` are the program's arguments. Only leading flags are translated.
 void translate_zkcli_flags(const CLI::App& app, std::vector<std::string>& words);
 
 }  // namespace quorate::cli

@@ -25,7 +25,8 @@ std::vector<const server::Setting*> settings_with_flags() {
   return chosen;
 }
 
-// The help lists only the most common settings, so that it fits two screens. Returns an empty text for the others.
+// Returns the help text for a common setting, or an empty string for any other. The help omits the other settings so
+// that it fits on two screens.
 std::string_view summary_of(const server::Setting& setting) {
   using Summary = std::pair<std::string_view, std::string_view>;
   constexpr std::array summaries = {
@@ -112,8 +113,8 @@ server::ConfigReading read_configuration(const ConfigArguments& arguments) {
   const std::vector<const server::Setting*> settings = settings_with_flags();
   for (std::size_t at = 0; at < settings.size(); ++at) {
     const server::Setting& setting = *settings[at];
-    // An empty value, such as an unset shell variable, is ignored, unless that would silently turn off a security
-    // setting.
+    // Ignore an empty value, such as one from an unset shell variable. Security settings are the exception, because
+    // ignoring the flag would silently turn the protection off.
     const bool needs_value = setting.protection == server::Protection::when_true || setting.name == "clusterSecretFile";
     if (const std::optional<std::string>& value = arguments.flag_values[at];
         value && (needs_value || !value->empty())) {

@@ -20,8 +20,9 @@ struct ConfigArguments {
   std::string config_path;               // --config, or the one positional argument.
   std::vector<std::string> positional;   // ZooKeeper's form: FILE, or clientPort dataDir [tickTime [maxClientCnxns]].
   std::vector<std::string> assignments;  // --set NAME=VALUE
-  std::vector<std::optional<std::string>> flag_values;  // One for each active setting, in the table's order.
-  std::string listen;                                   // --listen [HOST:]PORT
+  // The value of each active setting's flag, if given, in the order of server::settings().
+  std::vector<std::optional<std::string>> flag_values;
+  std::string listen;  // --listen [HOST:]PORT
 };
 
 std::shared_ptr<ConfigArguments> add_config_arguments(CLI::App& command);

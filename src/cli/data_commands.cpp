@@ -77,7 +77,7 @@ formats::SnapshotSink checking_sink(tree::SnapshotChecker& checker) {
   return formats::observed(wire::sink_of(checker), progress_add);
 }
 
-// The structure and the digest are checked as well as the checksums.
+// Verifies a backup's checksums, structure and digest, and returns the exit code.
 int verify_backup_file(const std::string& file) {
   const Result<server::BackupFacts> backup =
       with_progress("verify", [&] { return server::check_backup(file, progress_add); });
@@ -195,7 +195,8 @@ int run_backup(const backup::BackupOptions& options) {
   return static_cast<int>(code == ErrorCode::invalid ? server::ExitCode::invalid_config : server::ExitCode::unexpected);
 }
 
-// --myid and a file `myid` in the directory must agree.
+// Returns the id of the server to restore, from --myid or the directory's `myid` file. Fails if the two disagree. The
+// default is 1.
 Result<NodeId> restored_server(const RestoreOptions& options) {
   std::int64_t id = options.id.value_or(1);
   const Result<std::string> text = read_text_file(options.directory + "/myid", myid_bytes_max);

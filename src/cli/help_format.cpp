@@ -20,7 +20,7 @@ void append_wrapped(std::string& out, std::string_view line) {
   while (margin + line.size() > line_columns) {
     const std::size_t space = line.rfind(' ', line_columns - margin);
     if (space == std::string_view::npos || margin + space <= indent) {
-      break;  // There is no space to break at after the description begins.
+      break;  // The description has no space at which to break the line.
     }
     out.append(line.substr(0, space)).append("\n").append(indent, ' ');
     line.remove_prefix(space + 1);

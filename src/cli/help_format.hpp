@@ -9,7 +9,8 @@
 
 namespace quorate::cli {
 
-// The help leaves out the options of this group. CLI11's own hidden group would also drop their names from errors.
+// The group for options that the help omits. CLI11's built-in hidden group is unsuitable, because it also omits the
+// options' names from error messages.
 inline constexpr const char* unlisted_group = "Unlisted";
 
 class HelpFormat final : public CLI::Formatter {

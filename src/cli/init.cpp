@@ -50,7 +50,7 @@ Result<void> create_file(const fs::path& folder, const PlannedFile& file) {
   if (!opened.is_open()) {
     return checked(path, {errno, std::generic_category()});
   }
-  errno = ENOSPC;  // A short write does not set errno.
+  errno = ENOSPC;  // A short write does not set errno, so preset the likely cause.
   if (!std::cmp_equal(::write(opened.number(), file.text.data(), file.text.size()), file.text.size()) ||
       ::fsync(opened.number()) != 0) {
     const std::error_code cause(errno, std::generic_category());
@@ -90,7 +90,8 @@ Result<std::vector<PlannedFile>> plan_cluster(const std::vector<std::string>& ho
   return files;
 }
 
-// The directory appears with all of its files or not at all, and only its owner may enter it.
+// Writes the cluster's files to a temporary directory and renames it, so that a failure leaves no partial result. Only
+// the owner can access the directory.
 Result<std::string> create_cluster(const InitArguments& arguments) {
   if (const Result<void> usable = check_hosts(arguments.hosts); !usable) {
     return std::unexpected(usable.error());

@@ -29,7 +29,7 @@ void add_cap_target_flags(CLI::App& command, replica::Cap& cap, int& targets) {
   add("--subtree", replica::CapScope::subtree, "PATH", "The requests for a znode and all below it");
 }
 
-// CLI11's own conversion would read 010 as octal.
+// Adds a flag that takes a rate. The number is parsed here, because CLI11 would read 010 as octal.
 void add_cap_rate_flag(CLI::App& command, const char* name, std::uint64_t& into, bool has_units, const char* help) {
   const auto take = [name, &into, has_units](const std::string& text) {
     into = (has_units ? caps::parse_byte_rate(text) : parse_number<std::uint64_t>(text)).value_or(0);

@@ -27,14 +27,14 @@
 
 namespace {
 
-// Whether `word`, the first argument, is neither a flag nor a known command. CLI11 would only report that a command is
-// required.
+// Whether `word`, the first argument, is neither a flag nor a known command. This is checked before parsing, because
+// CLI11's own error says only that a command is required.
 bool is_unknown_command(const CLI::App& app, const std::string& word) {
   return !word.empty() && !word.starts_with('-') &&
          app.get_subcommands([&word](const CLI::App* command) { return command->check_name(word); }).empty();
 }
 
-// Prints the help, the version, or what is wrong.
+// Prints the parse error, or the help or version text, which CLI11 also delivers as a ParseError.
 void report_parse_error(const CLI::App& app, const CLI::ParseError& error, const std::vector<std::string>& words) {
   if (error.get_exit_code() == 0) {
     app.exit(error);
@@ -123,7 +123,8 @@ int run(int count, char** arguments) {
     app.parse(words);
   } catch (const CLI::ParseError& error) {
     report_parse_error(app, error, given);
-    // Commands such as `quorate lock` pass on their child's exit code, so 2 could be mistaken for the child's.
+    // Wrappers such as `quorate lock` exit with their child's exit code. They report invalid arguments with
+    // `exit_failed`, because the usual code 2 could be mistaken for the child's.
     return error.get_exit_code() == 0 ? 0 : wrapped ? quorate::cli::guard::exit_failed : invalid;
   }
   return exit_code;

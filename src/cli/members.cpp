@@ -44,7 +44,9 @@ namespace {
 
 constexpr zk::Duration answer_timeout{5000};
 constexpr std::int32_t members_connect_ms = 60'000;
-constexpr zk::Duration long_session{30'000};  // A server does not answer pings during the session's reconfig.
+// The minimum session timeout for a reconfig. It is long, because the server does not answer the session's pings until
+// the reconfig completes.
+constexpr zk::Duration long_session{30'000};
 constexpr std::int64_t transfer_ms = 5000;
 constexpr std::int64_t look_ms = 20;
 constexpr std::int32_t bad_arguments = -8;
@@ -123,7 +125,7 @@ Result<Target> find_target(const ConnectionOptions& connection) {
   if (!cluster) {
     return failure(ErrorCode::invalid, cluster.error().message);
   }
-  // While quorate up is not running, the ports in its file may belong to another cluster.
+  // Check that `quorate up` is running. If it is not, another cluster may be using the ports that it recorded.
   if (cluster->source() == ClusterTarget::Source::up) {
     if (const auto answer = up::ask(cluster->up_directory(), up::Order{}); !answer) {
       return failure(answer.error().code, answer.error().message + "; use --servers to name other servers");
@@ -136,7 +138,7 @@ Result<Target> find_target(const ConnectionOptions& connection) {
   return Target{.cluster = *cluster, .tls = *tls};
 }
 
-// Tries each address once, so that the command fails at once if none is running.
+// Opens a session. Each address is tried only once, so that the command fails quickly if no server is running.
 zk::Result<zk::Client> connect(zk::Options options) {
   options.servers = options.servers.substr(0, options.servers.find('/'));
   options.call_timeout = std::min(options.call_timeout, answer_timeout);
@@ -144,7 +146,7 @@ zk::Result<zk::Client> connect(zk::Options options) {
   if (!addresses) {
     return zk::error(zk::Code::bad_arguments, addresses.error().message);
   }
-  // Certificates and Kerberos principals contain the names.
+  // Replace the host names with addresses, except with TLS or Kerberos, which need the name to verify the server.
   if (!options.tls.enabled && options.sasl.mechanism != zk::SaslOptions::Mechanism::gssapi) {
     options.servers.clear();
     for (const client::Destination& server : *addresses) {
@@ -184,7 +186,7 @@ std::string explain(const zk::Error& error) {
 int read_members(const Target& target, const std::function<int(const std::string&)>& show) {
   zk::Options options = target.cluster.client_options();
   if (target.cluster.has_up_login()) {
-    options.credentials.clear();  // The password that quorate up keeps is sent only where it is needed.
+    options.credentials.clear();  // Reading needs no login, so do not send the super user's password.
   }
   zk::Result<zk::Client> session = connect(options);
   if (!session) {
@@ -264,8 +266,9 @@ int promote(const Target& target, std::uint64_t id) {
   });
 }
 
-// Returns the client addresses in the server lines of all members, or only of member `id`. Some lines have none. The
-// lines name plaintext ports, so with TLS only the ports that also accept TLS are returned.
+// Returns the client addresses of all members, or only of member `id`. Members without a client port in their server
+// line are skipped. Server lines list the plaintext port, so if the target uses TLS, a port is returned only if it also
+// answers over TLS.
 std::vector<client::Destination> addresses_in(const Target& target, const std::string& members,
                                               std::optional<std::uint64_t> id) {
   std::vector<client::Destination> found;

@@ -146,14 +146,15 @@ void say_how_to_use(const up::Layout& layout, const std::string& directory) {
   std::fflush(stdout);
 }
 
-// Returns the digest algorithm, which --set may have changed. An unknown name yields SHA1 here, and the servers report
-// it.
+// Returns the digest algorithm, which --set may have changed. Falls back to SHA1 for an unknown name, and leaves it to
+// the servers to report that mistake.
 std::string digest_algorithm_of(const up::Layout& layout) {
   const std::string chosen = config_of(layout, layout.servers.front()).digest_algorithm;
   return replica::is_digest_algorithm(chosen) ? chosen : "SHA1";
 }
 
-// The super user's password is generated on the first run in a data directory, and reused afterwards.
+// Writes the servers' files and the operator's access file. The super user's password is generated on the first run in
+// a data directory, and reused afterwards.
 Result<void> write_files(up::Layout& layout, const std::string& directory) {
   const std::optional<up::Access> former = up::read_access(directory);
   up::Access access{.servers = up::connection_string(layout), .auth = former ? former->auth : up::new_auth()};

@@ -54,7 +54,7 @@ bool is_on_loopback(const net::HostPort& server) {
   return addresses && std::ranges::all_of(*addresses, &net::Address::is_loopback);
 }
 
-// `into` must outlive the result.
+// Returns a receiver that collects the response body in `into`, which must outlive the receiver.
 BodyReceiver collect_answer(std::string& into, std::size_t bytes_max) {
   into.clear();
   return [&into, bytes_max](std::string_view piece) {
@@ -179,7 +179,8 @@ Result<void> AdminPort::with_each_login(const Attempt& attempt, bool may_be_anon
   refusals_.clear();
   Result<void> outcome = failure(ErrorCode::refused, "no login was accepted");
   unsigned status = 0;
-  std::optional<std::string> accepted;  // A digest login that got 403. It is reported in preference to a later 401.
+  // A digest login that was valid but lacked permission (403). Its error is more useful than another login's 401.
+  std::optional<std::string> accepted;
   const auto is_settled_by = [&](const std::string& authorization) {
     outcome = attempt(authorization, status);
     accepted = status == 403 && authorization.starts_with("digest ") ? authorization : accepted;
@@ -231,7 +232,8 @@ Result<std::string> AdminPort::sasl_ticket(unsigned& status) {
     if (handle.size() == reply.size() || std::ranges::any_of(handle, [](unsigned char c) { return c <= ' '; })) {
       break;
     }
-    // DIGEST-MD5 ends with the server's proof. GSSAPI ends with a token of the client, which the server acknowledges.
+    // With GSSAPI the client sends the last token, so the final reply is only an acknowledgement and needs no step.
+    // With DIGEST-MD5 the final reply is the server's proof, which step() must check.
     token = exchange->is_complete() ? std::string() : exchange->step(reply.substr(handle.size() + 1));
     if (token && token->empty() && exchange->is_complete()) {
       return handle;
@@ -240,8 +242,8 @@ Result<std::string> AdminPort::sasl_ticket(unsigned& status) {
   return token ? failure(ErrorCode::refused, "the server's reply is malformed") : token;
 }
 
-// The admin port is plain HTTP by default, even if the client port has TLS. Since the user asked for TLS, plain HTTP is
-// used only if nothing leaves this machine.
+// Sends the request. HTTPS may fail, because the admin port is plain HTTP by default even if the client port has TLS.
+// The request is then retried over plain HTTP, but only on a loopback address, because the user asked for TLS.
 Result<void> AdminPort::send(Download request, const BodyReceiver& take, unsigned& status) {
   Result<void> done = download(request, take, status);
   if (done || status != 0 || !may_lack_https_) {

@@ -27,9 +27,9 @@ struct Download {
   bool takes_any_status = false;      // Treat every status like 200, and pass its body to `take`.
 };
 
-// Gives the body of a 200 response to `take`, whose errors end the download and are returned. Any other status is an
-// error (refused) with the beginning of its body. A body that is cut short is an error too. `status` gets the status
-// of the answer, or 0 if there was none.
+// Sends the request and passes the body of a 200 response to `take`. If `take` fails, the download stops and returns
+// that error. Any other status yields a `refused` error that quotes the start of the body. A truncated body is also an
+// error. `status` is set to the HTTP status, or to 0 if there was no response.
 using BodyReceiver = std::function<Result<void>(std::string_view)>;
 Result<void> download(const Download& request, const BodyReceiver& take, unsigned& status);
 

@@ -32,8 +32,8 @@ std::string_view scope_name(const Cap& cap) {
   return replica::cap_scope_names.at(std::to_underlying(cap.scope));
 }
 
-// Caps are stored under the real root, so this session has no chroot. run_on_caps() prefixes the chroot to a subtree
-// target instead.
+// Opens a session without the user's chroot, because caps are stored outside it, below /zookeeper/config. run_on_caps()
+// still applies the chroot to the path of a subtree cap.
 zk::Result<zk::Client> connect_without_chroot(const ClusterTarget& cluster) {
   zk::Options options = cluster.client_options();
   options.servers = cluster.hosts();
@@ -62,8 +62,8 @@ zk::Result<std::vector<StoredCap>> fetch_caps(zk::Client& client) {
   return replica::read_caps(std::move(znodes));
 }
 
-// Returns the operations that delete every stored cap with the same target as `cap`, however it is spelled. They also
-// delete a malformed znode with the name that `cap` would get.
+// Returns the operations that delete every stored cap with the same target as `cap`, in any spelling of that target. If
+// a malformed znode occupies the name that `cap` needs, it is deleted too.
 std::vector<zk::Op> removals_of(const Cap& cap, const std::vector<StoredCap>& stored) {
   std::vector<zk::Op> removals;
   for (const StoredCap& each : stored) {
@@ -173,7 +173,8 @@ void print_caps_as_json(const std::vector<StoredCap>& stored, const reports::Jso
 using CapAction = std::function<zk::Result<void>(zk::Client&, const Cap&, const std::vector<StoredCap>&)>;
 using CapCheck = Result<void> (*)(const Cap&);
 
-// `check` is null for a command that names no cap.
+// Validates the cap in `options` with `check`, fetches the stored caps and runs `action`. `check` is null for `limit
+// list`, which takes no cap.
 int run_on_caps(const LimitOptions& options, CapCheck check, const CapAction& action) {
   const auto cluster = ClusterTarget::find(options.connection, ClusterTarget::Role::administrator);
   if (!cluster) {
@@ -247,7 +248,8 @@ int run_list(const LimitOptions& options) {
       print_cap_table(stored);
       reports::print_holds(reports::Screen(reports::Screen::Overflow::wrapped), held);
     }
-    // Unlike `limit set`, do not check whether a pattern-like path exists, because its cap could delay that request.
+    // Warn about suspicious targets. `limit set` first checks whether a path that looks like a pattern exists. That
+    // check is skipped here, because the cap on the path could delay it.
     for (const StoredCap& each : stored) {
       if (const std::string doubt = each.cap ? doubt_about_target(*each.cap) : ""; !doubt.empty()) {
         report("limit",

@@ -16,8 +16,8 @@ namespace quorate::cli {
 
 namespace {
 
-// The protocol's maximum. All children of a znode come in one reply, and the commands must be able to list and delete
-// them however many there are.
+// The reply size limit is the protocol's maximum, because all children of a znode arrive in one reply and the commands
+// must handle any number of them.
 constexpr std::size_t command_reply_bytes_max = INT32_MAX;
 
 zk::Result<zk::ReadLevel> read_level_named(std::string_view name) {

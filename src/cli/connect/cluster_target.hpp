@@ -10,7 +10,7 @@
 
 namespace quorate::cli {
 
-// The options of every command that connects, as the user gave them. flags.hpp puts them on the command line.
+// The values of the connection flags, which flags.hpp declares for every command that connects to a cluster.
 struct ConnectionOptions {
   std::string servers{};
   std::string admin{};  // Admin ports in place of `servers`, for the commands that use them.
@@ -39,7 +39,7 @@ class ClusterTarget {
   // Reads the environment, the password and JAAS files, and the file of `quorate up`. Errors: bad_arguments.
   [[nodiscard]] static zk::Result<ClusterTarget> find(const ConnectionOptions& given, Role role = Role::client);
 
-  // The servers and logins for the library. The client connects only to the servers that were named.
+  // The options for zk::Client. The client uses only the listed servers, and does not follow membership changes.
   [[nodiscard]] const zk::Options& client_options() const { return options_; }
   // "host:port,host:port", without the chroot.
   [[nodiscard]] std::string hosts() const;

@@ -34,7 +34,7 @@ ServerState state_of_server(std::string_view name, const std::shared_ptr<const c
   return best;
 }
 
-// A certificate error also proves that the server speaks TLS.
+// Whether the server answers over TLS but not over plaintext. A certificate error counts as an answer over TLS.
 bool accepts_only_tls(const client::Destination& server) {
   std::string tls_failure;
   client::Destination plain = server;

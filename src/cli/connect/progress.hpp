@@ -6,8 +6,8 @@
 
 namespace quorate::cli {
 
-// While it exists, a line on standard error shows how far the command has come. The line appears only on a terminal,
-// and only after a second without other output. A process has at most one.
+// Shows the command's progress on one line of standard error for the lifetime of this object. The line appears only on
+// a terminal, and only after a second without other output. At most one instance may exist at a time.
 class ProgressLine {
  public:
   explicit ProgressLine(std::string_view command);

@@ -5,8 +5,8 @@
 
 namespace quorate::cli {
 
-// A command's SASL login as the user gave it. sasl_flags.hpp puts it on the command line. No flag takes a password,
-// because other users can see command lines.
+// The values of a command's SASL flags, which sasl_flags.hpp declares. No flag takes a password, because other users
+// can see command lines.
 struct SaslArguments {
   std::string user{};
   std::string password_file{};  // If empty, the password comes from QUORATE_SASL_PASSWORD.

@@ -1,6 +1,7 @@
 #pragma once
 
-// The command-line flags of SaslArguments; inline for the same reason as those in flags.hpp.
+// The command-line flags of SaslArguments. They are defined inline, because a separate source file that includes CLI11
+// would be slow to compile.
 
 #include <CLI/CLI.hpp>
 #include <string>

@@ -70,7 +70,7 @@ void print_line(std::string_view text, Lines lines) {
 
 void report(std::string_view command, std::string_view message) {
   progress_hide();
-  (void)std::fflush(stdout);  // Keeps the order where both streams go to one file.
+  (void)std::fflush(stdout);  // Keeps the output in order if stdout and stderr go to the same file.
   (void)std::fputs(fmt::format("quorate {}: {}\n", command, escape_controls(message)).c_str(), stderr);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// Output of client commands. Names and data come from other clients, so a terminal must never interpret them.
+// Output helpers for the client commands. Znode names and data are untrusted, so control characters in them are escaped
+// before they reach a terminal.
 
 #include <quorate/error.hpp>
 #include <string>
@@ -16,7 +17,7 @@ enum class Lines : bool { escape, keep };
 
 [[nodiscard]] bool stdout_is_terminal();
 
-// `text` for standard output: escaped if that is a terminal, and otherwise unchanged.
+// Returns `text` escaped if standard output is a terminal, and otherwise unchanged.
 [[nodiscard]] std::string for_stdout(std::string_view text, Lines lines = Lines::escape);
 
 // Writes any bytes to standard output, which is buffered. Errors: system_error.

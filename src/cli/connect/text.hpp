@@ -16,7 +16,8 @@ namespace quorate::cli {
 // Converts an InputFile error to a client error: bad_arguments for invalid content, and otherwise system_error.
 [[nodiscard]] std::unexpected<zk::Error> input_error(const Error& error);
 
-// The data for a znode: `argument`, or for "-" the bytes of standard input. Errors: those of input_error().
+// Returns the data for a znode, which is `argument` itself, or the bytes of standard input if `argument` is "-".
+// Errors: those of input_error().
 [[nodiscard]] zk::Result<std::string> data_argument(const std::string& argument);
 
 }  // namespace quorate::cli

@@ -39,7 +39,8 @@ std::string remove_command(const std::string& path) {
   return fmt::format("`quorate rm -r {}`", shell_word(path));
 }
 
-// Tells the user how to finish an interrupted move. Copying again picks up changes to the remaining source znodes.
+// Returns instructions for finishing an interrupted move. They repeat the copy, because the remaining source znodes may
+// have changed since.
 std::string how_to_finish(const Arguments& arguments) {
   return fmt::format("stop the clients that write to either, and run {} and then {}, with the same connection flags",
                      copy_command(arguments, arguments.path, arguments.destination), remove_command(arguments.path));
@@ -54,7 +55,8 @@ std::string incomplete_copy(const Arguments& arguments, const subtree::MoveState
           : fmt::format(". The parents that -p creates, from {} down, may exist too", state.first_parent));
 }
 
-// `deleted` describes how much of the source was deleted. It is empty if nothing was.
+// Returns the message for a move that stopped after the copy was complete. `deleted` is a phrase for how much of the
+// source was deleted, or empty if nothing was.
 std::string complete_copy(const Arguments& arguments, std::string_view deleted) {
   const std::string& from = arguments.path;
   const std::string& to = arguments.destination;

@@ -84,7 +84,7 @@ zk::Result<zk::Stat> save_edit(zk::Client& client, const znodes::Arguments& argu
   if (!arguments.force && is_json_document(before.bytes) && !is_json_document(after)) {
     return zk::error(zk::Code::bad_arguments, "the data is no longer valid JSON; --force saves it all the same");
   }
-  // The session may have expired while the editor was open, and the first call then fails.
+  // Try the sync twice. The first attempt fails if the session expired while the editor was open.
   zk::Result<void> synced = client.sync();
   synced = synced ? synced : client.sync();
   const zk::Result<zk::Stat> now = synced ? znodes::stat_of(client, arguments.path) : std::unexpected(synced.error());
@@ -96,7 +96,8 @@ zk::Result<zk::Stat> save_edit(zk::Client& client, const znodes::Arguments& argu
   return now ? client.set(arguments.path, after, before.stat.version) : now;
 }
 
-// After a failure, nothing that the user may have typed is deleted. That includes an editor's recovery files.
+// Adds the location of the draft, or of the editor's recovery files, to `error`, so that the user can recover the edit.
+// The draft is deleted only if `is_untouched`.
 zk::Error with_kept_draft(zk::Error error, const std::filesystem::path& draft, bool is_untouched) {
   std::error_code ignored;
   if (is_untouched) {

@@ -20,7 +20,8 @@ void say_last_line(int number) {
   (void)std::raise(number);
 }
 
-// Blocks forever if a signal handler has started, so that the command cannot move past the state being printed.
+// Sets the message that the signal handler prints. If the handler is already running, this blocks until the process
+// dies, because further work would make the printed message wrong.
 void publish_last_line(const std::string* line) {
   last_line = line;
   while (is_saying_last_line) {

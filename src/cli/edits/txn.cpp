@@ -21,8 +21,8 @@ constexpr std::size_t txn_script_bytes_max = 4U << 20;
 
 using TxnResults = std::vector<zk::OpResult>;
 
-// Turns a data check into a version check, by reading the znode and comparing its data. A recreated znode could reach
-// the same version, so this also returns a guard on the czxid.
+// A multi can check a znode's version but not its data. This compares the data now, and makes the line check the
+// version that was read. It returns a precondition on the czxid, because a recreated znode could have that version too.
 zk::Result<client::Guard> pin_version(zk::Client& client, TxnLine& line) {
   zk::Op& check = line.operation;
   const zk::Result<zk::Data> found = client.get(check.path);
@@ -36,7 +36,8 @@ zk::Result<client::Guard> pin_version(zk::Client& client, TxnLine& line) {
   return client::Guard{.path = check.path, .czxid = found->stat.czxid};
 }
 
-// `guarded[i]` is the index of the operation that `guards[i]` belongs to.
+// Runs `operations` as one multi with `guards` as preconditions. If `guards[i]` fails, the error is attributed to the
+// operation with index `guarded[i]`.
 zk::Result<TxnResults> commit_guarded(znodes::OperationRunner& runner, const std::vector<client::Guard>& guards,
                                       const std::vector<std::size_t>& guarded, const std::vector<zk::Op>& operations) {
   zk::Result<TxnResults> results = runner.run<TxnResults>(

@@ -98,8 +98,8 @@ zk::Result<TxnLine> parse_txn_line(std::span<const shell::Word> words) {
                  .expected_data = is_check && call->operands.size() > 1 ? data : std::nullopt};
 }
 
-// A data check cannot see the writes of earlier lines. A multi can check only versions, so the data is read before the
-// transaction runs.
+// Whether `line` checks the data of a znode that an earlier line writes. Such a check is rejected, because data is
+// compared before the transaction runs, when that write has not happened yet.
 bool checks_data_after_a_write(const std::vector<TxnLine>& earlier, const TxnLine& line) {
   return line.expected_data && std::ranges::any_of(earlier, [&line](const TxnLine& each) {
            return each.operation.kind != zk::Op::Kind::check && each.operation.path == line.operation.path;

@@ -24,7 +24,7 @@ constexpr const char* guarantee_footer =
 
 struct WrapperLine {
   WrapperOptions options;
-  std::vector<std::string> stray;  // Words before `--`.
+  std::vector<std::string> stray;  // Arguments of COMMAND that were wrongly given before `--`.
   bool shows_status = false;
   bool watches = false;
   bool as_json = false;

@@ -12,8 +12,8 @@ class App;
 
 namespace quorate::cli::guard {
 
-// If the arguments name a command that wraps another, cuts off what follows `--` and returns it. CLI11 must not see
-// those words: it would split one such as "[ -f a,b ]" as a list.
+// For a wrapper such as `quorate lock`, removes the arguments after `--` and returns them. Returns nothing for other
+// commands. The arguments are hidden from CLI11, which would parse one such as "[ -f a,b ]" as a list.
 [[nodiscard]] std::optional<std::vector<std::string>> cut_wrapped_command(int& count, char** arguments);
 
 void add_wrappers(CLI::App& app, const std::vector<std::string>& wrapped, int& exit_code);

@@ -94,7 +94,7 @@ std::optional<int> Guard::await(const std::function<bool()>& is_done, zk::Durati
 
 void Guard::enforce(const zk::Deadline& first) {
   is_enforcing_ = true;
-  deadline_ = deadline_.value_or(first);  // Keep a newer deadline that has arrived together with the grant.
+  deadline_ = deadline_.value_or(first);  // callbacks() may already have delivered a newer deadline than `first`.
 }
 
 int Guard::run(const Command& command) {

@@ -57,7 +57,8 @@ class Guard {
   std::string name_;
   sigset_t original_mask_{};
   net::Descriptor signals_;
-  // Stays small, because only a few tasks are posted per session timeout, and they are taken promptly.
+  // The tasks from post(). No limit is needed, because only a few are posted per session timeout, and they run
+  // promptly.
   net::Mailbox<std::function<void()>> posted_;
 
   int forwarded_signal_ = 0;

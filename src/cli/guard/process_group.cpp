@@ -50,7 +50,8 @@ std::vector<std::string> environment_with(const std::vector<std::string>& added)
   return all;
 }
 
-// Uses a memory file, because writing to a pipe could block if the command does not read it.
+// Returns an in-memory file that contains `bytes`. Writing them to a pipe instead could block, if the command never
+// reads its input.
 net::Descriptor file_holding(std::string_view bytes) {
   net::Descriptor file(::memfd_create("input", MFD_CLOEXEC));
   const bool is_written = ::pwrite(file.number(), bytes.data(), bytes.size(), 0) == static_cast<ssize_t>(bytes.size());
@@ -111,8 +112,8 @@ void ProcessGroup::follow_stop() const {
       stop.si_status == SIGSTOP || !terminal_.is_open()) {
     return;
   }
-  // Stop this process too, unless it was moved to the foreground after the command started. In that case the command
-  // stopped only because it lacks the terminal.
+  // Suspend the wrapper along with the command. The exception is a command that stopped on terminal I/O after the
+  // wrapper was brought to the foreground: that command only needs to be given the terminal.
   if (stop.si_status == SIGTSTP || ::tcgetpgrp(terminal_.number()) != ::getpgrp()) {
     pass_terminal(id_, ::getpgrp());
     (void)::kill(0, SIGTSTP);
@@ -123,7 +124,7 @@ void ProcessGroup::follow_stop() const {
 
 int ProcessGroup::finish() const {
   signal(SIGKILL);
-  (void)::kill(id_, SIGKILL);  // The leader may have left its process group.
+  (void)::kill(id_, SIGKILL);  // Kill the command by its pid too, in case it has left the group.
   pass_terminal(id_, ::getpgrp());
   int status = 0;
   while (::waitpid(id_, &status, 0) < 0 && errno == EINTR) {
@@ -135,7 +136,7 @@ int ProcessGroup::finish() const {
 
 void ProcessGroup::pass_terminal(pid_t from, pid_t to) const {
   if (terminal_.is_open() && ::tcgetpgrp(terminal_.number()) == from) {
-    (void)::tcsetpgrp(terminal_.number(), to);  // The caller blocks SIGTTOU.
+    (void)::tcsetpgrp(terminal_.number(), to);  // This works from the background, because the caller blocks SIGTTOU.
   }
 }
 

@@ -17,8 +17,9 @@ struct Command {
   std::optional<std::string> input{};    // The command's standard input. If unset, it is inherited.
 };
 
-// A command in its own process group, which gets the terminal if this process has it (G-1, G-7). The group's leader is
-// not reaped before finish(), so the group id cannot be reused while signals are still sent to it.
+// Runs a command in its own process group. If this process is in the terminal's foreground, the group takes its place
+// (G-1, G-7). The group's leader is not reaped before finish(), so that the group id cannot be reused while signal()
+// may still be called.
 class ProcessGroup {
  public:
   // Forks the command, which waits until a byte is written to the pipe from take_gate(). If the pipe is closed first,

@@ -9,12 +9,12 @@
 
 namespace quorate::cli::guard {
 
-// Prints the holders and waiters in order of arrival. `slots` is 0 unless the path is a semaphore's.
+// Prints the holders and waiters in order of arrival. `slots` is the size of a semaphore, or 0 for a plain lock.
 int print_contenders(const std::string& name, const ConnectionOptions& connection, const std::string& path,
                      std::uint32_t slots, bool as_json);
 // Prints each leader until the process is ended.
 int watch_election(const ConnectionOptions& connection, const std::string& path, bool as_json);
-// `data` "-" means standard input.
+// If `data` is "-", the item is read from standard input.
 int put_into_queue(const ConnectionOptions& connection, const std::string& path, const std::string& data,
                    std::uint32_t priority);
 

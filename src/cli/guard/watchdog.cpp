@@ -20,9 +20,8 @@ constexpr zk::Deadline dismissal{};
 constexpr int deadline_passed_status = 1;
 constexpr int cannot_watch_status = 2;
 
-// Makes the kernel kill the group when the watchdog dies, because `kill -9 $(pidof quorate)` kills both the wrapper and
-// the watchdog. It opens a pipe that only the watchdog holds, and that sends SIGKILL to the group when an end is
-// closed.
+// `kill -9 $(pidof quorate)` kills both the wrapper and the watchdog, which would leave the command running. To prevent
+// that, the watchdog opens a pipe whose closing makes the kernel send SIGKILL to the command's group.
 bool open_kill_switch(pid_t group) {
   std::array<int, 2> ends{};
   return ::pipe2(ends.data(), O_CLOEXEC) == 0 && std::ranges::all_of(ends, [group](int end) {

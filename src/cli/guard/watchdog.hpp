@@ -13,7 +13,8 @@ namespace quorate::cli::guard {
 // G-3).
 class Watchdog {
  public:
-  // Once the watchdog is in place and has seen that `deadline` lies ahead, it writes one byte to `gate`.
+  // Forks the watchdog. Once it is ready, and unless `deadline` has passed, it writes one byte to the pipe `gate`,
+  // which lets the command start.
   [[nodiscard]] static Result<Watchdog> start(pid_t group, const zk::Deadline& deadline, net::Descriptor gate);
 
   // Replaces the deadline. Once SIGTERM has been sent, the deadline can only move earlier.
@@ -21,7 +22,8 @@ class Watchdog {
   [[nodiscard]] pid_t pid() const { return pid_; }
 
   enum class Verdict : std::uint8_t { in_time, deadline_passed, was_killed };
-  // Ends the watchdog and waits for it. Call it once, while the group's id is still in use.
+  // Stops the watchdog and waits for it to exit. Call this once, before the process group is reaped and its id can be
+  // reused.
   [[nodiscard]] Verdict dismiss();
 
  private:

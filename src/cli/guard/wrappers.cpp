@@ -105,7 +105,8 @@ int run_locked(const std::string& name, const WrapperOptions& options) {
   const std::vector<std::string> variables{"QUORATE_FENCE=" + std::to_string(grant->fence),
                                            "QUORATE_LOCK=" + grant->path};
   int status = options.on_gain.empty() ? 0 : guard.run({{"/bin/sh", "-c", options.on_gain}, variables});
-  if (status == 0 && guard.forwarded_signal() != 0) {  // The hook caught a signal that was meant to stop the whole run.
+  // A termination signal arrived during the --on-gain hook, which still exited with 0. Do not start the command.
+  if (status == 0 && guard.forwarded_signal() != 0) {
     status = 128 + guard.forwarded_signal();
   } else if (status == 0) {
     status = guard.run({options.command, variables});

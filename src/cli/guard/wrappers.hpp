@@ -29,7 +29,8 @@ struct WrapperOptions {
   std::string payload{};
 };
 
-// `name` is "lock" or "elect": an election is a mutex whose identifier is the leader's record.
+// Runs the command while holding a lock. `name` is "lock" or "elect". An election is simply a mutex, whose holder is
+// the leader and is identified by `options.id`.
 int run_locked(const std::string& name, const WrapperOptions& options);
 int run_queue_take(const WrapperOptions& options);
 int run_registered(const WrapperOptions& options);

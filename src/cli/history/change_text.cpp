@@ -85,7 +85,8 @@ bool is_utf8_value(std::string_view value) {
   return as_utf8(value, storage) == value;
 }
 
-// Shows binary data in hex. In base64, equal bytes would look different at different offsets.
+// Formats an excerpt of a value. Binary data is shown in hex, because in base64 the same bytes look different at
+// different offsets, which makes excerpts hard to compare.
 std::string piece_text(const history::ValuePiece& piece, std::size_t value_bytes, bool is_text) {
   return fmt::format("{}{}{}", piece.offset > 0 ? "..." : "",
                      is_text ? JsonWriter::format(piece.bytes) : "hex:" + bytes_to_hex(piece.bytes),

@@ -1,6 +1,6 @@
 #pragma once
 
-// Changes as text and as JSON. The text may contain any bytes of a path, so it is printed with print_line().
+// Formats changes as text and as JSON. Print the text with print_line(), which escapes control characters in paths.
 
 #include <cstddef>
 #include <optional>

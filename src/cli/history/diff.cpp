@@ -34,8 +34,8 @@ void print_difference(const znodes::Arguments& arguments, const std::string& pat
   }
 }
 
-// Compares a backup with the cluster. Without a point in time this needs no history, so it also works against ZooKeeper
-// or another cluster.
+// Compares a backup with the cluster. Comparing with the current state needs no history, so that also works against
+// ZooKeeper or another cluster.
 zk::Result<void> diff_with_backup(zk::Client& client, const znodes::Arguments& arguments) {
   if (arguments.to) {
     return zk::error(zk::Code::bad_arguments, "with --backup, give at most one point to compare the backup with");
@@ -58,7 +58,8 @@ zk::Result<void> diff_with_backup(zk::Client& client, const znodes::Arguments& a
   for (auto& [path, image] : *present) {
     history::NetChange& pair = pairs[path];
     if (pair.before && pair.before->kind != zk::ZnodeKind::ephemeral && image.kind == zk::ZnodeKind::persistent) {
-      image.kind = pair.before->kind;  // A read does not show containers and TTLs.
+      // A read reports container and TTL znodes as persistent, so assume that the kind is the same as in the backup.
+      image.kind = pair.before->kind;
       image.ttl_ms = pair.before->ttl_ms;
     }
     // Without the admin permission, a read shows password hashes as "x". Do not report that as a difference.

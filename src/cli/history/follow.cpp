@@ -81,7 +81,7 @@ zk::Result<void> run_follow(zk::Client& client, const znodes::Arguments& argumen
     if (!gap) {
       return std::unexpected(gap.error());
     }
-    // The gap may be gone, if a server that has those changes is back.
+    // Check that the changes are still missing, because a server that has them may have come back.
     const bool is_gap = gap->state == zk::ChangePage::State::not_kept;
     options.from = is_gap ? gap->next : gap->start;
     result = is_gap ? print_resync(arguments) : zk::Result<void>();

@@ -167,8 +167,8 @@ zk::Result<void> run_history(zk::Client& client, const znodes::Arguments& argume
   if (!now) {
     return std::unexpected(now.error());
   }
-  // Convert a --since time to a zxid if possible. Otherwise, for a znode that rarely changes, the search would run far
-  // past that time before it finds an older change.
+  // Convert a --since time to the zxid at which the backward search can stop. Without that zxid, the search continues
+  // until it finds a change older than --since, which is slow for a znode that rarely changes.
   const zk::Position end{.zxid = (since->zxid ? *since->zxid : reader.zxid_of(*since).value_or(0)) + 1};
   AdvicePrinter advisor(reader, arguments.connection);
   HistoryPrinter printer(arguments, advisor, *since, arguments.session ? std::optional(*session) : std::nullopt);

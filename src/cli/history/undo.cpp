@@ -29,7 +29,8 @@ using history::UndoPlan;
 using history::UndoScope;
 using history::UndoSearch;
 
-constexpr std::size_t plan_lines_max = 50;  // Per list in the text output. The JSON output is not truncated.
+// The most lines that the text output shows of each list. The JSON output is not truncated.
+constexpr std::size_t plan_lines_max = 50;
 
 std::string action_text(const UndoAction& action) {
   if (action.target == nullptr) {
@@ -93,7 +94,7 @@ void print_left_out(const UndoSearch& search, const znodes::Arguments& arguments
   });
 }
 
-// Prints the znodes that still differ from the target point. `lead` is the label: "after this plan" or "checked".
+// Prints the znodes that still differ from their state at --to. `lead` is the label: "after this plan" or "checked".
 void print_remainder(std::string_view lead, const history::Remainder& remainder, const UndoScope& scope) {
   print_line(fmt::format("{}: {}{} within {}{} {} from {}", lead, counted_znodes(remainder.total),
                          remainder.is_exact ? "" : " or more", scope.path,

@@ -1,6 +1,6 @@
 #pragma once
 
-// The undo commands that `history` and `undo` print.
+// Builds the `quorate undo` command lines that the commands `history` and `undo` suggest to the user.
 
 #include <string>
 
@@ -9,7 +9,7 @@
 
 namespace quorate::cli {
 
-// Returns a ready-to-run shell command. It names the same cluster as `connection`, but has no login flags.
+// Returns a shell command that undoes `scope` on the cluster of `connection`. Login flags are left out.
 [[nodiscard]] std::string undo_command(const history::UndoScope& scope, const ConnectionOptions& connection);
 
 // If the user gave login or TLS flags, prints a reminder on stderr to add them to the printed command.

@@ -48,7 +48,8 @@ std::string pem_from(Write write) {
 }
 
 bool set_validity(X509* made, long days, const X509* issuer) {
-  constexpr long skew_seconds = 3600;  // A host's clock may be behind this one.
+  // Backdate the certificate by this much, in case a host's clock is behind this machine's.
+  constexpr long skew_seconds = 3600;
   if (::X509_gmtime_adj(::X509_getm_notBefore(made), -skew_seconds) == nullptr ||
       ::X509_time_adj_ex(::X509_getm_notAfter(made), static_cast<int>(days), 0, nullptr) == nullptr) {
     return false;
@@ -104,7 +105,7 @@ Authority::Authority(std::string key, std::string certificate)
     : key_(std::move(key)), certificate_(std::move(certificate)) {}
 
 Result<Authority> Authority::create() {
-  // The name is unique because ZooKeeper's Java client trusts only one authority of each name.
+  // Give the name a random suffix, because ZooKeeper's Java client trusts only one authority of each name.
   Result<KeyAndCertificate> made =
       make_certificate({.common_name = fmt::format("Quorate authority {:016x}", host::true_random()),
                         .days = authority_days,

@@ -61,12 +61,13 @@ Result<std::string> TextDecoder::take_utf16(bool is_last) {
   };
   std::size_t end = is_last ? held_.size() : held_.size() - (held_.size() % 2);
   if (!is_last) {
-    // Hold back a final unit that looks like a single-byte character and a line feed. If the file ends there, a line
-    // was appended in another encoding, which decode_text() must see.
+    // decode_text() inspects the last two bytes of a file to detect a line that was appended in a single-byte encoding.
+    // If this piece ends like such a line, hold those two bytes back, in case the file ends with them.
     end -= end >= 2 && held_[end - 2] != '\0' && held_[end - 1] == '\n' ? 2U : 0U;
     end -= ends_in_high_surrogate(end) ? 2U : 0U;
   }
-  // Add a byte order mark and padding spaces, so that decode_text() does not treat the piece's ends as the file's ends.
+  // decode_text() expects a whole file, and treats its first and last bytes specially. Give the piece a byte order mark
+  // and pad it with spaces, which are removed again below.
   const std::string space(is_little ? " \0" : "\0 ", 2);
   Result<std::string> text =
       decode_text((is_little ? "\xFF\xFE" : "\xFE\xFF") + space + held_.substr(0, end) + (is_last ? "" : space));

@@ -35,7 +35,7 @@ std::string decoded_in_pieces(std::string_view bytes, std::size_t piece_bytes) {
 }
 
 TEST(text_decoder, gives_the_same_text_for_every_encoding_wherever_the_pieces_end) {
-  // In UTF-16, the bytes of U+0A15 and U+4E0A include that of a line feed.
+  // The UTF-16 encodings of U+0A15 and U+4E0A contain the byte 0x0A, which must not be taken for a line feed.
   const std::string wanted = "a\né😀\u0A15\u0A15\u4E0A\u4E0A\rb\uFEFF\n";
   const std::string saved = "a\r\né😀\u0A15\u0A15\u4E0A\u4E0A\rb\uFEFF\r\n";
   const std::u16string wide = u"a\r\né😀\u0A15\u0A15\u4E0A\u4E0A\rb\uFEFF\r\n";

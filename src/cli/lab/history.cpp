@@ -15,7 +15,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr std::size_t history_file_bytes_max = 1U << 20U;
-// The work budget of each of the three checkers, which amounts to less than a second.
+// The work limit for each of the three consistency checkers. Using it up takes less than a second.
 constexpr std::uint64_t history_work_max = 100'000'000;
 constexpr std::size_t history_search_bytes_max = 64U << 20U;
 

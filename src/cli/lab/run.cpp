@@ -36,7 +36,7 @@ Result<std::unique_ptr<lab::Session>> play_lab_run(const lab::Protocol& protocol
   return session;
 }
 
-// Returns the verdict for a run without violations, which lists the invariants that were not checked.
+// Returns the verdict text for a run without violations. The text lists any invariants that were not checked.
 std::string what_held(const std::vector<lab::Named>& unchecked) {
   std::string text;
   for (const lab::Named& one : unchecked) {
@@ -71,8 +71,8 @@ lab::Fields lab_result_fields(const lab::Session& session) {
   return fields.add("expectations_failed", session.failures()).append(session.snapshot());
 }
 
-// Escapes control characters, because the text quotes the scenario file. Piped JSON is left alone, so that it stays
-// valid.
+// Prints `text` with control characters escaped, because it may quote the scenario file. JSON is escaped only on a
+// terminal, because the escapes would make it invalid for a parser.
 void print_lab_result(const std::string& text, const LabRunOptions& options) {
   (void)write_stdout(options.is_json ? for_stdout(text, Lines::keep) : escape_controls(text, Lines::keep));
 }
@@ -122,7 +122,7 @@ Result<bool> run_lab_seeds(const lab::Protocol& protocol, lab::Scenario scenario
   const std::uint64_t count = *last - *first + 1;
   std::uint64_t messages = 0;
   std::uint64_t commits = 0;
-  std::vector<lab::Named> unchecked;  // Taken from the seed that left the most invariants unchecked.
+  std::vector<lab::Named> unchecked;  // The longest list of unchecked invariants that any seed produced.
   for (std::uint64_t done = 0; done < count; ++done) {
     scenario.setup.seed = *first + done;
     const auto played = play_lab_run(protocol, scenario, options, {});
@@ -170,7 +170,7 @@ Result<bool> run_raft_script(const lab::BuiltInFile& script, const LabRunOptions
   if (result.failures.empty()) {
     std::puts("The run went as the script expects.");
   }
-  // Some scripts switch a safeguard off to show what it prevents.
+  // A script can pass and still violate an invariant, because some disable a safeguard on purpose to show the effect.
   const bool is_violated = result.transcript.contains("\nVIOLATED: ");
   if (is_violated) {
     std::printf("Replay: quorate lab run raft --scenario %s\n", std::string(script.name).c_str());

@@ -74,7 +74,8 @@ Result<void> add_timed_fault(const TimedFlag& flag, const std::string& value, As
   if (has_end && *end <= *begin) {
     return invalid(fmt::format("--{} {}: the end is not after the beginning", flag.name, value));
   }
-  // When the fault ends, "leader" may mean another node, so the command that ends it cannot use that word.
+  // Another node may be the leader when the fault ends, so a later command such as `start leader` would hit the wrong
+  // node. Instead, a crash or pause of the leader gets a duration, and a network fault ends by healing all links.
   const bool names_leader = value.contains("leader");
   const bool is_link = flag.name == "partition" || flag.name == "cut";
   const bool ends_by_itself = has_end && names_leader && !is_link;
@@ -217,7 +218,7 @@ Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions&
   const bool is_unchanged = faults->commands.empty() && !options.seeds && setup.seed == written.seed &&
                             setup.servers == written.servers && setup.variant == written.variant &&
                             setup.parameters == written.parameters;
-  // `faults random` sets random rates, so the requested faults must follow it to override them.
+  // Insert the requested faults after a leading `faults random` line, whose random rates would otherwise override them.
   const bool begins_random = scenario->lines.front().words == Words{"faults", "random"};
   const std::vector<lab::Scenario::Line> lines(scenario->lines.begin() + (begins_random ? 1 : 0),
                                                scenario->lines.end());

@@ -55,7 +55,8 @@ constexpr auto further_examples = std::to_array<std::string_view>({
 });
 
 struct ExitCodes {
-  std::string_view command;  // Also matches its subcommands. The first matching row wins.
+  // The command that these codes apply to, including its subcommands. The first matching entry of the table is used.
+  std::string_view command;
   std::string_view codes;
 };
 

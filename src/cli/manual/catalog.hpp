@@ -10,7 +10,8 @@
 namespace quorate::cli::manual {
 
 struct CatalogEntry {
-  std::string_view example;  // It begins with the command's name, and fits beside the summary in 80 columns.
+  // An example command line that begins with the command's name. It must fit beside the summary in 80 columns.
+  std::string_view example;
   std::string_view summary;
 
   [[nodiscard]] std::string_view name() const { return example.substr(0, example.find(' ')); }

@@ -10,7 +10,8 @@
 namespace quorate::cli::manual {
 namespace {
 
-// CLI11 exposes a set of accepted values only in the type name: "TEXT:{a,b}" or "ENUM:value in {a->0,b->1} OR {0,1}".
+// Parses an option's accepted values out of its type name, the only place where CLI11 exposes them. The name looks like
+// "TEXT:{a,b}" or "ENUM:value in {a->0,b->1} OR {0,1}".
 std::vector<std::string> choices_in_type_name(const std::string& type_name) {
   const std::size_t open = type_name.find('{');
   const std::size_t close = type_name.find('}', open);
@@ -51,7 +52,7 @@ Parameter describe_parameter(const CLI::Option& option) {
   return parameter;
 }
 
-// The subcommands and the option groups, which CLI11 keeps as subcommands without a name.
+// Returns the subcommands that are not hidden. This includes option groups, which CLI11 stores as unnamed subcommands.
 std::vector<const CLI::App*> visible_children(const CLI::App& app) {
   return app.get_subcommands([](const CLI::App* child) { return !child->get_group().empty(); });
 }

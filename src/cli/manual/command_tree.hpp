@@ -28,7 +28,7 @@ struct Command {
   std::vector<std::string> aliases;
   std::string description;
   std::string footer;
-  std::vector<Parameter> options;  // Including those of its parent, if it accepts them.
+  std::vector<Parameter> options;  // Includes the options inherited from the parent command.
   std::vector<Parameter> arguments;
   std::vector<Command> subcommands;
   bool needs_subcommand = false;

@@ -122,7 +122,8 @@ std::string zsh_text(std::string_view text) {
   return with_backslashes(text, "\\[]:$`");
 }
 
-// The ":message:action" part of an _arguments specification. Zsh evaluates the list of choices.
+// Returns the ":message:action" part of an _arguments specification. The choices are escaped, because zsh evaluates
+// them.
 std::string zsh_value(const std::string& message, const Parameter& parameter) {
   std::vector<std::string> choices;
   choices.reserve(parameter.choices.size());
@@ -156,7 +157,7 @@ std::vector<std::string> zsh_specifications(const Command& command) {
     specifications.push_back(
         fmt::format("{}{}", argument.is_repeatable ? "*" : optional, zsh_value(argument.names.front(), argument)));
     if (argument.is_repeatable) {
-      break;  // It takes all remaining words.
+      break;  // A repeatable argument consumes all remaining words.
     }
   }
   return specifications;

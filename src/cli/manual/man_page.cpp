@@ -128,7 +128,7 @@ std::string man_page_file(const Command& command) {
 
 std::string man_page(const Command& command, std::string_view source, std::string_view date) {
   const std::string name = page_name(command.path);
-  // No hyphenation and no justification: option names must stay searchable.
+  // Turn off hyphenation and justification, so that a search for an option name finds it.
   std::string out = fmt::format(".TH \"{}\" 1 \"{}\" \"{}\" \"User Commands\"\n.nh\n.ad l\n", escape_roff(upper(name)),
                                 date, escape_roff(source));
   out += fmt::format(".SH NAME\n{} \\- {}\n", escape_roff(name), escape_roff(command.description));

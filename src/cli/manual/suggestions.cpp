@@ -13,7 +13,7 @@ namespace {
 
 struct Synonyms {
   std::string_view ours;
-  std::string_view theirs;  // Other tools' names for it, in lower case and separated by commas.
+  std::string_view theirs;  // Other tools' names for `ours`, in lower case and separated by commas.
 };
 
 // clang-format off
@@ -66,7 +66,7 @@ constexpr auto command_synonyms = std::to_array<Synonyms>({
     {"--version", "version"},
 });
 
-// If several rows match, the first whose subcommand exists is suggested.
+// A word may appear in several entries. The first entry whose subcommand the command actually has is suggested.
 constexpr auto subcommand_synonyms = std::to_array<Synonyms>({
     {"list", "ls,get,show,status"},
     {"status", "ls,list"},
@@ -126,7 +126,8 @@ std::string synonym_in(std::span<const Synonyms> table, std::string_view word) {
   return row == table.end() ? "" : std::string(row->ours);
 }
 
-// Returns a name within one edit of `word`, or two if `word` is long, or the only name that begins with `word`.
+// Returns the name that is closest to `word`, within an edit distance of 1, or 2 for a long word. If exactly one name
+// begins with `word`, that name also qualifies.
 std::string closest_name(std::string_view word, std::span<const std::string> names) {
   constexpr std::size_t word_bytes_max = 64;
   const std::size_t letters = word.size() - std::min(word.find_first_not_of('-'), word.size());

@@ -1,7 +1,8 @@
 #pragma once
 
-// Suggests what the user meant by an unknown command or option. The suggestion is our equivalent of a zkCli, etcdctl or
-// Unix name, or else a similarly spelled name. Each function returns an empty string if it has no suggestion.
+// Suggests what the user meant by an unknown command or option. A name from zkCli, etcdctl or Unix is mapped to
+// Quorate's equivalent, and any other to a similarly spelled name. Each function returns an empty string if it has no
+// suggestion.
 
 #include <span>
 #include <string>

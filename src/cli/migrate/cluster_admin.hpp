@@ -17,10 +17,11 @@ namespace quorate::cli::migration {
 
 // One of ZooKeeper's servers, as Quorate's leader knows it.
 struct SourceServer {
-  std::string name;  // Its id and host, for messages.
+  std::string name;  // The server's id and host, for messages.
   bool has_sealer = false;
   std::string trouble;
-  // Its state after an aborted switch: "seal", "starting", "down", or empty if it is back to normal.
+  // The server's state after an aborted switch: "seal" if it may still be sealed, "starting", "down", or empty if it is
+  // back to normal.
   std::string aftermath;
   bool is_left_out = false;
   std::optional<migrate::Forwarding> forwarding;
@@ -30,7 +31,9 @@ struct SourceServer {
 struct ForwardTarget {
   net::HostPort plain;
   net::HostPort secure;
-  bool has_plain_wildcard = false;  // The server listens on all addresses, so `plain` has the host of its admin port.
+  // Whether the server listens on a wildcard address. If so, `plain.host` is the host at which its admin port was
+  // reached.
+  bool has_plain_wildcard = false;
   bool has_secure_wildcard = false;
   std::string ticket;
 };
@@ -68,14 +71,17 @@ class ClusterAdmin {
   // Errors: invalid.
   static Result<ClusterAdmin> open(const ConnectionOptions& connection);
 
-  // The leader's status, or else any other server's. `query` has the options of a switch.
+  // Returns the leader's status, or another server's if no leader answers. `query` is a URL query with the options of
+  // `migrate switch`.
   Result<Status> status(const std::string& query = {});
   // Sends the command once, to the leader that status() last found. A refusal is returned in Status::error.
   Result<Status> run(const std::string& command);
-  // Sends a sealer's report to the leader, and returns the leader's order. Fails if no named server is the leader.
+  // Sends the report of a sealer (`quorate migrate seal`) to the leader, and returns the leader's instructions. Fails
+  // if none of the listed servers is the leader.
   Result<migrate::SealerOrder> report(const migrate::SealerReport& report);
-  // Asks the server at index `position` where it accepts forwarded clients. If `client` is not empty, the result has a
-  // ticket for that client address. `wait_ms` overrides --connect-timeout.
+  // Asks the server at index `position` where it accepts forwarded clients. If `client` is an address, the result
+  // includes a ticket that tells the server this address when the connection is forwarded. `wait_ms` overrides
+  // --connect-timeout.
   Result<ForwardTarget> forward_target(std::size_t position, const std::string& client,
                                        std::optional<std::int64_t> wait_ms = std::nullopt);
   [[nodiscard]] std::size_t size() const { return names_.size(); }
@@ -87,7 +93,8 @@ class ClusterAdmin {
 
   ClusterTarget target_;
   std::vector<std::string> names_;
-  std::vector<std::optional<backup::AdminPort>> ports_;  // Parallel to names_. Looked up on first use.
+  // The admin port of each entry of names_, looked up on first use.
+  std::vector<std::optional<backup::AdminPort>> ports_;
   std::size_t first_ = 0;
 };
 

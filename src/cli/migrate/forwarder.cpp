@@ -236,8 +236,9 @@ std::vector<std::size_t> Forwarder::server_order(std::size_t serial) {
   return order;
 }
 
-// Tries every server with a short timeout first, and only then with the full one. A client has only a third of its
-// session timeout to reconnect, and other clients queue behind it.
+// Connects to a Quorate server on behalf of `client`. An unresponsive server must not delay this for long, because a
+// client has only a third of its session timeout to reconnect, and other clients are waiting. So all servers are tried
+// with a short timeout first, and only then with the full one.
 Result<net::Stream> Forwarder::connect_for(const net::Address& client, bool is_secure, std::size_t serial) {
   constexpr std::int64_t avoid_ms = 10'000;
   constexpr std::int64_t short_wait_ms = 500;

@@ -63,7 +63,7 @@ class Forwarder {
   std::size_t serial_ = 0;
 
   std::mutex mutex_;                     // Protects the members below.
-  std::vector<MonoTime> avoided_until_;  // By server. A server that has failed is tried last until this time.
+  std::vector<MonoTime> avoided_until_;  // For each server, the time until which it is tried last because of a failure.
   std::map<std::string, std::uint64_t> hosts_;
   std::size_t connections_ = 0;
   std::string door_trouble_;

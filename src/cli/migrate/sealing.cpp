@@ -32,7 +32,8 @@ constexpr int exit_look_ms = 100;
 
 struct LocalServer {
   migrate::ZooKeeperHost::Options options;
-  net::Descriptor lock;  // A file lock, because two sealers of one server would undo each other's steps.
+  // A file lock that keeps a second `migrate seal` for this server from undoing the steps of this one.
+  net::Descriptor lock;
   server::ZooKeeperFile file;
 };
 
@@ -102,8 +103,9 @@ Result<void> stop_and_wait(migrate::ZooKeeperHost& host) {
   return failure(ErrorCode::refused, "ZooKeeper is sealed, but still running after a minute; stop it");
 }
 
-// Seals and stops the server, and returns whether its process was seen to exit. It loops until both hold, because a
-// starting process may already be past the seal, and an election may overwrite the seal.
+// Seals and stops the server, and returns whether its process was seen to exit. A starting ZooKeeper may not notice a
+// new seal, and an election may overwrite it. The steps are therefore repeated until the server is both sealed and
+// stopped.
 Result<bool> seal_at_once(migrate::ZooKeeperHost& host, bool has_stop_command) {
   constexpr int rounds_max = 10;
   bool has_seen_end = false;
@@ -115,8 +117,8 @@ Result<bool> seal_at_once(migrate::ZooKeeperHost& host, bool has_stop_command) {
       return std::unexpected(files.error());
     }
     Result<void> step = *is_running ? host.check_stop() : has_seen_end ? Result<void>() : host.check_absence();
-    // The process of a server that has not written since it started may be undetectable. --stop-command can still stop
-    // it.
+    // A running ZooKeeper may go undetected if it has written nothing since it started. If its absence cannot be
+    // confirmed, run --stop-command anyway.
     const bool stops_unseen = !step && !*is_running && has_stop_command && round == 0;
     if (!step && !stops_unseen) {
       return std::unexpected(step.error());
@@ -168,7 +170,8 @@ void warn_and_end(int signal) {
   ::_exit(0);
 }
 
-// The reports only feed `quorate migrate status`, so forwarding goes on if they fail.
+// Forwards clients until SIGINT or SIGTERM. Failed reports to the leader are ignored, because only `quorate migrate
+// status` uses them.
 int forward_until_stopped(ClusterAdmin& admin, const std::vector<ForwardedPort>& ports, migrate::SealerReport report) {
   for (const int signal : {SIGINT, SIGTERM}) {
     (void)std::signal(signal, end_forwarding);
@@ -191,8 +194,8 @@ int forward_until_stopped(ClusterAdmin& admin, const std::vector<ForwardedPort>&
   }
 }
 
-// The sealer's main loop. It keeps running through aborted switches and lost connections, because it must be there to
-// remove the seal.
+// The main loop of `quorate migrate seal`. The command keeps running after a lost connection or an aborted switch,
+// because it is responsible for removing the seal after an abort.
 int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint64_t server,
                     const std::vector<ForwardedPort>& forwarded) {
   using Next = migrate::Sealer::Next;
@@ -229,7 +232,7 @@ int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint
       next_complaint = after_ms(asked, 30'000);
       say(said = order.error().message + "; retrying");
     }
-    // A step that keeps failing must not be repeated at full speed.
+    // Pause after a failure, so that the retries do not become a busy loop.
     const bool has_failed = sealer.stage() == migrate::SealerReport::Stage::failed;
     if (!order || has_failed) {
       std::this_thread::sleep_for(std::chrono::milliseconds(exit_look_ms));

@@ -177,8 +177,9 @@ Result<Status> run_command(ClusterAdmin& admin, const std::string& command) {
   return status && !status->error.empty() ? failure(ErrorCode::refused, status->error) : status;
 }
 
-// Waits for ZooKeeper to recover from an abort, and returns whether it is serving. It is serving once Quorate has
-// synced with a ZooKeeper leader. The seals are checked separately, because a server can be running and still sealed.
+// Waits for ZooKeeper to recover from an aborted switch. Returns whether ZooKeeper is serving, which is known once
+// Quorate has synced with its leader. A running server may still be sealed, so this also waits for the seals to be
+// removed.
 bool report_recovery(ClusterAdmin& admin) {
   const auto is_recovering = [](const SourceServer& server) {
     return server.has_sealer && (server.aftermath == "seal" || server.aftermath == "starting");
@@ -209,7 +210,8 @@ bool report_abort(ClusterAdmin& admin, const Status& aborted) {
   return report_recovery(admin);
 }
 
-// The request may have been carried out even if its answer was lost, so only the replicated state tells the outcome.
+// Requests the switch and waits for its outcome. The outcome is read from the cluster's status, because the switch may
+// start even if the reply to the request is lost.
 Result<int> carry_out_switch(ClusterAdmin& admin, const Options& options, const Status& before,
                              const std::string& query) {
   const Result<Status> begun = admin.run("migration_switch" + query);

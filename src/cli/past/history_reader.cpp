@@ -35,8 +35,9 @@ zk::Result<Point> HistoryReader::place(const std::string& text) {
   if (!written || !written->is_time()) {
     return written;
   }
-  // Query a future time, because the answer includes the cluster's current time. Servers before 0.3.0 omit that, but
-  // any change that they return shows that their time is ahead.
+  // Find out the cluster's current time by asking for the changes after a future time. Servers since 0.3.0 include
+  // their time in the reply. With older servers, any change in the reply shows that the cluster's time is ahead of
+  // ours.
   const std::int64_t soon_ms = raw(net::wall_now()) + clock_difference_ms_max;
   const zk::Result<zk::ChangePage> future = page("/", {.recursive = true, .time_ms = soon_ms, .max_bytes = 1});
   if (!future) {

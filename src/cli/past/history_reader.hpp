@@ -12,13 +12,14 @@
 
 namespace quorate::cli::past {
 
-// Reads a cluster's history for a command. It parses the points that users type, shows progress, and adds advice to
-// errors. Every call can also fail with the errors of subtree_api::HistoryPages.
+// Reads a cluster's history for a command. It parses points in time (a zxid, a time or an age), shows progress, and
+// adds advice to errors. Every call can also fail with the errors of subtree_api::HistoryPages.
 class HistoryReader {
  public:
   explicit HistoryReader(zk::Client& client);
 
-  // Returns a not_kept page only if no server has the changes. The page then names the nearest end of the gap.
+  // Fetches one page of changes. If no server has them, the page's state is not_kept, and its `next` is the nearest
+  // position beyond the gap.
   [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query) {
     return pages_.page(path, query);
   }
@@ -42,7 +43,7 @@ class HistoryReader {
   [[nodiscard]] zk::Result<void> explained(zk::Result<void> result) const;
 
   static constexpr std::size_t memory_bytes_max = std::size_t{2} << 30;
-  // Limits the search for the changes that belong to one user command (H-508).
+  // The most changes to examine when looking for all those that one user command made (H-508).
   static constexpr std::size_t examined_changes_max = 2'000'000;
 
  private:

@@ -23,7 +23,8 @@ std::tm local_parts(std::int64_t time_ms) {
   return parts;
 }
 
-// Removes text of the given shape from the front of `rest`, where 0 stands for a digit, and returns its numbers.
+// Matches the start of `rest` against a pattern such as "00:00", in which 0 stands for any digit. On a match, removes
+// that text and returns the numbers in it.
 std::optional<std::array<int, 3>> take_shape(std::string_view& rest, std::string_view shape) {
   std::array<int, 3> numbers{};
   std::size_t count = 0;
@@ -42,7 +43,7 @@ std::optional<std::array<int, 3>> take_shape(std::string_view& rest, std::string
   return numbers;
 }
 
-// The seconds east of UTC, if `rest` is a zone.
+// Parses a time zone such as "Z" or "+01:00", and returns its offset in seconds east of UTC.
 std::optional<int> zone_offset(std::string_view rest) {
   if (rest == "Z" || rest == " UTC") {
     return 0;
@@ -78,7 +79,7 @@ std::optional<Point> parse_time(std::string_view rest, std::int64_t now_ms) {
   std::time_t time = zone ? ::timegm(&normal) - *zone : std::mktime(&normal);
   if (normal.tm_mon != parts.tm_mon || normal.tm_mday != parts.tm_mday || normal.tm_hour != parts.tm_hour ||
       normal.tm_min != parts.tm_min) {
-    return std::nullopt;  // There is no such time.
+    return std::nullopt;  // The conversion changed a field, so the time does not exist (for example February 30).
   }
   const bool is_yesterday = !date && time * 1000 > now_ms;
   if (is_yesterday) {
@@ -165,7 +166,7 @@ zk::Result<Point> place_point(std::string_view text, std::int64_t own_ms,
 zk::Result<Point> read_point(std::string_view command, std::string_view text,
                              const std::optional<zk::ClusterTime>& cluster) {
   zk::Result<Point> point = place_point(text, raw(net::wall_now()), cluster);
-  // The user may have another zone in mind than this machine's.
+  // Say that yesterday was chosen, because the user may have meant today in another time zone.
   if (point && point->is_yesterday) {
     report(command, fmt::format("{} is still to come today, so it means {}", text, time_text(point->time_ms)));
   }

@@ -11,13 +11,13 @@
 
 namespace quorate::cli::past {
 
-// The state just after the transaction `zxid`. Without a zxid, the state after the last transaction at or before
-// `time_ms`.
+// A point in a cluster's history: the state just after the transaction `zxid`. If `zxid` is unset, the point follows
+// the last transaction at or before `time_ms`.
 struct Point {
   std::optional<std::int64_t> zxid{};
-  std::int64_t time_ms = zk::end_of_history;  // Since 1970.
+  std::int64_t time_ms = zk::end_of_history;  // Unix time in milliseconds.
   bool is_age = false;
-  bool is_yesterday = false;  // The user gave a time of day that is still ahead today, so it means yesterday.
+  bool is_yesterday = false;  // Whether the user's time of day has not yet come today, and was taken to mean yesterday.
 
   [[nodiscard]] bool is_time() const { return !zxid && time_ms != zk::end_of_history; }
   // The position of the first change after this point, or nothing if the point has no zxid.

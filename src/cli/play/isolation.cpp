@@ -16,7 +16,7 @@ namespace {
 
 constexpr int child_refused = 2;  // The child's exit code if its output is an error message.
 
-// An exception must end the child here, and not unwind into its copy of the server.
+// This is noexcept so that an exception terminates the forked child, instead of unwinding into the HTTP server's loop.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 [[noreturn]] void work_as_child(const std::function<Result<std::string>()>& work, int output) noexcept {
   const Result<std::string> result = work();
@@ -31,7 +31,8 @@ constexpr int child_refused = 2;  // The child's exit code if its output is an e
   ::_exit(result ? 0 : child_refused);
 }
 
-// Closes the pipe, so that a child that is still writing fails instead of waiting.
+// Reads the pipe to its end. The pipe is also closed after a read error, so that the child does not block writing to
+// it.
 std::string read_child_output(net::Descriptor input) {
   std::string output;
   std::array<char, 65536> piece{};
@@ -55,7 +56,7 @@ Result<std::string> run_isolated(const std::function<Result<std::string>()>& wor
   }
   net::Descriptor input(ends[0]);
   net::Descriptor output(ends[1]);
-  (void)std::signal(SIGCHLD, SIG_DFL);  // If it was inherited as ignored, the child's exit code would be lost.
+  (void)std::signal(SIGCHLD, SIG_DFL);  // If SIGCHLD were ignored, waitpid() could not get the child's exit code.
   const pid_t child = ::fork();
   if (child < 0) {
     return failure(ErrorCode::io, net::system_error("cannot start a process for the run", errno).message);

@@ -10,9 +10,9 @@
 
 namespace quorate::cli::play {
 
-// Blocks until `work` has returned, and passes on its result; an error of `work` has ErrorCode::invalid. Fails with
-// another code if the child cannot start, dies, or takes longer than `seconds_max`. The calling process must have only
-// one thread.
+// Runs `work` in a child process, waits for it, and returns its result. An error from `work` gets ErrorCode::invalid.
+// Any other code means that the child could not start, died, or took longer than `seconds_max`. The calling process
+// must have only one thread.
 [[nodiscard]] Result<std::string> run_isolated(const std::function<Result<std::string>()>& work, unsigned seconds_max);
 
 }  // namespace quorate::cli::play

@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::uint16_t playground_port = 8100;
 
-// Polls, because a second thread would make it unsafe to fork for a replay.
+// Checks for a stop signal on a timer. A signal thread is not an option, because replays fork, which is safe only with
+// a single thread.
 void stop_playground_on_signal(net::http::Service& service, server::Signals& signals) {
   constexpr std::int64_t poll_ms = 100;
   service.after(poll_ms, [&service, &signals] {

@@ -9,7 +9,8 @@
 namespace quorate::cli::play {
 namespace {
 
-// Drives one session through a request, a step at a time, so that the limits hold whatever the scenario says.
+// Runs the simulation for one request. It advances one step at a time and checks the limits after each, so that no
+// scenario can exceed them.
 class Replay {
  public:
   Replay() = default;
@@ -83,8 +84,8 @@ class Replay {
     return {};
   }
 
-  // Does nothing if `time` has been reached, because the user may have paused between two steps of the same
-  // microsecond.
+  // Runs the steps up to `time`. If the clock already shows `time`, no further steps of that microsecond are run,
+  // because the user may have paused between two of them.
   void advance_to(lab::Time time) {
     if (time > session_->now()) {
       while (step(time)) {

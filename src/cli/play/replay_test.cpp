@@ -7,7 +7,7 @@
 namespace quorate::cli::play {
 namespace {
 
-// The answer, or the error after "error: ".
+// Returns the answer to the request, or "error: " followed by the error message.
 std::string replayed(std::string_view body, Result<std::string> (*work)(const RunRequest&) = trace_run) {
   const auto request = parse_run_request(body);
   const Result<std::string> answer = request ? work(*request) : std::unexpected(request.error());

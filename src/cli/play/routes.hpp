@@ -11,7 +11,8 @@
 
 namespace quorate::cli::play {
 
-// The handler blocks while a run is computed, in a child process: the process must have only one thread.
+// The handler forks a child for each run and blocks until it has finished. Forking requires that the calling process
+// has only one thread.
 [[nodiscard]] net::http::Handler playground_handler();
 
 }  // namespace quorate::cli::play

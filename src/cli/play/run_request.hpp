@@ -1,7 +1,7 @@
 #pragma once
 
-// A run of the playground, as the page asks for it. A simulation cannot be copied, so the page keeps only this
-// description, and each request replays it from the start.
+// The description of a simulation run that the playground's web page sends. A running simulation cannot be copied, so
+// the page keeps only this description, and each request replays the run from the start.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,7 +20,7 @@ inline constexpr std::uint64_t run_steps_max = 300'000;
 inline constexpr std::size_t run_actions_max = 1000;
 inline constexpr std::size_t action_bytes_max = 1024;
 
-// A scenario command of the user. It runs after `step` steps, and no earlier than `time`.
+// A scenario command that the user issued during the run. It runs after `step` steps, and no earlier than `time`.
 struct UserAction {
   std::uint64_t step = 0;
   lab::Time time = 0;
@@ -29,7 +29,7 @@ struct UserAction {
 
 struct RunRequest {
   const lab::Protocol* protocol = nullptr;
-  lab::Scenario scenario;  // Its setup has all defaults filled in.
+  lab::Scenario scenario;  // The scenario to run, with defaults filled in for everything its setup omits.
   std::vector<UserAction> actions;
   lab::Time until = 0;
 };

@@ -30,8 +30,8 @@ std::string text_of(const Json& value) {
   return value.is_string() ? value.get<std::string>() : (value.is_number() ? value.dump() : "");
 }
 
-// A 0.3.0 server without a quorum does not report its admin port, so fall back to the ports that `quorate up` recorded.
-// No login is sent to those, because another process might be listening there.
+// Finds the admin port of `server`. A 0.3.0 server without a quorum does not report that port, so this falls back to
+// the port that `quorate up` recorded. No login is sent there, because another process may be using the port by now.
 Result<backup::AdminPort> port_to_ask(const ClusterTarget& target, std::size_t position, std::string_view server) {
   Result<backup::AdminPort> port = backup::AdminPort::find(target, server);
   const std::vector<std::string_view> configured = split_nonempty(target.up_admin_ports(), ',');
@@ -69,8 +69,8 @@ Result<ApiAnswer> ask_admin(std::string_view command, Result<backup::AdminPort> 
 
 }  // namespace
 
-// Any member can answer for the whole cluster. A partitioned member may not know a session, though, so the next member
-// is also tried after an error answer.
+// One member is normally enough, because each can answer for the whole cluster. An error such as NoSession may only
+// mean that the member is partitioned, so the next member is tried after an error too.
 Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOptions& connection,
                                 const ApiRequest& request) {
   const Result<ClusterTarget> target = backup::find_admin_target(connection);
@@ -149,7 +149,8 @@ std::string time_at(const Json& object, const char* name) {
 }
 
 void print_table(std::vector<std::vector<std::string>> rows) {
-  constexpr std::size_t width_max = 48;  // A longer cell shifts only its own row.
+  // The maximum column width. A longer cell overflows without widening its column.
+  constexpr std::size_t width_max = 48;
   std::vector<std::size_t> widths;
   for (std::vector<std::string>& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));

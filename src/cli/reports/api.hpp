@@ -40,7 +40,7 @@ int show_answer(std::string_view command, const ReportOptions& options, const Ap
 
 // These accessors treat a missing or wrongly typed member as empty, so that no answer can make the JSON library throw.
 [[nodiscard]] const Json& member_of(const Json& object, const char* name);
-// An array becomes a list with commas.
+// Returns the member as text. The elements of an array are joined with commas.
 [[nodiscard]] std::string text_at(const Json& object, const char* name);
 [[nodiscard]] std::string duration_at(const Json& object, const char* name);
 [[nodiscard]] std::string time_at(const Json& object, const char* name);

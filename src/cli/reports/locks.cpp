@@ -24,7 +24,8 @@ std::string percent_encoded(std::string_view text) {
   return encoded;
 }
 
-// The API gives the czxid in hexadecimal. QUORATE_FENCE and `lock --status` have it in decimal.
+// Converts the fencing token (a czxid) from the API's hexadecimal to decimal, to match QUORATE_FENCE and `lock
+// --status`.
 std::string fence_cell(const Json& contender) {
   const std::string fence = text_at(contender, "fence");
   const auto number = fence.starts_with("0x") ? parse_number<std::uint64_t>(fence.substr(2), 16) : std::nullopt;

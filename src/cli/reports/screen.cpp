@@ -15,8 +15,8 @@ namespace {
 constexpr std::string_view left_out_mark = "...";
 constexpr std::size_t cell_columns_min = 8;
 
-// Moves `at` back to the start of a UTF-8 character. Widths in this file are counted in bytes, which never
-// underestimates the columns.
+// Moves `at` back to the start of a UTF-8 character. This file measures widths in bytes, which is safe because no
+// character takes more columns than bytes.
 std::size_t character_start(std::string_view text, std::size_t at) {
   while (at > 0 && at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U) {
     --at;
@@ -52,7 +52,8 @@ Screen::Screen(Overflow overflow) : overflow_(overflow) {
   }
 }
 
-// A wrapped word stays whole if any line can hold it, so that it can be copied and searched for.
+// Prints `start` followed by `text`. Wrapping splits a word only if it is wider than the terminal, so that names can be
+// copied and searched for.
 void Screen::print_after(std::string start, std::string_view text) const {
   const std::string escaped = escape_controls(text);
   const std::size_t indent = std::min(start.size(), columns_ - cell_columns_min);

@@ -14,7 +14,7 @@ class Screen {
   // How to handle text that is too wide.
   enum class Overflow : std::uint8_t { wrapped, shortened };
 
-  // It has the size of the terminal on standard output, or else 80 columns and 24 lines.
+  // Uses the size of the terminal on standard output, or 80 columns and 24 lines if there is none.
   explicit Screen(Overflow overflow);
 
   [[nodiscard]] std::size_t lines() const { return lines_; }

@@ -57,7 +57,7 @@ void print_ended_sessions(const Json& answer) {
   print_table(std::move(rows));
 }
 
-// Joins the pages into one answer of the same form.
+// Fetches the live sessions page by page, and merges them into one answer with the format of a single page.
 Result<ApiAnswer> ask_for_live_sessions(const ReportOptions& options) {
   constexpr std::size_t pages_max = 10'000;
   const std::size_t limit = options.limit.value_or(10'000);

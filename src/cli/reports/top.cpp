@@ -26,7 +26,7 @@ namespace {
 constexpr std::size_t top_rows_default = 10;
 
 struct TopList {
-  const char* name;  // The list's name in --by, and also the JSON key of each row's name.
+  const char* name;  // The value of --by that selects this list. It is also the JSON key of an entry's label.
   const char* key;
 };
 constexpr auto top_lists = std::to_array<TopList>({{"address", "addresses"},
@@ -105,7 +105,7 @@ std::vector<TopList> chosen_lists(const ReportOptions& options, const Json& answ
   return lists;
 }
 
-// Names come last in their rows, so that a narrow terminal cuts off no figure.
+// Prints one table. The name is the last column, so that a narrow terminal truncates names and not numbers.
 void print_top_list(const Screen& screen, const TopList& list, const Json& answer, std::size_t rows_max) {
   const Rates rates(answer);
   print_line("");
@@ -134,8 +134,8 @@ void print_top_list(const Screen& screen, const TopList& list, const Json& answe
   screen.print_table(std::move(rows));
 }
 
-// `is_frame` is set for the refreshing display. That must fit the terminal's height, so rows are shortened, not
-// wrapped.
+// `is_frame` is set for the refreshing display, which must fit the terminal's height. Long lines are then truncated
+// instead of wrapped.
 void print_top(const ReportOptions& options, const Json& answer, bool is_frame) {
   const Screen screen(is_frame ? Screen::Overflow::shortened : Screen::Overflow::wrapped);
   const std::size_t lines = is_frame ? screen.lines() : 0;
@@ -144,7 +144,8 @@ void print_top(const ReportOptions& options, const Json& answer, bool is_frame) 
                            duration_at(answer, "window_ms"), answer.contains("addresses") ? options.sort : "requests"));
   screen.print_table({{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", "sum"},
                       rates.cells(member_of(answer, "total"), "all clients")});
-  std::size_t used = 5;  // The lines above, plus the row of hidden paths and the cursor's line.
+  // Terminal lines in use: three printed above, one reserved for the sum of hidden paths, and one for the cursor.
+  std::size_t used = 5;
   if (const std::string older = text_at(answer, "requests_only"); !older.empty()) {
     screen.print("These servers run a release that counts only requests: " + older);
     ++used;
@@ -169,7 +170,8 @@ bool awaits_quit(std::chrono::seconds interval) {
   bool is_quit = false;
   if (termios usual{}; ::tcgetpgrp(STDIN_FILENO) == ::getpgrp() && ::tcgetattr(STDIN_FILENO, &usual) == 0) {
     termios keys = usual;
-    keys.c_lflag &= ~static_cast<tcflag_t>(ICANON | ISIG);  // Ctrl-C is raised below, once the terminal is restored.
+    // Read Ctrl-C as an ordinary key, so that the terminal can be restored before the signal is raised.
+    keys.c_lflag &= ~static_cast<tcflag_t>(ICANON | ISIG);
     keys.c_cc[VMIN] = 0;
     keys.c_cc[VTIME] = 1;
     int signal = 0;

@@ -8,13 +8,13 @@
 
 namespace quorate::cli::shell {
 
-// Carries the text of watch events from the client's callback thread to the shell's, which prints it between commands
-// and while it waits for input. It holds 1 MiB; beyond that, events are only counted.
+// Passes the text of watch events from the client's callback thread to the shell's thread, which prints it between
+// commands and while waiting for input. Once 1 MiB is buffered, further events are dropped and counted.
 class Notices {
  public:
   void post(const std::string& text);
   [[nodiscard]] std::string take();
-  // Readable while there is something to take.
+  // A file descriptor that is readable while take() has text to return.
   [[nodiscard]] int descriptor() const { return waker_.number(); }
 
  private:

@@ -35,10 +35,11 @@ std::string with_limit(std::string_view limits, std::string_view option, std::in
                           : option == "b" ? "bytes"
                           : option == "N" ? "countHardLimit"
                                           : "byteHardLimit";
-  return tree::QuotaText(fmt::format("{};{}={}", limits, key, value)).text();  // The last value of a key counts.
+  // Appending is enough, because the last value of a repeated key wins.
+  return tree::QuotaText(fmt::format("{};{}={}", limits, key, value)).text();
 }
 
-// Quotas cannot be nested.
+// Fails if an ancestor or a descendant of `path` has a quota, because quotas cannot be nested.
 zk::Result<void> check_no_nested_quota(zk::Client& client, const std::string& path) {
   for (std::string_view parent = tree::parent_of(path); parent != "/"; parent = tree::parent_of(parent)) {
     const auto limits = client.exists(limits_path(parent));

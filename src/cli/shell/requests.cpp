@@ -25,7 +25,7 @@ namespace {
 
 using znodes::outcome_of;
 
-// Older releases of zkCli asked for a watch with a second operand.
+// Returns a watcher if the command asks for one, either with -w or, as in older zkCli releases, with a second operand.
 zk::Watcher watcher_for(ShellSession& session, const Call& call, WatchKind kind) {
   const bool wants_watch = call.has("w") || (call.operands.size() > 1 && call.operands[1] != "false");
   return wants_watch ? session.watcher(call.operands[0], kind) : zk::Watcher();

@@ -53,7 +53,8 @@ std::string command_not_found(const std::string& word) {
   const auto has_word = [&is_word](const manual::CatalogGroup& group) {
     return std::ranges::any_of(group.entries, is_word);
   };
-  // The name of a quorate command is not a typo, so suggest only a synonym for it, and no similar spelling.
+  // If the word is a top-level quorate command, it is not a typo. Pass no names then, so that only a synonym can be
+  // suggested.
   const bool is_outside = std::ranges::any_of(manual::command_catalog(), has_word);
   const std::string meant = manual::suggest_shell_command(word, is_outside ? Words() : names);
   const std::string advice = !meant.empty() ? fmt::format("Did you mean {}? ", meant)
@@ -180,8 +181,8 @@ class Interpreter {
 
   zk::Result<void> run_request(const RequestCommand& command, const CommandLine& words) {
     const bool takes_data = command.name == "create" || command.name == "set" || command.name == "addauth";
-    // As in zkCli, a quoted word can still be an option, because scripts may rely on that. The exception is where data
-    // is expected.
+    // As in zkCli, a word such as "-s" is an option even in quotes, because scripts may rely on that. Only in the
+    // position of a data operand is a quoted word taken literally.
     const QuotedOperands quoted{.first = 1, .end = takes_data ? command.operands_max : 0};
     const std::optional<Call> call = parse_call(std::span(words).subspan(1), command.options, quoted);
     if (!call || call->operands.size() < command.operands_min || call->operands.size() > command.operands_max) {
@@ -251,7 +252,8 @@ class Interpreter {
       }
     }
     std::ranges::sort(candidates);
-    // For a znode with children, only a second Tab appends the slash, because a path ending in a slash is invalid.
+    // If the only match has children, the first Tab completes its name and a second Tab appends a slash. Appending the
+    // slash at once would leave an invalid path.
     if (candidates.size() == 1) {
       const auto stat = session_.client().exists(candidates[0], {}, completion_call);
       if (stat && *stat && (*stat)->num_children > 0) {

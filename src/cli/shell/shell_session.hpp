@@ -47,9 +47,9 @@ class ShellSession {
   Notices notices_;
   std::atomic<bool> prints_events_ = true;
   std::multimap<std::pair<std::string, WatchKind>, zk::Watcher> watchers_;
-  std::atomic<std::uint64_t> watches_made_ = 0;  // Numbers the watches from 1.
-  // The state of is_repetition(), used only on the callback thread: the last reported event, the number of watches made
-  // before it, and the watches that have received it.
+  std::atomic<std::uint64_t> watches_made_ = 0;  // The number of watches created so far, and the newest watch's id.
+  // State for is_repetition(), used only on the callback thread: the last reported event, the value of watches_made_ at
+  // that time, and the ids of the watches that have received that event.
   zk::Event last_event_;
   std::uint64_t watches_before_last_event_ = 0;
   std::set<std::uint64_t> receivers_;

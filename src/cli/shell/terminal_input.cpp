@@ -36,7 +36,7 @@ std::string history_file() {
 class TerminalInput final : public Input {
  public:
   TerminalInput(Notices& notices, Completer completer) : notices_(notices), completer_(std::move(completer)) {
-    (void)std::setlocale(LC_CTYPE, "C.UTF-8");  // Paths are UTF-8, and in the C locale libedit would drop their bytes.
+    (void)std::setlocale(LC_CTYPE, "C.UTF-8");  // Paths are UTF-8. In the C locale, libedit would drop non-ASCII input.
     editor_ = el_init("quorate", stdin, stdout, stderr);
     HistEvent event{};
     ::history(history_, &event, H_SETSIZE, history_entries_max);
@@ -71,11 +71,12 @@ class TerminalInput final : public Input {
   zk::Result<std::optional<std::string>> read_line(const std::string& prompt) override {
     prompt_ = prompt;
     is_interrupted_ = false;
-    // While a command runs, signals have their usual effect, so that Ctrl-C can end a long one.
+    // Block the signals only while a line is being read, so that Ctrl-C can still interrupt a long command.
     sigset_t before{};
     ::pthread_sigmask(SIG_BLOCK, &signals_, &before);
     el_resize(editor_);
-    el_set(editor_, EL_PREP_TERM, 1);  // Before the prompt appears, so that the terminal does not echo the first keys.
+    // Enter raw mode before the prompt appears, so that the terminal does not echo the first keys.
+    el_set(editor_, EL_PREP_TERM, 1);
     int count = 0;
     const char* const typed = el_gets(editor_, &count);
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
@@ -153,7 +154,8 @@ class TerminalInput final : public Input {
     is_interrupted_ = info.ssi_signo == SIGINT;
     if (info.ssi_signo == SIGWINCH) {
       el_resize(editor_);
-    } else if (info.ssi_signo == SIGCONT) {  // The user's shell has reset the terminal meanwhile.
+    } else if (info.ssi_signo == SIGCONT) {
+      // Set up the terminal again, because the parent shell reset it while this process was suspended.
       el_set(editor_, EL_PREP_TERM, 0);
       el_set(editor_, EL_PREP_TERM, 1);
       el_set(editor_, EL_REFRESH);
@@ -181,7 +183,8 @@ class TerminalInput final : public Input {
       el_insertstr(editor_, completed.c_str());
       return CC_REFRESH;
     }
-    const std::size_t directory = word.text.rfind('/') + 1;  // 0 without a slash.
+    // The length of the parent path, or 0 if there is no slash.
+    const std::size_t directory = word.text.rfind('/') + 1;
     std::string list = "\n";
     for (std::size_t at = 0; at < std::min(candidates.size(), listed_candidates_max); ++at) {
       list += escape_controls(candidates[at].substr(directory)) + "  ";

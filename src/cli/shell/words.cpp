@@ -64,7 +64,8 @@ std::optional<Call> parse_call(std::span<const Word> words, std::string_view kno
       if (++at == words.size()) {
         return std::nullopt;
       }
-      std::string& value = call.options[word.substr(1)];  // A repeated option makes a list, as `-add` of reconfig does.
+      // The values of a repeated option are joined with commas, as `reconfig -add` needs.
+      std::string& value = call.options[word.substr(1)];
       append_item(value, words[at].text, ",");
     } else {
       for (const char letter : word.substr(1)) {

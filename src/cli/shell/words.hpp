@@ -18,11 +18,11 @@ namespace quorate::cli::shell {
 struct Word {
   std::string text{};
   bool is_quoted = false;
-  bool follows_quote = false;  // No blank separates it from the quoted word before it.
+  bool follows_quote = false;  // Whether this word directly follows a closing quote, with no blank between.
 };
 
-// Splits at blanks. A word that starts with ' or " runs to the same quote; nothing else is special. Errors:
-// bad_arguments (a quote is not closed).
+// Splits `line` at blanks. A word that starts with ' or " extends to the matching quote. There are no escape sequences.
+// Errors: bad_arguments if a quote is not closed.
 [[nodiscard]] zk::Result<std::vector<Word>> split_words(std::string_view line);
 
 // The words after a command's name.

@@ -18,8 +18,8 @@ struct Leader {
   std::optional<std::uint64_t> number;  // The leader's server id, if it reports one.
 };
 
-// Returns the answer to `conf`, or to `clid` if `conf` is refused. Every whitelist allows `clid`, and since 0.4.0 it
-// reports the server's id and admin port in the same form as `conf`.
+// Returns text with the server's id and admin port. Sends the four-letter word `conf`, and falls back to `clid` if that
+// is refused. `clid` is always allowed, and since 0.4.0 reports both values in the same form as `conf`.
 [[nodiscard]] std::string ask_identity(const client::Destination& server, std::string* tls_failure = nullptr);
 
 // Returns the server's id, or nothing if the server does not answer or does not report it.

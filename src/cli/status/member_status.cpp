@@ -35,7 +35,8 @@ std::optional<std::uint64_t> id_of(const MemberStatus& member) {
 }
 
 const MemberStatus* leader_of(const ClusterStatus& cluster) {
-  // A leader that was cut off may not have stepped down yet. The newer one has the higher zxid.
+  // Two servers may claim to lead, if a partitioned leader has not stepped down yet. Choose the one with the higher
+  // zxid, which is the newer leader.
   const MemberStatus* leader = nullptr;
   for (const MemberStatus& member : cluster.members) {
     if (member.report.leads() && (leader == nullptr || member.report.zxid > leader->report.zxid)) {
@@ -82,7 +83,8 @@ std::string notes_on_degradation(const ClusterStatus& cluster) {
   return notes;
 }
 
-// Parses the "Degradation:" line of srvr, such as "read-only (the reason)". A server at the normal level omits it.
+// Parses the "Degradation:" line of srvr, such as "read-only (the reason)". A server that is not degraded omits the
+// line.
 void parse_degradation_line(std::string_view line, ServerReport& report) {
   const std::size_t open = line.find(" (");
   if (open != std::string_view::npos && line.ends_with(')')) {
@@ -173,7 +175,7 @@ std::optional<std::int64_t> lag_of(const ClusterStatus& cluster, const MemberSta
     return std::nullopt;
   }
   if (!leader->report.is_quorate && leader->report.term != member.report.term) {
-    return std::nullopt;  // ZooKeeper counts from zero in each epoch.
+    return std::nullopt;  // ZooKeeper restarts its zxid counter in each epoch, so a difference is meaningless.
   }
   return std::max<std::int64_t>(*leader->report.zxid - *member.report.zxid, 0);
 }

@@ -13,9 +13,9 @@
 namespace quorate::cli::status {
 
 enum class Health : std::uint8_t {
-  unknown,    // Its client address is not known.
-  down,       // It does not answer.
-  no_quorum,  // It answers, but does not serve writes.
+  unknown,    // The server's client address is not known.
+  down,       // The server does not answer.
+  no_quorum,  // The server answers, but does not serve writes.
   healthy,
 };
 
@@ -27,10 +27,10 @@ struct ServerReport {
   std::optional<std::int64_t> term{};  // On ZooKeeper, the epoch.
   std::optional<std::int64_t> zxid{};
   std::optional<std::int64_t> clients{};
-  std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". ZooKeeper has no levels.
+  std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". Empty for ZooKeeper.
   std::string degradation_reason{};
-  std::string repair_wait{};  // What the repair of its incomplete log is waiting for. Empty if the log is complete.
-  std::string cluster_id{};   // Not reported by ZooKeeper or Quorate 0.1.0.
+  std::string repair_wait{};  // If the server's log is incomplete, what the repair is waiting for. Otherwise empty.
+  std::string cluster_id{};   // The id of the server's cluster. Empty for ZooKeeper and Quorate 0.1.0.
   std::string tls_failure{};  // The TLS error, if that is why the server counts as down.
 
   [[nodiscard]] bool is_degraded() const { return !degradation.empty() && degradation != "normal"; }
@@ -38,8 +38,9 @@ struct ServerReport {
 };
 
 struct MemberStatus {
-  std::optional<formats::ServerLine> line{};  // Unset for a server from --server that matches no member.
-  std::string address{};                      // The client address, or empty if unknown.
+  // The member's line in /zookeeper/config. Unset for a server from --server that matches no member.
+  std::optional<formats::ServerLine> line{};
+  std::string address{};  // The client address, or empty if unknown.
   ServerReport report{};
 };
 

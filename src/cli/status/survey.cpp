@@ -38,7 +38,8 @@ ServerReport ask_server(const std::string& address, const Tls& tls) {
     if (const std::string srvr = ask_word(candidate, "srvr", &tls_failure); !srvr.empty()) {
       const ServerReport brief = parse_report(srvr, "");
       ServerReport report = brief.is_quorate ? parse_report(srvr, ask_word(candidate, "mntr")) : brief;
-      // Without a leader, srvr does not show whether the server is Quorate.
+      // Only Quorate supports `clid`. Try it on a server without a leader too, whose answer to `srvr` does not show
+      // whether it is Quorate.
       if (brief.is_quorate || brief.mode.empty()) {
         report.cluster_id = parse_cluster_id(ask_word(candidate, "clid"));
       }
@@ -60,8 +61,8 @@ void ask_servers(std::vector<MemberStatus>& members, const Tls& tls) {
   }
 }
 
-// Asks each server in a connection string. A host name is expanded to those of its addresses that answer. With TLS the
-// name is kept, because certificates are checked against it.
+// Gets the status of each server in a connection string. A host name yields one entry for each of its addresses that
+// answers. With TLS, names are not expanded, because certificates are checked against the name.
 std::vector<MemberStatus> ask_named_servers(std::string_view servers, const Tls& tls) {
   std::vector<MemberStatus> candidates;
   std::vector<std::size_t> ends;  // For each name, the index after its last candidate.
@@ -93,9 +94,9 @@ std::vector<MemberStatus> ask_named_servers(std::string_view servers, const Tls&
   return named;
 }
 
-// Returns the id of the server at `address`. If the server does not report it, this opens a session and takes the high
-// byte of the session id. That session logs in, because a server that requires a login would otherwise refuse to close
-// it.
+// Returns the id of the server at `address`. If the server does not report its id, this opens a session there, because
+// the high byte of a session id is the server's id.
+// The session uses `login`, because a server that requires authentication rejects an anonymous client's close request.
 std::optional<std::uint64_t> identify(const std::string& address, const ClusterStatus& cluster, const Tls& tls,
                                       zk::Options login) {
   for (const client::Destination& candidate : destinations_of(address, tls)) {
@@ -112,8 +113,9 @@ std::optional<std::uint64_t> identify(const std::string& address, const ClusterS
   return client ? std::optional(static_cast<std::uint64_t>(client->session_id()) >> 56U) : std::nullopt;
 }
 
-// Returns the only member on the host of `address`, provided that its server line cannot be matched by port. That is so
-// if the line has no client address, or with TLS, because lines list only plaintext ports. Otherwise returns null.
+// Matches `address` to a member by host alone. This is for members whose port cannot be compared: either the server
+// line has no client port, or TLS is in use and the line lists the plaintext port. Returns null for any other member,
+// or if the host does not have exactly one member.
 MemberStatus* find_member_on_host(ClusterStatus& cluster, const std::string& address, const Tls& tls) {
   const auto parsed = net::parse_host_port(address, default_client_port);
   if (!parsed) {
@@ -149,9 +151,9 @@ MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server,
   return member == cluster.members.end() ? nullptr : &*member;
 }
 
-// Returns the address at which to ask a member directly, or an empty string if it shares its host with another member.
-// The port comes from its server line. With TLS it is the port of `named`, because server lines list only plaintext
-// ports.
+// Returns the address at which to ask a member directly, or an empty string if several members share its host. The port
+// is taken from the member's server line. Those lines list only plaintext ports, so with TLS the port is taken from
+// `named`, a server that the user gave.
 std::string own_address(const ClusterStatus& cluster, const MemberStatus& member, const MemberStatus& named,
                         const Tls& tls) {
   const auto host_of = [](const MemberStatus& each) {
@@ -166,8 +168,9 @@ std::string own_address(const ClusterStatus& cluster, const MemberStatus& member
   return host_and_port(host, tls ? parsed->port : member.line->client_port);
 }
 
-// Asks members at their own addresses, if they have not been asked there yet. The address that the user named may be a
-// load balancer, which reaches a different member each time. A member that does not answer keeps its earlier report.
+// The address that the user gave may be a load balancer, which reaches a different member each time. This therefore
+// asks each member at its own address, unless it was already asked there. A member that does not answer keeps its
+// earlier report.
 void ask_directly(ClusterStatus& cluster, const MemberStatus& named, const Tls& tls) {
   std::vector<MemberStatus> direct;
   std::vector<MemberStatus*> owners;
@@ -188,17 +191,19 @@ void ask_directly(ClusterStatus& cluster, const MemberStatus& named, const Tls& 
   }
 }
 
-// Returns the status of the members in `config`, followed by the named servers that match no member. A member is asked
-// at an address that the user named, where possible.
+// Returns the status of the members in `config`. `named` are the servers that the user gave. Their addresses are
+// preferred for asking the members, and any that match no member are appended to the result.
 ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named, const Tls& tls,
                              const zk::Options& login) {
   ClusterStatus cluster = parse_membership(config);
   const bool is_split = !describe_split(named).empty();
   std::vector<MemberStatus> unmatched;
   for (const MemberStatus& server : named) {
-    // Servers of different clusters may have the same id, and each must get its own row.
+    // If the servers belong to different clusters (`is_split`), they may share an id. A match then counts only if the
+    // address is equal too, so that no server is missing from the output.
     MemberStatus* const member = find_member_at(cluster, server, tls, login);
-    // A member that answers at one named address is not shown as down because another of its addresses fails.
+    // The user may have given two addresses for one member. Do not let a failing address replace the other one, or a
+    // running member would be shown as down.
     const bool is_taken = member != nullptr && server.report.health != Health::healthy &&
                           std::ranges::count(named, member->address, &MemberStatus::address) > 0 &&
                           resolved(member->address) != resolved(server.address);
@@ -210,7 +215,8 @@ ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberSt
   }
   cluster.members.insert(cluster.members.end(), unmatched.begin(), unmatched.end());
   ask_servers(cluster.members, tls);
-  // The membership lists plaintext ports, so a TLS failure on one of them leaves the server's health unknown.
+  // An address from the membership is a plaintext port, so a TLS failure there does not mean that the server is down.
+  // Report its health as unknown.
   for (MemberStatus& member : cluster.members) {
     if (!member.report.tls_failure.empty() && std::ranges::count(named, member.address, &MemberStatus::address) == 0) {
       member = {.line = member.line};
@@ -230,7 +236,8 @@ ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberSt
   return cluster;
 }
 
-// This also proves that there is a quorum, because opening a session and syncing both need the leader and a majority.
+// Reads /zookeeper/config. Success also proves that there is a quorum, because opening a session and syncing both need
+// the leader and a majority.
 zk::Result<std::string> read_config(zk::Client& client) {
   if (const zk::Result<void> synced = client.sync(); !synced) {
     return std::unexpected(synced.error());
@@ -331,7 +338,7 @@ int run_status(const ConnectionOptions& connection, bool json) {
 void list_members(const ClusterTarget& target, const Tls& tls, const std::string& config, bool json) {
   zk::Options login = target.client_options();
   if (target.has_up_login()) {
-    login.credentials.clear();  // The password that quorate up keeps is sent only where it is needed.
+    login.credentials.clear();  // Reading needs no login, so do not send the super user's password.
   }
   const ClusterStatus cluster = survey_cluster(config, ask_named_servers(target.hosts(), tls), tls, login);
   (void)write_stdout(json ? members_json(cluster) : for_stdout(members_table(cluster, true), Lines::keep));

@@ -30,8 +30,9 @@ net::Descriptor open_log(const std::string& path) {
 // Runs between fork and exec, so it may only make system calls.
 [[noreturn]] void become_server(const char* config_path, int log, int nothing, pid_t parent) {
   (void)::setpgid(0, 0);
-  (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // A paused server would not react to SIGTERM.
-  if (::getppid() != parent) {               // The parent exited before prctl() took effect.
+  // Die with the parent. Use SIGKILL, because a paused server would not react to SIGTERM.
+  (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != parent) {  // The parent exited before prctl() took effect.
     ::_exit(cannot_run);
   }
   ::dup2(nothing, STDIN_FILENO);
@@ -69,7 +70,7 @@ Result<Child> Child::start(const std::string& config_path, const std::string& lo
 }
 
 void Child::signal(int number) const {
-  (void)::kill(pid_, number);  // The pid cannot be reused until the process is reaped.
+  (void)::kill(pid_, number);  // This cannot hit another process, because the pid is not reused before reap().
 }
 
 Ending Child::reap() {

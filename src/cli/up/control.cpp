@@ -19,7 +19,8 @@ constexpr std::size_t answer_bytes_max = 16384;
 constexpr char done = '+';
 constexpr char refused = '-';
 constexpr time_t answer_s = 5;
-constexpr time_t ending_s = 25;  // A server has 15 seconds to stop before it is killed.
+// The timeout for commands that may stop a server. It exceeds the 15 seconds after which a stopping server is killed.
+constexpr time_t ending_s = 25;
 
 struct Name {
   sockaddr_un address{};
@@ -56,7 +57,7 @@ uid_t user_behind(const net::Descriptor& socket) {
   return ::getsockopt(socket.number(), SOL_SOCKET, SO_PEERCRED, &peer, &bytes) == 0 ? peer.uid : static_cast<uid_t>(-1);
 }
 
-// Only the same user and root may control a process of the user `asked`.
+// Whether the user `asking` may control a process that belongs to the user `asked`.
 bool may_ask(uid_t asking, uid_t asked) {
   return asking == asked || asking == 0;
 }
@@ -84,7 +85,7 @@ std::optional<std::string> Caller::read() {
     return std::nullopt;
   }
   char more = 0;
-  // Drop the request of a caller that has timed out, because its user was already told that it failed.
+  // Drop the request if the caller has timed out and disconnected, because it has already reported a failure.
   const bool has_left = ::recv(socket_.number(), &more, sizeof(more), MSG_DONTWAIT | MSG_PEEK) == 0;
   return count > 0 && !has_left ? std::string(bytes.data(), static_cast<std::size_t>(count)) : std::string();
 }
@@ -121,7 +122,7 @@ std::optional<Caller> ControlPort::accept() {
 }
 
 Result<std::string> ask(const std::string& directory, const Order& order) {
-  const Result<Name> name = name_of(directory);  // There may be no such directory.
+  const Result<Name> name = name_of(directory);  // Fails if the directory does not exist.
   const net::Descriptor socket = open_socket(0);
   limit_waits(socket, order.verb == Verb::status ? answer_s : ending_s);
   const int error = !name ? ENOENT : ::connect(socket.number(), name->data(), name->bytes) == 0 ? 0 : errno;

@@ -19,9 +19,10 @@ class Caller {
   explicit Caller(net::Descriptor socket) : socket_(std::move(socket)) {}
 
   [[nodiscard]] int number() const { return socket_.number(); }
-  // Call this when the socket is readable. Returns the request, an empty string if the caller has disconnected, or
-  // nothing if no request has arrived yet. The last case occurs when a newly forked server briefly keeps an earlier
-  // caller's socket open, so that the poller still reports events for it.
+  // Call this when the poller reports the socket. Returns the request, or an empty string if the caller has
+  // disconnected.
+  // Returns nothing if the event was spurious. The poller can still report an earlier, closed connection while a newly
+  // forked server holds a copy of its descriptor.
   std::optional<std::string> read();
   // Sends the answer and closes the connection. `is_done` is false if the request was refused.
   void answer(bool is_done, const std::string& text);

@@ -83,8 +83,8 @@ FirstServer find_first_server(const std::string& base) {
   if (!says_something(base + "/zoo.cfg") && std::filesystem::is_directory(directory_of(base, 1), error)) {
     return FirstServer::in_subdirectory;
   }
-  // Damaged data and ZooKeeper's data count too, so that the server reports them instead of starting empty in a
-  // subdirectory.
+  // Any one of these files counts as existing data, even if it is damaged or is ZooKeeper's. Server 1 then starts in
+  // `base` and reports the problem, instead of starting empty in a subdirectory.
   for (const char* name : {"zoo.cfg", "myid", "identity", "log", "snapshots", "version-2"}) {
     if (std::filesystem::exists(base + "/" + name, error)) {
       return FirstServer::in_base;

@@ -14,8 +14,8 @@ FirstServer find_first_server(const std::string& base);
 // Returns how many servers quorate up last ran in `base`, or 0 if it never ran there. `quorate serve` does not count.
 int count_servers(const std::string& base);
 
-// Sets layout.secret_file, and creates that file in `base` if it is missing. A cluster that has run without a secret
-// stays without, because it may have members that were added by hand. Call it before write_files().
+// Sets layout.secret_file, and creates that file in `base` if it is missing. A cluster that has already run without a
+// secret gets none, because that would lock out members that were added by hand. Call this before write_files().
 Result<void> provide_secret(Layout& layout, const std::string& base);
 
 // Creates the directories, and writes each server's zoo.cfg and myid. Fails rather than overwrite a zoo.cfg that

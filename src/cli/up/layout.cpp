@@ -114,7 +114,8 @@ std::string config_text(const Layout& layout, const Place& place) {
       text += fmt::format("server.{}=127.0.0.1:{}:{}{};127.0.0.1:{}\n", each.number, each.peer_port, each.election_port,
                           has_vote ? "" : ":observer", each.client_port);
     }
-    // The ports from the command line override those that the cluster stored in an earlier run.
+    // With reconfigMovesServers=false, the ports from the command line override those that the cluster stored in an
+    // earlier run.
     text += "reconfigEnabled=true\nreconfigMovesServers=false\n";
     text += layout.secret_file.empty() ? "" : fmt::format("clusterSecretFile={}\n", layout.secret_file);
   }

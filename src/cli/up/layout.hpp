@@ -13,7 +13,7 @@
 
 namespace quorate::cli::up {
 
-inline constexpr int servers_max = 9;  // A single digit key selects a server.
+inline constexpr int servers_max = 9;  // Limited to one digit, so that a single key press can select a server.
 
 struct Place {
   int number = 0;         // The server id (myid).
@@ -31,24 +31,26 @@ struct Layout {
   std::string secret_file = {};       // clusterSecretFile; empty: the servers use no cluster secret.
 };
 
-// Where server 1's existing data is. It is never moved. In a new directory, each server of a cluster gets a
-// subdirectory, and a single server uses the directory itself, as `quorate serve` does.
+// The location of server 1's existing data, which is never moved. If there is none, a single server uses the base
+// directory, as `quorate serve` does, and each server of a cluster gets a subdirectory.
 enum class FirstServer : std::uint8_t { nowhere, in_base, in_subdirectory };
 
 struct Wishes {
   std::string directory;       // An absolute path.
   std::optional<int> servers;  // Default: as many as in the previous run, or three.
   std::uint16_t client_port = 2181;
-  std::optional<std::uint16_t> peer_port;  // Default: as far from the client port as 2888 is from 2181.
+  std::optional<std::uint16_t> peer_port;  // Server 1's peer port. Default: client_port + 707, so 2888 for 2181.
   std::vector<std::string> settings;
   FirstServer first = FirstServer::nowhere;
-  std::optional<std::uint16_t> admin_port = {};  // Default: as far from the client port as 8080 is from 2181.
+  // Server 1's admin port. Default: client_port + 5899, so 8080 for 2181.
+  std::optional<std::uint16_t> admin_port = {};
 };
 
 // The subdirectory of `base` for server `number`.
 std::string directory_of(const std::string& base, int number);
 
-// `found` is the number of servers in the previous run, or 0. An error message names the option to change.
+// Assigns the servers' directories and ports. `found` is the number of servers in the previous run, or 0. An error
+// message says which option to change.
 Result<Layout> plan_layout(const Wishes& wishes, int found);
 
 // Returns the clients' connection string: "127.0.0.1:2181,127.0.0.1:2182,...".

@@ -216,7 +216,8 @@ std::string Member::state_in_words() const {
     return figures_->role;
   }
   if (!answer_.empty()) {
-    return serves() ? "runs" : "has no leader";  // Its whitelist may not allow mntr.
+    // The server answered without figures. If it is serving, its whitelist does not allow `mntr`.
+    return serves() ? "runs" : "has no leader";
   }
   return has_served_ ? "does not answer" : "starting";
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-// One server of `quorate up`: its process, the orders given to it, and the status that it reports.
+// One server of `quorate up`: its process, the commands that control it (such as `up kill`), and its reported status.
 
 #include <optional>
 #include <string>
@@ -14,9 +14,9 @@
 
 namespace quorate::cli::up {
 
-// The result of an order.
+// The result of a command such as `up kill`.
 struct Outcome {
-  enum class Kind { done, refused, ends };  // `ends` means that the order completes when the process has exited.
+  enum class Kind { done, refused, ends };  // `ends` means that the command is pending until the process exits.
   Kind kind = Kind::done;
   std::string text;
 };
@@ -56,7 +56,7 @@ class Member {
   Outcome start_again();
   Outcome pause(bool pauses);
   std::string words_for(const Ending& ending);
-  [[nodiscard]] bool serves() const;  // According to the latest probe.
+  [[nodiscard]] bool serves() const;  // Whether the server was serving requests at the latest probe.
   [[nodiscard]] std::string state_in_words() const;
 
   const Layout* layout_;
@@ -73,7 +73,7 @@ class Member {
   MonoTime next_tick_{};
   Probe probe_;
   MonoTime asked_{};
-  bool has_served_ = false;         // It has served requests since its last start.
+  bool has_served_ = false;         // Whether the server has served requests since its last start.
   std::string answer_;              // The answer to the latest finished probe, or empty.
   std::optional<Figures> figures_;  // Parsed from answer_.
 };

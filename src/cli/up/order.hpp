@@ -1,6 +1,6 @@
 #pragma once
 
-// The orders that a running `quorate up` accepts, from its control socket or from the keyboard.
+// The commands, such as "kill 2", that a running `quorate up` accepts from its control socket or from the keyboard.
 
 #include <array>
 #include <optional>

@@ -14,14 +14,14 @@ namespace {
 constexpr std::uint64_t signal_tag = 1;
 constexpr std::uint64_t keyboard_tag = 2;
 constexpr std::uint64_t control_tag = 3;
-// The first tags of three ranges. The index of the server or caller is added.
+// The base values of three ranges of poller tags. A tag is the base plus the index of the server or caller.
 constexpr std::uint64_t process_tags = 100;
 constexpr std::uint64_t probe_tags = 200;
 constexpr std::uint64_t caller_tags = 300;
 constexpr std::size_t callers_max = 16;
 
 void watch(net::Poller& poller, int descriptor, std::uint64_t tag) {
-  // Ignore the result, because epoll supports terminals, signalfds and sockets.
+  // No failure is expected, because only terminals, signalfds and sockets are added, and epoll supports them all.
   (void)poller.add(descriptor, net::Interest::input_level, net::Tag{tag});
 }
 
@@ -187,8 +187,8 @@ void Supervisor::take_end(Member& member) {
   }
 }
 
-// The loop ends after a shutdown, or when all servers have failed. It continues if the user has stopped servers one by
-// one, so that they can be started again.
+// Whether the event loop should end, which is after a shutdown or when all servers have failed. Stopping each server
+// individually does not end the loop, so that the user can start them again.
 bool Supervisor::is_over() const {
   return std::ranges::none_of(members_, &Member::is_running) &&
          (is_stopping_ || std::ranges::all_of(members_, [](const Member& each) { return each.failure_code() != 0; }));

@@ -26,7 +26,7 @@ class Supervisor {
   int run();
 
  private:
-  // A control connection. If `server` is not 0, its answer waits until that server's process has ended.
+  // A connection on the control socket. A nonzero `server` means that the reply is held until that server has exited.
   struct Waiting {
     Caller caller;
     int server = 0;

@@ -15,7 +15,7 @@ struct Figures {
   std::string role;  // zk_server_state: leader, follower, observer, standalone.
   std::uint64_t term = 0;
   std::int64_t zxid = 0;
-  std::uint64_t clients = 0;  // Excludes the probe's own connection.
+  std::uint64_t clients = 0;  // The number of client connections, not counting the one that sent `mntr`.
   std::uint64_t memory_bytes = 0;
 
   friend bool operator==(const Figures&, const Figures&) = default;

@@ -72,7 +72,7 @@ Keyboard::Keyboard() {
   settings.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   settings.c_cc[VMIN] = 1;
   settings.c_cc[VTIME] = 0;
-  settings.c_cc[VSUSP] = _POSIX_VDISABLE;  // Suspending with Ctrl-Z would leave the terminal without echo.
+  settings.c_cc[VSUSP] = _POSIX_VDISABLE;  // Disable Ctrl-Z, which would leave the terminal without echo.
   (void)::tcsetattr(STDIN_FILENO, TCSANOW, &settings);
 }
 

@@ -63,8 +63,8 @@ zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
   return {};
 }
 
-// Unless `is_live`, pzxid, cversion and num_children are printed as null, because reads of the history or a backup lack
-// them.
+// Prints the output of `get`. `is_live` is false for a read from the history or a backup. Such reads lack pzxid,
+// cversion and num_children, so the JSON has null for them.
 zk::Result<void> print_data(const Arguments& arguments, const zk::Data& data, bool is_live) {
   if (arguments.json) {
     print_line(dump::znode_json(arguments.path, data.bytes, data.is_null)
@@ -90,7 +90,7 @@ std::string event_line(zk::Client& client, const Arguments& arguments, const zk:
       .finish();
 }
 
-// An allocation may fail on any of the client's threads, where nothing could catch the exception.
+// The new-handler. It exits instead of throwing, because nothing could catch std::bad_alloc on the client's threads.
 void exit_for_lack_of_memory() {
   constexpr std::string_view message = "quorate: out of memory; work on smaller subtrees, or allow more memory\n";
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, message.data(), message.size());
@@ -230,7 +230,7 @@ zk::Result<void> run_acl(zk::Client& client, const Arguments& arguments) {
 zk::Result<void> run_watch(zk::Client& client, const Arguments& arguments) {
   std::promise<zk::Result<void>> end;
   std::future<zk::Result<void>> ended = end.get_future();
-  bool has_ended = false;  // Only the callback thread touches these two.
+  bool has_ended = false;  // `has_ended` and `changes` are used only on the callback thread.
   std::int64_t changes = 0;
   const zk::Watcher watcher = [&](const zk::Event& event) {
     if (has_ended) {
@@ -280,7 +280,7 @@ zk::Result<void> run_resolve(zk::Client& client, const Arguments& arguments) {
   std::vector<JsonWriter> documents;
   std::string previous;
   for (const zk::ServiceInstance& instance : service->instances) {
-    // An instance that was restarted is listed twice until its old session expires.
+    // Print each address once. A restarted instance is registered twice until its old session expires.
     if (!arguments.json && std::exchange(previous, instance.address()) != instance.address()) {
       print_line(instance.address());
     }

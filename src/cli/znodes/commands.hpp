@@ -43,7 +43,8 @@ struct CommandOptions {
   bool overwrite = false;
   bool no_counters = false;
   std::string destination{};  // The new path for `cp` and `mv`.
-  // Lift the client's request size limit, because the command finds out the server's jute.maxbuffer itself.
+  // Whether to lift the client's request size limit. Set for commands that size their requests by the server's
+  // jute.maxbuffer.
   bool has_large_requests = false;
   // Flags of the history commands. `at`, `from` and `to` are in the syntax of past::parse_point().
   std::optional<std::string> at{};

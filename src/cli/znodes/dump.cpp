@@ -1,4 +1,4 @@
-// quorate dump. If it fails, the trailer is missing, so `quorate load` refuses what was written.
+// quorate dump. A failed dump lacks its trailer, so that `quorate load` rejects the partial output.
 
 #include <fmt/format.h>
 #include <optional>
@@ -60,10 +60,12 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
     }
     const dump::DumpedStat stat{
         .version = node.stat.version, .czxid = node.stat.czxid, .ctime = node.stat.ctime, .mtime = node.stat.mtime};
-    // Unless a child was deleted, a load arrives at the same counter by creating the children.
+    // The counter is stored only if it exceeds the number of children, as it does after a child was deleted. Otherwise
+    // a load reproduces it by creating the children.
     const std::int64_t counter = counter_to_dump(node, server);
     const std::int32_t listed = node.stat.num_children - (node.path == "/" && !options.skip.empty() ? 1 : 0);
-    // Keeper's root counts /keeper as a child, which a load does not create.
+    // On ClickHouse Keeper, always store the root's counter. The root's children include /keeper, which a load does not
+    // create.
     const bool is_implied = counter <= listed && (server.has_exact_counters || node.path != "/");
     const dump::DumpedZnode znode{.path = node.depth == 0 ? "/" : node.path.substr(prefix),
                                   .data = node.data.bytes,
@@ -81,7 +83,7 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
 }  // namespace
 
 zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) {
-  // A past state or a backup always comes from Quorate.
+  // A past state or a backup always comes from Quorate, so its sequence counters are exact.
   zk::Result<SourceServer> server = SourceServer{.has_exact_counters = true};
   if (zk::Client* const client = source.live()) {
     // --keep-stats is used for migrations, so sync first in case this server lags behind the last writes.

@@ -59,7 +59,7 @@ void print_sorted(std::vector<std::string>& names, bool json) {
 }
 
 zk::Result<void> print_json_tree(const TreeSource& source, const Arguments& arguments) {
-  std::size_t open = 0;  // Objects whose list of children is not closed yet.
+  std::size_t open = 0;  // The number of JSON objects whose "children" array is not closed yet.
   const auto close_to = [&open](std::size_t depth) {
     for (; open > depth; --open) {
       (void)write_stdout("]}");
@@ -163,7 +163,8 @@ zk::Result<void> run_du(zk::Client& client, const Arguments& arguments) {
     std::int64_t bytes = 0;
     std::int64_t znodes = 0;
   };
-  // The last visited znode and its ancestors, outermost first, as far as they are within --max-depth.
+  // The running totals of the last visited znode and its ancestors, outermost first. Znodes deeper than --max-depth
+  // have no entry.
   std::vector<Usage> open;
   std::vector<JsonWriter> documents;
   const auto close_to = [&](std::size_t depth) {

@@ -12,9 +12,10 @@ namespace quorate::cli::znodes {
 
 // The eleven lines that zkCli prints, without the last line feed. Times are local.
 [[nodiscard]] std::string stat_text(const zk::Stat& stat);
-// Without `has_children`, pzxid, cversion and num_children are null.
+// If `has_children` is false, the fields about children (pzxid, cversion and num_children) are null.
 [[nodiscard]] JsonWriter stat_json(const zk::Stat& stat, bool has_children = true);
-// Data on one line: null, a JSON string if it is UTF-8, and otherwise "base64:" and its encoding.
+// Formats data on one line: as null, as a JSON string if it is UTF-8, or else as "base64:" followed by the encoded
+// bytes.
 [[nodiscard]] std::string value_text(std::string_view data, bool is_null);
 
 }  // namespace quorate::cli::znodes

@@ -93,13 +93,14 @@ void OperationRunner::before_grants(bool may_log_in, zk::Callback<zk::Acl> done)
   });
 }
 
-// Logs in with a random password, and returns the ACL entries for that login. Only this process knows the password, so
-// an entry that is left behind is harmless.
+// Logs in with a random password, and returns ACL entries that match this login. Only this process knows the password,
+// so no other client gains access if such an entry is left on a znode.
 zk::Result<zk::Acl> OperationRunner::add_random_login() {
   const std::string secret = fmt::format("quorate-load:{:016x}{:016x}", host::true_random(), host::true_random());
   zk::Options options = runner_.runtime().options();
   options.credentials.push_back({.scheme = "digest", .secret = secret});
-  // Try the login in a separate session first, because a server without the digest scheme would close the session.
+  // Try the login in a throwaway session first, because a server without the digest scheme closes any session that uses
+  // it.
   if (const zk::Result<zk::Client> other = zk::Client::connect(options); !other) {
     return other.error().code == zk::Code::auth_failed ? zk::Result<zk::Acl>() : std::unexpected(other.error());
   }

@@ -13,8 +13,8 @@ namespace quorate::cli::znodes {
 
 using subtree::outcome_of;
 
-// Runs the state machines of src/subtree for a command, on its client's I/O thread. It shows their progress, prints
-// their warnings, and adds the command line's advice to their errors.
+// Runs a subtree operation (a state machine from src/subtree) on the client's I/O thread. It shows the operation's
+// progress, prints its warnings, and extends its errors with advice such as which flag to use.
 class OperationRunner final : private subtree::Host {
  public:
   // `command` must outlive this object. Unless `may_raise_level` is set, the cluster's feature level is never raised.
@@ -61,8 +61,9 @@ class OperationRunner final : private subtree::Host {
   zk::Client& client_;
   const std::string_view command_;
   std::function<void(const subtree::MoveState&)> on_move_;
-  std::unique_ptr<DeferredSignals> signals_;  // Set while ACLs may contain a temporary entry.
-  subtree_api::Runner runner_;                // Declared last, because its state machines use the other members.
+  // Defers termination signals while ACLs may contain a temporary entry, so that the entry can be removed first.
+  std::unique_ptr<DeferredSignals> signals_;
+  subtree_api::Runner runner_;  // Declared last, because its state machines use the other members.
 };
 
 }  // namespace quorate::cli::znodes

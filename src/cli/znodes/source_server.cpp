@@ -14,8 +14,8 @@
 namespace quorate::cli::znodes {
 namespace {
 
-// Returns the first answer to `srvr` that names a version, or an empty string. The znodes alone cannot identify
-// ZooKeeper, because a ClickHouse Keeper with converted data has /zookeeper too.
+// Returns the first answer to `srvr` that contains a version, or an empty string. The version is needed to tell
+// ZooKeeper from ClickHouse Keeper, which also has /zookeeper if its data was converted.
 std::string version_report_of(const ClusterTarget& target) {
   const auto tls = client::TlsConnector::open(target.client_options().tls);
   if (!tls) {

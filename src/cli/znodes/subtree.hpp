@@ -27,7 +27,8 @@ using subtree_api::Visitor;
 // unreadable.
 [[nodiscard]] zk::Result<std::vector<std::string>> subtree_paths(zk::Client& client, const std::string& root);
 
-// The error for a create of `path` that failed with no_node. It names the first ancestor that is missing, and `remedy`.
+// Builds the error for a create of `path` that failed with no_node. The message contains the topmost missing ancestor,
+// followed by `remedy`.
 [[nodiscard]] zk::Error missing_parent_error(zk::Client& client, const std::string& path, std::string_view remedy);
 
 // Runs a subtree::Removal with `depth` requests in flight, and returns how many znodes it deleted.
