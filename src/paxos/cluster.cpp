@@ -9,8 +9,8 @@
 namespace quorate::paxos {
 namespace {
 
-constexpr std::uint64_t short_version = 1;     // Ids have 4 bytes.
-constexpr std::uint64_t extended_version = 2;  // Ids have 8 bytes; written only if one of them is extended.
+constexpr std::uint64_t short_version = 1;     // Server ids have 4 bytes.
+constexpr std::uint64_t extended_version = 2;  // Server ids have 8 bytes. Used only if is_extended() holds for an id.
 
 void write(std::string& out, std::uint64_t number, std::size_t bytes) {
   for (std::size_t i = bytes; i > 0; --i) {

@@ -43,8 +43,8 @@ struct Seat {
   friend auto operator<=>(const Seat&, const Seat&) = default;
 };
 
-// A set of servers, sorted by id and without duplicates. It identifies one bootstrap attempt, so a wiped server cannot
-// take part in the same attempt again.
+// A set of servers with their incarnations, sorted by id and without duplicates. The set identifies one bootstrap
+// attempt. A wiped server has a new incarnation, so it cannot rejoin an attempt whose promises it has forgotten.
 using Seats = std::vector<Seat>;
 
 struct Founder {
@@ -62,7 +62,7 @@ struct Cluster {
   friend bool operator==(const Cluster&, const Cluster&) = default;
 };
 
-inline constexpr std::size_t founders_max = 254;  // Their count is stored in one byte.
+inline constexpr std::size_t founders_max = 254;  // The number of initial members is stored in one byte.
 inline constexpr std::size_t founder_address_bytes_max = 1024;
 
 [[nodiscard]] Seats seats_of(const Cluster& cluster);

@@ -102,7 +102,7 @@ void Decree::broadcast(const Message& message, bool waits) {
       (waits ? promises_ : outbox_).push_back(Envelope{.to = voter, .message = message});
     }
   }
-  is_changed_ = true;  // The message to this server itself waits for a token, so a write is needed.
+  is_changed_ = true;  // The copy for this server is delivered by persisted(), so force a write.
 }
 
 void Decree::tell(NodeId to, Message message) {
@@ -158,7 +158,8 @@ void Decree::on(NodeId from, const Accept& accept) {
     return;
   }
   const Ballot ballot = accept.proposal.ballot;
-  if (ballot < durable_.promised) {  // A higher ballot is fine, as its Prepare may have been lost (L-104).
+  // A ballot above the promised one is accepted, because its Prepare may have been lost (L-104).
+  if (ballot < durable_.promised) {
     if (from != config_.self) {
       tell(from, Refusal{.ballot = ballot, .promised = durable_.promised});
     }

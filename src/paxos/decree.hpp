@@ -1,8 +1,8 @@
 #pragma once
 
-// Single-decree Basic Paxos (Lamport 1998, 2001; L-1xx) over a fixed set of voters. One pure state machine is a
-// server's proposer, acceptor and learner. A bootstrap uses it to choose the cluster (design chapter 5, R-119), and the
-// lab demonstrates it.
+// Single-decree Basic Paxos (Lamport 1998, 2001; L-1xx) over a fixed set of voters. One pure state machine acts as a
+// server's proposer, acceptor and learner. The bootstrap uses it to agree on the cluster's id and initial members
+// (design chapter 5, R-119), and the protocol lab uses it for demonstrations.
 //
 // Promises and acceptances go to Output::send_after_sync, so they are durable before they are sent (L-102, L-104,
 // L-106). Each attempt has a unique ballot, because the counter is durable before it is used (L-101).
@@ -97,7 +97,7 @@ enum class PersistToken : std::uint64_t {};
 template <class State, class Outgoing>
 struct Effects {
   std::optional<State> persist;
-  std::optional<PersistToken> token;      // Set with `persist`.
+  std::optional<PersistToken> token;      // Identifies the write of `persist`. Both are set or neither is.
   std::vector<Outgoing> send;             // Send these now.
   std::vector<Outgoing> send_after_sync;  // Send these only when the write of `token` is durable.
 
@@ -126,7 +126,7 @@ class Decree {
   void propose(Blob value);
   void tick(MonoTime now);  // The time must not go back.
   void step(NodeId from, const Message& message);
-  // `token` and everything before it is on disk.
+  // Reports that the write with this token, and every earlier write, is on disk.
   void persisted(PersistToken token);
   void take_output(Output& into);
   [[nodiscard]] bool has_output() const;
@@ -134,7 +134,7 @@ class Decree {
   // Returns the chosen value once this server has learned it. It never changes afterwards (L-109).
   [[nodiscard]] const std::optional<Blob>& chosen() const { return durable_.chosen; }
   [[nodiscard]] const Durable& durable() const { return durable_; }
-  // Returns the state as text, without the clock and the random generator. Equal texts mean equal states.
+  // Returns the state as text, without the clock and the random generator. Two states are equal if their texts are.
   [[nodiscard]] std::string describe() const;
 
  private:

@@ -44,12 +44,13 @@ struct Packet {
   Envelope envelope;
 };
 
-// The packets that have been sent, by number. Each can arrive at any time, and again, so nothing is ever taken from the
-// network; a lost packet is one that never arrives.
+// The set of packets that have been sent, with one bit per packet number. A packet can arrive at any time and
+// repeatedly, so its bit is never cleared. Loss is covered by the runs in which the packet is never delivered.
 using Sent = std::bitset<384>;
 
-// What can happen to a server. A proposer starts its next ballot after a timeout or after a restart. Any other crash
-// loses nothing but an attempt, as if its answers had been lost. The arrival of packet n is event `first_packet + n`.
+// The events that can happen to a server. The arrival of packet n is event `first_packet + n`. A timeout or a restart
+// makes a proposer start its next ballot. Other crashes need no event: they only abort the current ballot, which has
+// the same effect as losing the replies.
 enum Event : std::size_t { timeout, restart, first_packet };
 
 struct Effect {
@@ -57,13 +58,13 @@ struct Effect {
   Sent sent;
 };
 
-// One state of one server. There are few of them, so the core's reaction to each event is computed only once.
+// One state of one server. There are few distinct states, so each caches its reaction to every event in `effects`.
 struct Server {
   std::size_t at = 0;
   Decree decree;
   unsigned ballots = 0;
-  std::uint64_t acceptances = 0;         // A bit for each proposal that it ever accepted.
-  std::vector<const Effect*> effects{};  // By event; null until it is needed.
+  std::uint64_t acceptances = 0;         // One bit for each proposal that the server has ever accepted.
+  std::vector<const Effect*> effects{};  // The result of each event, indexed by Event. Null until it is computed.
 };
 
 struct State {
@@ -98,7 +99,8 @@ class Search {
   }
 
  private:
-  // A step that only adds packets, such as a refusal, disables no other step. So all such steps are taken at once.
+  // Visits all successors of `state`. A step that sends packets but changes no server, such as a refusal, cannot
+  // prevent any other step. So all such steps are applied first, without branching.
   void expand(State state) {
     std::vector<const Effect*> changes;
     for (Sent tried; tried != state.sent;) {
@@ -130,7 +132,8 @@ class Search {
     }
   }
 
-  // Skips a state if a known one has the same server states and a superset of its packets, as it can reach nothing new.
+  // Queues `state` for expansion, unless a known state has the same server states and at least the same packets. That
+  // known state can reach everything that `state` can.
   void visit(const State& state) {
     const auto [entry, is_new] = seen_.try_emplace(state.key());
     std::vector<Sent>& networks = entry->second;
@@ -173,7 +176,7 @@ class Search {
     return effects_.back();
   }
 
-  // Completes the server's disk writes, and numbers its packets, its acceptances and the state that it ends in.
+  // Completes the server's disk writes. Assigns a number to each new packet, accepted proposal and resulting state.
   Effect settle(Server server) {
     Effect effect;
     for (Output output; server.decree.has_output();) {

@@ -10,8 +10,8 @@
 namespace quorate::paxos {
 
 struct SearchResult {
-  std::size_t states = 0;               // Different combinations of the three servers' states.
-  std::size_t states_with_a_value = 0;  // Those in which a value is chosen.
+  std::size_t states = 0;               // The number of distinct combinations of the three servers' states.
+  std::size_t states_with_a_value = 0;  // The number of those combinations in which a value is chosen.
   std::size_t transitions = 0;
   std::string violation;  // Empty if the invariants hold in every state.
 };

@@ -24,7 +24,7 @@ std::string text(const Proposal& proposal) {
   return text(proposal.ballot) + " " + text(proposal.value);
 }
 
-// Each part begins with a space.
+// Returns a suffix for a description, which is empty or begins with a space.
 std::string text(const RestoreState& state) {
   return (state.backup ? " with backup " + text(state.backup->fingerprint) : "") +
          (state.vote ? " voted for " + describe(Seats{state.vote->candidate}) + "." + text(state.vote->candidacy) : "");

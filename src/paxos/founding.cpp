@@ -11,7 +11,8 @@ std::size_t majority(const Seats& seats) {
   return seats.size() / 2 + 1;
 }
 
-// A server that once had a cluster omits itself from its list. The lists then differ, so no other server enrols.
+// Returns the voter ids that this server reports to its peers. A server that once had a cluster must prevent the
+// bootstrap of an empty one, so it omits its own id. That works because servers enrol only if all lists are equal.
 std::vector<NodeId> possible_founders(const FoundingConfig& config) {
   std::vector<NodeId> ids;
   for (const Listed& server : config.listed) {
@@ -138,9 +139,9 @@ void Founding::send(NodeId to, decltype(FoundingMessage::content) content) {
 
 // Rounds of questions -------------------------------------------------------------------------------------------------
 
-// Even a member asks each peer until it has answered once, so that two clusters among the listed servers notice each
-// other. The questions name the member's cluster, so they wait until its membership is durable. A member that has found
-// another cluster keeps asking until the operator has resolved the conflict.
+// A server without a cluster always asks. A member asks until every peer has answered once, to detect a second cluster
+// among the listed servers, and keeps asking while such a conflict lasts. A member's questions carry its cluster id, so
+// it asks only once its membership is durable.
 bool Founding::needs_answers() const {
   const bool knows_all = std::ranges::all_of(peers_, [](const Peer& peer) { return peer.heard.has_value(); });
   return !state_.cluster || (is_cluster_durable_ && (!knows_all || knows_other_cluster()));
@@ -155,8 +156,7 @@ bool Founding::is_answered(const Peer& peer) const {
   return peer.heard && peer.heard->answer.nonce == nonce_;
 }
 
-// Each round has a new nonce, so an answer that repeats it was given after the round began. Answers to earlier rounds
-// no longer count.
+// Each round draws a new nonce that its answers must repeat, so that late answers to earlier rounds do not count.
 void Founding::begin_round() {
   nonce_ = prng_.next_u64() | 1U;
   is_round_closed_ = false;
@@ -183,7 +183,6 @@ void Founding::ask() {
   }
 }
 
-// An answer reports only durable state.
 Answer Founding::answer(std::uint64_t nonce) const {
   Answer answer{.nonce = nonce,
                 .listed = possible_founders(config_),
@@ -203,13 +202,13 @@ Answer Founding::answer(std::uint64_t nonce) const {
 
 void Founding::on(NodeId from, Incarnation sender, const Ask& ask) {
   const auto peer = std::ranges::find(peers_, from, &Peer::id);
-  // A server that has lost its identity file sends only half of the cluster id. A member compares that half with its
-  // own id. A server without a cluster ignores it, and learns the full id from other peers.
+  // A sender that has lost its identity file knows only half of its cluster id. If this server has a cluster, it
+  // compares just that half. Otherwise it ignores the incomplete id, and learns the full id from other peers.
   const bool is_other =
       ask.cluster && (cluster() != nullptr ? !may_be(*ask.cluster, state_.cluster->id) : ask.cluster->low != 0);
   if (peer != peers_.end() && is_other) {
-    // Remember the sender's cluster until it answers. A member with damaged data only asks and never answers, but its
-    // cluster exists all the same, so no second one may be bootstrapped.
+    // Record the sender's cluster now, because a member with damaged data only asks and never answers. Its cluster
+    // exists all the same, so this server must not bootstrap a second one.
     foreign_[from] = Foreign{.incarnation = sender, .cluster = *ask.cluster};
   }
   if (cluster() != nullptr && peer != peers_.end()) {
@@ -261,14 +260,14 @@ void Founding::on(NodeId /*from*/, Incarnation /*sender*/, const ImportNote& /*n
   has_heard_of_import_ = true;
 }
 
-// The sender learns whether this server has a leader, no cluster, or the successor of its cluster.
+// Replies with an ordinary Answer, which tells the sender this server's cluster, if any, and whether that has a leader.
 void Founding::on(NodeId from, Incarnation /*sender*/, const LossNote& /*note*/) {
   send(from, answer(0));
 }
 
-// Called when all peers have answered this round. A server enrols only after two rounds in a row have found the same
-// incarnations. Each "I belong to no cluster" of the second round was then said after all these incarnations existed,
-// and therefore after any wipe that created one of them.
+// Called when all peers have answered this round. One round is not enough to enrol: a peer could answer "no cluster"
+// and then form one with a second peer, which is wiped before it answers. So two rounds in a row must find the same
+// incarnations. Every answer of the second round was then given after the last wipe.
 void Founding::close_round() {
   is_round_closed_ = true;
   round_ends_ = after_us(now_, config_.ask_us);
@@ -293,7 +292,7 @@ void Founding::close_round() {
     begin_round();
     return;
   }
-  // The candidate's directory is gone, and no server belongs to a cluster. So the vote can safely be taken back.
+  // Withdraw a restore vote if its candidate was wiped. That is safe, because no server belongs to a cluster.
   if (state_.restore.vote && !holds(seats, state_.restore.vote->candidate)) {
     state_.restore.vote.reset();
     is_changed_ = true;
@@ -308,11 +307,10 @@ void Founding::close_round() {
   }
 }
 
-// Adopts the cluster of a peer which reports that this incarnation is a member. This is how a joining server learns of
-// its admission, and how an initial member learns a Paxos result that it missed. The admission also selects the right
-// cluster if members of both a lost cluster and its successor answer.
-// Only fresh answers count. docs/internals/founding.md explains why a Paxos message is not enough once this server has
-// enrolled in another bootstrap.
+// Joins the cluster of a peer which reports that this server, with its current incarnation, is a member. This is how a
+// joining server learns of its admission, and how an initial member learns a Paxos result that it missed. If members of
+// both a lost cluster and its successor answer, this picks the cluster that has admitted this server.
+// Only a fresh Answer counts, not a Paxos message from an earlier bootstrap. docs/internals/founding.md explains why.
 void Founding::adopt_own_cluster() {
   const std::optional<Backup>& backup = state_.restore.backup;
   const auto own = std::ranges::find_if(peers_, [&backup](const Peer& peer) {
@@ -339,7 +337,7 @@ Objection Founding::objection_to(const Seats& seats) const {
   return lost > 0 && lost >= majority(state_.enrolled) ? Objection::majority_lost : Objection::none;
 }
 
-// Returns the reason, if any, to refuse --found. The flag overrides only servers that do not answer.
+// Returns the reason, if any, to refuse --found. The flag only allows ignoring servers that do not answer.
 Objection Founding::objection_to_order() const {
   if (has_heard_of_import_) {
     return Objection::import_under_way;
@@ -380,7 +378,8 @@ void Founding::enrol(Seats seats) {
   ensure(holds(seats, Seat{.id = config_.self, .incarnation = config_.incarnation}),
          "a server enrols only in a bootstrap that includes it");
   if (!state_.enrolled.empty()) {
-    // The earlier bootstrap may have chosen this id, and two sets of initial members must not share an id.
+    // Propose a new cluster id, because the earlier bootstrap may have chosen the old id for a different set of
+    // members.
     ++config_.fresh_cluster_id.high;
   }
   state_.enrolled = std::move(seats);
@@ -461,9 +460,11 @@ RestoreView Founding::restore_view() const {
   for (const Peer& peer : peers_) {
     const auto foreign = foreign_.find(peer.id);
     if (foreign != foreign_.end()) {
+      // The peer's Ask does not reveal whether the peer created its cluster. Assume that it did, because otherwise
+      // this server would withdraw a vote that the peer may already have used.
       view.peers.push_back({.seat = {.id = peer.id, .incarnation = foreign->second.incarnation},
                             .cluster = foreign->second.cluster,
-                            .has_created_cluster = true});  // An Ask does not say. Assuming so keeps the votes for it.
+                            .has_created_cluster = true});
     } else if (peer.heard) {
       const Answer& said = peer.heard->answer;
       const Seat seat{.id = peer.id, .incarnation = peer.heard->incarnation};

@@ -1,6 +1,6 @@
 #pragma once
 
-// One server's part in bootstrapping a cluster, as a pure state machine (design chapter 5, R-118, R-119).
+// The bootstrap protocol of one server, as a pure state machine (design chapter 5, R-118, R-119).
 // docs/internals/founding.md explains why it is safe.
 //
 // 1. A server with an empty data directory asks the servers that its configuration lists.
@@ -30,7 +30,8 @@
 namespace quorate::paxos {
 
 struct Ask {
-  std::uint64_t nonce = 0;  // Random for each round of questions. An answer that repeats it is fresh.
+  // A random number for each round of questions. Answers repeat it to show that they are not stale.
+  std::uint64_t nonce = 0;
   std::optional<ClusterId> cluster = {};
 
   friend bool operator==(const Ask&, const Ask&) = default;
@@ -45,7 +46,7 @@ struct Answer {
   bool is_told_to_found = false;
   bool is_admitted = false;   // The asking server, with its current incarnation, is a member of `cluster`.
   bool is_led = false;        // As far as the sender knows, `cluster` has a leader that a majority follows.
-  RestoreState restore = {};  // Set only if neither server belongs to a cluster.
+  RestoreState restore = {};  // The sender's backup and vote. Set only if neither server belongs to a cluster.
 
   friend bool operator==(const Answer&, const Answer&) = default;
 };
@@ -57,22 +58,23 @@ struct Deliberation {
   friend bool operator==(const Deliberation&, const Deliberation&) = default;
 };
 
-// Says that ZooKeeper's data is being imported (docs/internals/import.md). The bytes are opaque here. A server that
-// receives one before it belongs to a cluster no longer obeys --found.
+// Announces that ZooKeeper's data is being imported (docs/internals/import.md). The bytes are opaque here. A server
+// without a cluster refuses --found after it has received this message.
 struct ImportNote {
   Blob bytes;
 
   friend bool operator==(const ImportNote&, const ImportNote&) = default;
 };
 
-// A leaderless server's position on starting a successor cluster after entries were lost. host::Succession has
-// the rules.
+// A cluster that has lost log entries may be unable to elect a leader. The operator can then accept the loss, and a new
+// "successor" cluster starts from the remaining data. With this message, a server tells its peers where its log
+// ends and whether it agrees to that. See host::Succession for the rules.
 struct LossNote {
   enum class Stance : std::uint8_t {
-    waits,     // It would follow a server that has all its entries.
-    objects,   // Its lost entries hold a change of members, so going on could leave two clusters.
-    accepts,   // The operator has accepted the loss here, but only a voter can start the successor.
-    has_left,  // The sender has left the cluster, and the successor can start from its data.
+    waits,     // The sender would join a successor that has all of the sender's entries.
+    objects,   // The sender has lost a membership change, so starting a successor could leave two clusters.
+    accepts,   // The operator has accepted the loss on the sender, but only a voter can start the successor.
+    has_left,  // The sender has left the cluster, and the successor can start from the sender's data.
   };
   ClusterId cluster;  // The cluster that has lost entries.
   Term last_term{};   // The term of the sender's last entry in that cluster.
@@ -96,10 +98,11 @@ struct FoundingEnvelope {
 
 // The state that must survive a crash. It is written atomically. Once `cluster` is set, the bootstrap state is cleared.
 struct FoundingState {
-  Seats enrolled;  // The bootstrap in which this server takes part. It has left all earlier ones.
+  Seats enrolled;  // The participants of the bootstrap in which this server is now enrolled, or empty.
   Durable decree;  // The Paxos state of that bootstrap.
   std::optional<Cluster> cluster;
-  // Once `cluster` is set, only the backup is kept here, until the caller has adopted or removed its data.
+  // This server's restored backup, if any, and its vote in the election among restored servers. The vote is cleared
+  // when `cluster` is set. The backup stays recorded until the caller has adopted or deleted the restored data.
   RestoreState restore = {};
 
   friend bool operator==(const FoundingState&, const FoundingState&) = default;
@@ -118,18 +121,19 @@ struct FoundingConfig {
   // The cluster id that this server proposes. It is random, or comes from restored_cluster_id() if there is a backup.
   ClusterId fresh_cluster_id;
   std::vector<Listed> listed;  // The configured voters, sorted by id. A server that is not among them can only join.
-  // Set by `quorate serve --found`, with which the operator asserts that the silent servers have no data.
+  // Set by `quorate serve --found`. With that flag, the operator asserts that servers which do not answer have no data.
   bool is_told_to_found = false;
   std::int64_t ask_us = 200'000;               // The interval between repeated questions, and between rounds.
   std::int64_t round_us = 3'000'000;           // An incomplete round of questions starts over after this time.
   std::int64_t found_patience_us = 5'000'000;  // How long a server with --found looks for other servers.
   // How long a restored server waits for all voters before a majority is enough.
   std::int64_t restore_wait_us = 1'000'000;
-  // The initial members propose this far apart, in the order of their ids, so that their ballots do not collide.
+  // The delay between the initial members' proposals. They propose in the order of their ids, to avoid competing
+  // ballots.
   std::int64_t stagger_us = 50'000;
   // This server once belonged to a cluster. It may vote for a backup, but never bootstraps an empty cluster.
   bool has_had_cluster = false;
-  std::vector<NodeId> observers = {};  // The other listed servers, which are asked whether a cluster exists.
+  std::vector<NodeId> observers = {};  // The listed observers. They are only asked whether a cluster exists.
 };
 
 enum class Standing : std::uint8_t {
@@ -153,8 +157,8 @@ enum class Objection : std::uint8_t {
   import_under_way,       // --found was given, but another server has imported ZooKeeper's data.
   restore_under_way,      // --found was given, but `Report::other` holds a backup or has received a vote.
   different_backups,      // The backup on `Report::other` differs from that on another server.
-  unrelated_cluster,      // `Report::other` belongs to a working cluster that does not continue this server's backup.
-  restored_non_voter,     // This server holds a backup, and no listed voter is known to hold one.
+  unrelated_cluster,   // `Report::other` belongs to a working cluster whose data is unrelated to this server's backup.
+  restored_non_voter,  // This server holds a backup, and no listed voter is known to hold one.
 };
 
 struct Difference {
@@ -171,9 +175,9 @@ struct Report {
   std::vector<NodeId> silent;                      // The listed servers that have not answered for two rounds.
   std::vector<Difference> differences;
   std::vector<NodeId> missing;  // During a bootstrap, the servers that are not known to have enrolled.
-  bool is_led = false;          // A peer knows a leader of its cluster, which could admit this server.
-  bool is_other_led = false;    // This server is a member, and a peer knows a leader of another cluster.
-  NodeId other{};               // The server that an objection names.
+  bool is_led = false;          // A peer reports that its cluster has a leader, which could admit this server.
+  bool is_other_led = false;    // This server is a member, and a peer reports a different cluster with a leader.
+  NodeId other{};               // The server that `objection` is about.
   NodeId voted_for{};           // While restoring: the other server for whose backup this one has voted.
   std::size_t voters = 0;       // The number of listed voters.
 };
@@ -185,12 +189,13 @@ class Founding {
 
   void tick(MonoTime now);  // The time must not go back.
   void step(NodeId from, const FoundingMessage& message);
-  // `token` and everything before it is on disk.
+  // Reports that the write with this token, and every earlier write, is on disk.
   void persisted(PersistToken token);
-  // Sets the members from the committed configuration. Until the first call, they are the initial members. Answers tell
-  // a joining server when it is among them, and it then becomes a member.
+  // Sets the cluster's members from the committed configuration. Until the first call, the initial members are used. A
+  // joining server that is in `members` learns of its admission from this server's next Answer.
   void set_members(Seats members);
-  // Sets whether the cluster has a leader now. Answers pass that on to servers that cannot take part.
+  // Sets whether the cluster has a leader now. Servers that cannot take part in Raft learn this from Answer::is_led
+  //
   void set_led(bool is_led) { is_led_ = is_led; }
   void take_output(FoundingOutput& into);
   [[nodiscard]] bool has_output() const { return is_changed_ || !outbox_.empty() || !promises_.empty(); }
@@ -276,12 +281,13 @@ class Founding {
   bool is_round_closed_ = false;
   MonoTime round_ends_{};
   MonoTime ask_again_{};
-  Seats candidate_;  // The servers that the previous round found. Enrolling takes two rounds that find the same.
+  // The servers that the previous round found. This server enrols only if two rounds in a row find the same servers.
+  Seats candidate_;
   Objection objection_ = Objection::none;
   Objection order_objection_ = Objection::none;  // Why --found is refused.
-  std::map<NodeId, Foreign> foreign_;            // The servers whose questions named another cluster.
-  std::optional<Seats> members_;                 // The current members of this server's cluster.
-  bool is_led_ = false;                          // This server's cluster has a leader.
+  std::map<NodeId, Foreign> foreign_;  // The peers whose Ask carried the id of a cluster that this server is not in.
+  std::optional<Seats> members_;       // The current members of this server's cluster.
+  bool is_led_ = false;                // This server's cluster has a leader.
   bool is_doubled_ = false;
   bool has_heard_of_import_ = false;
 

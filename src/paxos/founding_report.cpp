@@ -86,7 +86,8 @@ std::string waiting(const Report& report) {
 }
 
 std::string restoring(Report report) {
-  // A server that only joins leaves itself out of its list, and still votes for a backup.
+  // A server that once had a cluster omits its own id from the list that it sends. It can still vote for a backup, so
+  // do not report that difference as a problem.
   std::erase_if(report.differences, [](const Difference& difference) {
     return difference.only_there.empty() && difference.only_here == std::vector{difference.server};
   });

@@ -7,7 +7,9 @@ namespace quorate::paxos {
 namespace {
 
 constexpr std::size_t packets_max = 300;
-constexpr int heal_events_max = 200'000;  // Bounds heal(), as time passes only when all is idle.
+// The most events that heal() runs. Its time limit is not enough, because the clock advances only when no write or
+// packet is pending.
+constexpr int heal_events_max = 200'000;
 // The operator waits this long between two wipes, so that the other servers can enrol again.
 constexpr std::int64_t operator_patience_us = 1'000'000;
 
@@ -113,8 +115,9 @@ bool FoundingWorld::is_excused() const {
   return is_operator_in_error_ || (has_restored_ && has_lost_state_);
 }
 
-// Tells the members whether their cluster has a leader, which matters only for a restore. A cluster counts as led if a
-// majority of the servers are running members, or if its only voter runs and waits for them.
+// Tells the members whether their cluster has a leader, which matters only for a restore. Raft is not simulated here. A
+// leader is assumed if a majority of the servers are running members. The server that created a cluster alone also
+// counts as its leader until a majority has been admitted.
 void FoundingWorld::tell_leaders() {
   std::map<ClusterId, std::size_t> running;
   for (const auto& [id, server] : servers_) {
@@ -232,7 +235,8 @@ void FoundingWorld::calm_event() {
   }
 }
 
-// The server whose directory the report of `id` asks the operator to empty after a restore; NodeId{} if none.
+// Returns the server that the operator should wipe after a restore, according to the report of server `id`. Returns
+// NodeId{} if there is none.
 NodeId FoundingWorld::find_server_to_empty(NodeId id) {
   const Report said = report(id);
   if (said.objection == Objection::different_backups) {
@@ -452,8 +456,8 @@ void FoundingWorld::judge_founded(const Cluster& cluster) {
   ledger_.emplace(cluster.id, Facts{.cluster = cluster, .members = seats_of(cluster)});
 }
 
-// A cluster serves clients only if a majority of the listed voters has joined it. That also holds if one server created
-// it, because that server adds all listed voters at once.
+// A cluster serves clients only once a majority of the listed voters has joined. That holds even for a cluster that a
+// single server created, because the creator adds all listed voters at once.
 bool FoundingWorld::serves(const ClusterId& id) const {
   const Facts& facts = ledger_.at(id);
   const auto has_joined = [&](const Seat& seat) {
@@ -475,7 +479,7 @@ void FoundingWorld::judge_disks() {
     violated("two clusters exist");
   }
   // Losing a disk during a restore may lose a vote, so a second cluster can be created. But unless --found was used,
-  // only one of them may serve clients.
+  // only one of the clusters may serve clients.
   if (!was_told_to_found_ && std::ranges::count_if(present, [this](const ClusterId& id) { return serves(id); }) > 1) {
     violated("two clusters serve (R-422)");
   }

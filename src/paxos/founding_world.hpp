@@ -53,8 +53,9 @@ class FoundingWorld {
   bool finish_write(NodeId id);
   // Takes one step without faults. It completes a write, or else delivers a packet, or else advances the time.
   void calm_event();
-  // Starts and reconnects all servers with the same list, and follows the advice in their reports. Returns true if,
-  // within `bound_us`, all belong to or ask to join one cluster, or all report a conflict that the operator caused.
+  // Starts and reconnects all servers with the same server list, and acts as an operator who follows the advice in
+  // their reports. Returns true if one of two states is reached within `bound_us`: all servers belong to or ask to join
+  // one cluster, or all report a conflict that the operator caused.
   bool heal(std::int64_t bound_us);
 
   [[nodiscard]] const std::vector<NodeId>& ids() const { return ids_; }
@@ -69,7 +70,7 @@ class FoundingWorld {
   [[nodiscard]] MonoTime now() const { return now_; }
   // Returns how many clusters have been bootstrapped, including those whose disks are gone.
   [[nodiscard]] std::size_t clusters_founded() const { return ledger_.size(); }
-  // Rare states that were reached, with their counts (I-505).
+  // Returns how often each rare situation has occurred, by name (I-505).
   [[nodiscard]] const std::map<std::string, unsigned>& marks() const { return marks_; }
   // Returns the first violated invariant, or an empty text.
   [[nodiscard]] const std::string& violation() const { return violation_; }
@@ -87,7 +88,7 @@ class FoundingWorld {
     std::vector<FoundingEnvelope> then_send;
   };
   struct Server {
-    std::optional<Incarnation> incarnation;  // It survives a crash, like `disk`.
+    std::optional<Incarnation> incarnation;  // The identity of the data directory. It survives a crash, but not a wipe.
     FoundingState disk;
     std::vector<Listed> listed;
     std::optional<Founding> founding;
@@ -113,7 +114,8 @@ class FoundingWorld {
   [[nodiscard]] bool serves(const ClusterId& id) const;
   void judge_disks();
   void judge_restore(NodeId id, const FoundingState& before);
-  // Whether two clusters may exist, because the operator was wrong or an election has lost a voter's disk.
+  // Returns whether a second cluster is tolerated, because the operator misused --found, or because a restore was
+  // combined with a lost disk or with --found.
   [[nodiscard]] bool is_excused() const;
   void tell_leaders();
   NodeId find_server_to_empty(NodeId id);
@@ -132,7 +134,7 @@ class FoundingWorld {
   bool is_operator_in_error_ = false;
   bool was_told_to_found_ = false;
   bool has_restored_ = false;
-  bool has_lost_state_ = false;  // A disk was lost with a vote, an enrolment or a cluster, or --found was used.
+  bool has_lost_state_ = false;  // A wiped disk held a vote, an enrolment or a membership, or --found was used.
   std::map<RestoreVote, std::set<NodeId>> votes_;  // Every vote that was ever durable, with its voters.
   std::map<std::string, unsigned> marks_;
   std::string violation_;

@@ -11,9 +11,9 @@
 
 namespace quorate::paxos {
 
-// Collects the answers that a voter with an empty data directory gets from the listed observers. Observers take no part
-// in a bootstrap, but one that belongs to a cluster prevents it. That happens when an operator lists new
-// servers as the voters and the old ones as observers, and when all voters have lost their disks.
+// Collects the answers that a voter with an empty data directory gets from the listed observers. Observers do not vote
+// in a bootstrap, but no bootstrap may start if an observer already belongs to a cluster. That happens if all
+// voters have lost their disks, or if an operator lists new servers as the voters and the old servers as observers.
 class ObserverSurvey {
  public:
   struct Reply {

@@ -8,7 +8,8 @@
 namespace quorate::paxos {
 namespace {
 
-// The low bits of an id's first half advance by one step from a cluster to its successor.
+// A successor cluster's id is derived from its predecessor's by adding `lineage_step` to the low `lineage_bits` bits of
+// ClusterId::high.
 constexpr unsigned lineage_bits = 48;
 constexpr std::uint64_t lineage_mask = (std::uint64_t{1} << lineage_bits) - 1;
 constexpr std::uint64_t lineage_step = 0x9e37'79b9'7f4b;
@@ -23,8 +24,8 @@ bool is_electable(const Seat& seat, const RestoreState& state) {
   return state.backup && (!state.vote || state.vote->candidate == seat);
 }
 
-// Returns whether the candidate itself has reported that it will not use the vote. An answer from before the candidacy
-// is not mistaken for that, because its count of candidacies is lower.
+// Returns whether the candidate's last answer shows that it will never use `vote`: it has joined a cluster that it did
+// not create, or has given up that candidacy. Comparing `candidacies` excludes answers from before the candidacy began.
 bool is_withdrawn(const RestoreVote& vote, const RestoreView& view) {
   const auto peer = std::ranges::find(view.peers, vote.candidate, &RestorePeer::seat);
   if (peer == view.peers.end()) {
@@ -49,7 +50,8 @@ void find_obstacle(const RestoreView& view, RestoreStep& step) {
       }
     }
   }
-  // A leaderless member of a lost cluster is no obstacle, because it is what a restore replaces.
+  // Check the peers that already belong to a cluster. An old cluster without a leader does not block the restore,
+  // because replacing such a cluster is the purpose of a restore.
   for (const RestorePeer& peer : view.peers) {
     const bool is_working = peer.is_recent && peer.knows_leader;
     if (peer.cluster && (is_working || !backup || is_restored_from(*peer.cluster, *backup))) {
@@ -61,7 +63,8 @@ void find_obstacle(const RestoreView& view, RestoreStep& step) {
   }
 }
 
-// The electable peer with the lowest id, if that is below this server's or this server is not electable.
+// The preferred candidate is the electable server with the lowest id. Returns null if that is this server or there is
+// none.
 const RestorePeer* preferred_peer(const RestoreState& state, const RestoreView& view) {
   const RestorePeer* preferred = nullptr;
   for (const RestorePeer& peer : view.peers) {
@@ -74,7 +77,8 @@ const RestorePeer* preferred_peer(const RestoreState& state, const RestoreView& 
   return prefers_self ? nullptr : preferred;
 }
 
-// Applies --found, which overrides only the servers that do not answer.
+// Applies --found: this server creates the cluster without a majority, unless a vote for another candidate is known or
+// a peer was also started with --found.
 void obey_found(const RestoreView& view, RestoreStep& step) {
   const auto is_for_other = [&view](const RestoreState& state) {
     return state.vote && state.vote->candidate != view.self;

@@ -3,9 +3,9 @@
 // The election that turns restored data directories into one cluster (docs/internals/founding.md, R-421).
 //
 // A backup may be restored on any number of the listed servers, and the others may be empty. Exactly one restored
-// server may create the cluster: the one for which a majority of the listed voters has durably voted. A server has
-// one vote, and takes it back only when it has proof that its candidate will never create a cluster with it. Silence
-// is no such proof. Everything here is pure; paxos::Founding carries the states between servers and stores them.
+// server may create the cluster: the one for which a majority of the listed voters has durably voted. Each server has
+// one vote, and withdraws it only with proof that the candidate will never use that vote. A candidate's silence is no
+// such proof. The functions here are pure. paxos::Founding stores each RestoreState and sends it to the peers.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,8 +25,9 @@ struct Backup {
   friend bool operator==(const Backup&, const Backup&) = default;
 };
 
-// The id of a cluster that starts from `backup`. Its first half is `random`, and its second half is a hash of that and
-// the fingerprint, so that the id alone tells a server that is restored later whether this is its cluster.
+// Returns the id for a cluster that starts from `backup`. The first half is `random`, and the second half is a hash of
+// `random` and the backup's fingerprint. A server that is restored later can therefore tell from the id alone whether
+// the cluster started from the same backup.
 [[nodiscard]] ClusterId restored_cluster_id(const Backup& backup, std::uint64_t random);
 [[nodiscard]] bool is_restored_from(const ClusterId& cluster, const Backup& backup);
 
@@ -36,21 +37,22 @@ struct Backup {
 [[nodiscard]] ClusterId successor_id(const Backup& backup, std::uint64_t random);
 [[nodiscard]] bool is_successor(const ClusterId& cluster, const ClusterId& predecessor);
 
-// Whether a server may give up its copy of `backup` to join `cluster`, which then holds that state or a later one.
+// Returns whether `cluster` started from `backup` or is the cluster that `backup` was taken from. Either way it has
+// that state or a later one, so a server may discard its copy of the backup and join.
 [[nodiscard]] bool continues(const ClusterId& cluster, const Backup& backup);
 
 struct RestoreVote {
   Seat candidate;
-  std::uint64_t candidacy = 0;  // The candidate numbers its candidacies, and never reuses a withdrawn one.
+  std::uint64_t candidacy = 0;  // The number of the candidate's campaign. Each new campaign gets a higher number.
 
   friend auto operator<=>(const RestoreVote&, const RestoreVote&) = default;
 };
 
-// One server's part in the election. It is durable before another server hears of it.
+// One server's state in the election. It is written to disk before it is sent to other servers.
 struct RestoreState {
   std::optional<Backup> backup = {};
   std::uint64_t candidacies = 0;
-  std::optional<RestoreVote> vote = {};  // A candidate votes for itself.
+  std::optional<RestoreVote> vote = {};  // This server's vote, if it has cast one. A candidate votes for itself.
 
   friend bool operator==(const RestoreState&, const RestoreState&) = default;
 };
@@ -60,13 +62,13 @@ struct RestorePeer {
   Seat seat;
   bool is_recent = false;
   RestoreState state = {};
-  std::optional<ClusterId> cluster = {};  // Set if the peer belongs to a cluster. It cannot vote then.
-  bool has_created_cluster = false;       // It is the only initial member of `cluster`.
-  bool knows_leader = false;              // It knows a leader of `cluster`.
+  std::optional<ClusterId> cluster = {};  // The peer's cluster, if any. A member of a cluster cannot vote.
+  bool has_created_cluster = false;       // The peer is the only initial member of `cluster`.
+  bool knows_leader = false;              // The peer knows a leader of `cluster`.
   bool is_told_to_found = false;
 };
 
-// What a server knows when it decides.
+// What a server knows about itself and its peers, as the input of next_restore_step().
 struct RestoreView {
   Seat self;
   bool is_voter = false;
@@ -79,9 +81,9 @@ struct RestoreView {
 enum class RestoreObstacle : std::uint8_t {
   none,
   different_backups,      // The backup on `RestoreStep::other` differs from that on another server.
-  unrelated_cluster,      // `other` belongs to a working cluster that does not continue this server's backup.
+  unrelated_cluster,      // `other` belongs to a working cluster whose data is unrelated to this server's backup.
   cluster_exists,         // `other` belongs to a cluster that this server is to join.
-  voted_for_other,        // --found is refused, because `other` has a vote and may have created the cluster.
+  voted_for_other,        // --found is refused, because `other` received a vote and may have created the cluster.
   several_told_to_found,  // --found is refused, because `other` was started with it too.
 };
 
