@@ -27,8 +27,8 @@ class DetachedState {
   virtual ~DetachedState() = default;
   // Returns a sink that loads a snapshot into this object. The sink must not outlive it.
   [[nodiscard]] virtual formats::SnapshotSink sink() = 0;
-  // Returns false if the sink only validates the snapshot, because two states would not fit in memory. The member then
-  // restarts to load the snapshot.
+  // Returns false if the sink only validates the snapshot, because two states would not fit in memory. In that case the
+  // server restarts to load the snapshot.
   [[nodiscard]] virtual bool keeps_state() const { return true; }
 };
 
@@ -38,11 +38,12 @@ class Application {
 
   // The properties of the current application state that the node needs.
   struct Settings {
-    WallTime last_time{};            // The time of the last applied entry.
-    std::int64_t time_shift_ms = 0;  // The log time minus the time that clients see.
-    bool holds_time = false;         // The log time must not jump now, because commands in flight rely on it.
-    bool has_leases = false;         // The lease setting in the last applied no-op entry.
-    bool allows_reconfig = false;    // Clients may change the members.
+    WallTime last_time{};  // The time of the last applied entry.
+    // The offset of the timestamps in the log from the time that clients see: log time minus client time.
+    std::int64_t time_shift_ms = 0;
+    bool holds_time = false;       // The log time must not jump now, because commands in flight rely on it.
+    bool has_leases = false;       // The lease setting in the last applied no-op entry.
+    bool allows_reconfig = false;  // Clients may change the members.
   };
   enum class Event : std::uint8_t {
     new_leader,          // The term or the leader has changed.
@@ -65,7 +66,7 @@ class Application {
   [[nodiscard]] virtual Settings settings() const = 0;
 
   // ---- Snapshots. A snapshot holds the state as of begin_snapshot(), even if entries are executed meanwhile.
-  // Adds the application's fields to a header in which the node has set its own.
+  // Adds the application's fields to a snapshot header. The node's fields are already set.
   virtual void complete_header(formats::SnapshotHeader& /*header*/) const {}
   // Returns false while no snapshot may begin, regardless of what triggers it.
   [[nodiscard]] virtual bool may_snapshot() const { return true; }

@@ -76,10 +76,10 @@ std::optional<PeerList> MembershipManager::follow_log() {
 PeerList MembershipManager::tick(MonoTime now) {
   is_unconfirmed_copy_ = is_unconfirmed_copy_ && node_.core().leader() == NodeId{};
   alternate_addresses(now);
-  return update_peers();  // A removed member is served only for a while.
+  return update_peers();  // The list changes with time, as a removed member stays a peer only briefly.
 }
 
-// A configuration takes effect when it is appended.
+// Builds the peer list from the newest configuration in the log, which is in force even before it commits.
 PeerList MembershipManager::update_peers() {
   const raft::Core& core = node_.core();
   followed_ = core.configuration_id();
@@ -93,7 +93,7 @@ PeerList MembershipManager::update_peers() {
                       .seats = last_seats_,
                       .elsewhere = may_be_copy ? std::span<const NodeId>() : at_logged_address_};
   PeerList list = peers_of(current(), served, settings_.listed, settings_.self.id);
-  // A removal that is not committed may be overwritten, even by the removed server as the next leader.
+  // Ban an incarnation only once its removal is committed. Until then, the next leader may overwrite the removal.
   std::erase_if(list.removed, [this](const paxos::Seat& seat) {
     return std::ranges::count(committed().removed,
                               raft::RemovedMember{seat.id, seat.incarnation.high, seat.incarnation.low}) == 0;
@@ -131,7 +131,8 @@ void MembershipManager::detect_relocation() {
   const auto differs_from = [&](const raft::Configuration& logged) {
     return is_relocated(settings_.listed, logged, initial_, settings_.self.id, matcher);
   };
-  // Without reconfig the log soon follows the files, but keeps the old addresses of members that they do not list.
+  // Without reconfig, a detected relocation is never cleared. The log soon takes this server's new address from the
+  // files, but still has the old addresses of unlisted members, which must not be dialed.
   if (may_reconfig_move() || !was_relocated) {
     if (may_reconfig_move() || !suspected_by_ || !differs_from(*suspected_by_)) {
       suspected_by_ = differs_from(current()) ? std::optional(current()) : std::nullopt;
@@ -154,12 +155,12 @@ void MembershipManager::alternate_addresses(MonoTime now) {
     return;
   }
   if (std::exchange(next_alternation_, after_ms(now, address_trial_ms)) == MonoTime{}) {
-    return;  // The listed addresses get the first trial.
+    return;  // On the first call, keep the addresses from the configuration file for one more period.
   }
   const std::vector<NodeId> before = std::exchange(at_logged_address_, {});
   for (const raft::Member& member : current().members) {
     const PeerLinks::State link = links_.state_of(member.id);
-    // A reconfig that this process has witnessed invalidates the address that the member announced before it.
+    // If a reconfig has moved the member since this process began to serve, ignore its announced address as stale.
     const bool was_moved =
         first_served_ && logged_address(*first_served_, member.id) != logged_address(current(), member.id);
     const bool is_worth_trying = may_be_at_logged_address(settings_.listed, current(), initial_, member.id,
@@ -187,12 +188,13 @@ std::uint32_t MembershipManager::required_level(const Node& node) {
 void MembershipManager::update_feature_level() {
   std::uint32_t common = settings_.supported_level;
   for (const raft::Member& member : current().members) {
-    // A disconnected member counts as level 0. One that has never run is checked when it connects.
+    // A disconnected member counts as feature level 0. A member that has never run is checked when it connects.
     if (member.id != settings_.self.id && !raft::is_awaited(member)) {
       common = std::min(common, links_.state_of(member.id).feature_level);
     }
   }
-  // A member that is being replaced is missing from the configuration for a moment, and may run an older release.
+  // Allow no raise while a member is being replaced. That member is briefly missing from the configuration, and may run
+  // an older release.
   if (joiners_.has_returning(current())) {
     common = 0;
   }
@@ -208,7 +210,8 @@ void MembershipManager::update_feature_level() {
 MembershipManager::Round MembershipManager::manage(MonoTime now) {
   update_feature_level();
   const raft::Core& core = node_.core();
-  // A member that speaks version 1 of the peer protocol would refuse a reconfig to one voter that the others accept.
+  // Allow a reconfig to a single voter only if no member uses peer protocol version 1. Such a member would refuse the
+  // request while the others accept it.
   const auto is_old = [this](const raft::Member& member) { return links_.state_of(member.id).protocol_version == 1; };
   node_.changes().allow_single_voter(settings_.allows_single_voter && std::ranges::none_of(current().members, is_old));
   const std::optional<Term> term = core.role() == raft::Role::leader ? std::optional(core.term()) : std::nullopt;
@@ -315,8 +318,9 @@ bool MembershipManager::follow_listings(Round& round, MonoTime now) {
   return true;
 }
 
-// Returns the step that updates the logged addresses after the cluster has moved. It waits while the log names
-// the address of any non-member, because that address could lead a copied cluster to its original.
+// Returns the step that updates the addresses in the log after the whole cluster has moved. Returns nothing
+// while a departed or joining server is still awaited: if this cluster is a copy, that server's logged address could
+// lead to the original cluster.
 std::optional<Joiners::Step> MembershipManager::follow_move() const {
   const auto announced_by = [this](NodeId id) {
     const PeerLinks::State link = links_.state_of(id);
@@ -397,8 +401,8 @@ bool MembershipManager::on_join_request(const paxos::Seat& joiner, MonoTime now)
   return shares_id && !is_duplicate && is_leading() && !paxos::holds(links_.strangers(), joiner);
 }
 
-// Records which removed incarnation a reconfig wants to add back. If this process started after the removal,
-// the server's answer is the only way to learn that.
+// A reconfig may add back a removed server that still has its old data, and must be told to reset. This records
+// that server's incarnation. If this process started after the removal, it has no other way to learn it.
 void MembershipManager::on_found(const paxos::Seat& server) {
   const formats::ServerLine* const asked_at = find_line(settings_.listed, server.id);
   AddressMatcher matcher(settings_.lookup);
@@ -436,8 +440,8 @@ std::vector<NodeId> MembershipManager::absent_servers() {
   return absent;
 }
 
-// Returns the removed incarnations that must reset and rejoin. A reconfig may reuse a removed id for another machine,
-// so the last incarnation is included only if the reconfig names its address, in any spelling.
+// Returns the removed incarnations that must be told to reset and rejoin. A reconfig may reuse a removed id for another
+// machine. So a former member is included only if the reconfig's address resolves to that member's.
 paxos::Seats MembershipManager::recalled() const {
   if (!settings_.reconfig_enabled) {
     return is_leading() ? listings_.recalled(committed(), links_.strangers()) : paxos::Seats{};
@@ -458,17 +462,19 @@ paxos::Seats MembershipManager::recalled() const {
 }
 
 bool MembershipManager::must_reset(const Rejections& rejections) const {
-  // A copy that has had a leader belongs to a working cluster, possibly a restored one, and keeps its data.
+  // A server that its peers reject as a copy resets, unless it has had a leader. In that case it belongs to a working
+  // cluster, possibly a restored one, and keeps its data.
   if (rejections.is_copy && !has_had_leader_) {
     return true;
   }
-  // A retired member was down when it was removed, so its log lacks the removal. It can trust the leader, which asks it
-  // to rejoin only after the removal is committed. It still keeps its data until its own file lists it again.
+  // If this server was retired while it was down, its log lacks the removal. So trust the leader's request to rejoin,
+  // which is sent only after the removal is committed. But keep the data until this server's own configuration file
+  // lists this server again.
   if (!settings_.reconfig_enabled && rejections.is_recalled) {
     return find_line(settings_.listed, settings_.self.id) != nullptr;
   }
-  // Otherwise a peer's word is not enough, and this server's log must confirm the removal. The exception is an old copy
-  // that was put back (F-706), whose log ends before another incarnation replaced it.
+  // Otherwise a peer's claim is not enough, and this server's log must confirm the removal. The exception is a data
+  // directory that was restored from an old copy (F-706), because its log ends before the removal.
   const raft::RemovedMember self{.id = settings_.self.id,
                                  .incarnation_high = settings_.self.incarnation.high,
                                  .incarnation_low = settings_.self.incarnation.low};

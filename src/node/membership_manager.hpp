@@ -7,9 +7,9 @@
 // same code. "Listed" means named in a configuration file, and "logged" means named in the Raft configuration.
 //
 // These always hold:
-//  - A member that is connected is never replaced (F-702). One that a reachable member's configuration file lists,
-//    its own included, is never retired. Its role changes only if all those files agree.
-//  - A sole voter whose file lists more voters adds them all in one change, once a majority of them has its data
+//  - A connected member is never replaced (F-702). A member is never retired while any reachable member, itself
+//    included, lists it. A member's role changes only if all reachable members' files agree.
+//  - A sole voter whose file lists more voters adds them all in one change, once a majority of them has caught up
 //
 //  - A server whose listed address differs from its logged one dials only listed addresses. It may belong to a
 //    restored copy of a cluster, whose logged addresses lead to the original (F-706).
@@ -42,12 +42,12 @@ namespace quorate::node {
 class PeerLinks {
  public:
   struct State {
-    bool is_connected = false;            // A link with the member's own incarnation is up, dialed by either side.
-    bool is_reached = false;              // This server dialed it, so the member is at the address that is dialed.
-    std::uint32_t feature_level = 0;      // The highest level that the peer supports; 0 without a link.
+    bool is_connected = false;  // A link with the member's own incarnation is up, dialed by either side.
+    bool is_reached = false;    // This server dialed the link, which confirms the address that it has for the member.
+    std::uint32_t feature_level = 0;      // The highest feature level that the peer supports; 0 without a link.
     std::uint16_t protocol_version = 0;   // The version used on the latest link; 0 if there was none.
     std::uint64_t announced_address = 0;  // The formats::address_digest() in its latest greeting; 0 if unknown.
-    const formats::ListedServers* listed = nullptr;  // See MemberReport.
+    const formats::ListedServers* listed = nullptr;  // The servers in the peer's configuration file; null if unknown.
   };
 
   virtual ~PeerLinks() = default;
@@ -72,10 +72,11 @@ struct MembershipSettings {
 
 class MembershipManager {
  public:
-  // How often manage() is due. Replacing a member takes three changes, which must fit into two seconds.
+  // The interval between calls of manage(). It is short because the three changes that replace a member must fit into
+  // two seconds.
   static constexpr std::int64_t round_ms = 50;
 
-  // A membership change that was proposed to the node. An admission is any step that Joiners chooses.
+  // A membership change that was proposed to the node. The kind `admission` covers every step from Joiners::next().
   struct Change {
     enum class Kind : std::uint8_t { admission, retirement, address_update, first_voters, role };
     Kind kind{};
@@ -101,10 +102,10 @@ class MembershipManager {
   MembershipManager(const MembershipSettings& settings, raft::Configuration initial, Node& node,
                     const PeerLinks& links);
 
-  // If `self` is the only voter of `current` but the file lists more, returns those other voters. This server must not
-  // serve until a majority has joined (Node::is_forming), because they may hold data of their own, or may have become
-  // voters after this disk was imaged. Their silence rules out neither. Returns an empty list if the log explains why
-  // they have no vote.
+  // If `self` is the only voter of `current` but the configuration file lists more voters, returns those others. This
+  // server must not serve until a majority has joined (Node::is_forming). Even if the others do not answer, they may
+  // hold data of their own, or this disk may be an old image from before they became voters. Returns an empty list if
+  // the log shows that one of them was deliberately removed or made an observer.
   [[nodiscard]] static std::vector<NodeId> awaited_voters(const raft::Configuration& current,
                                                           std::span<const formats::ServerLine> listed, NodeId self,
                                                           bool reconfig_enabled);
@@ -122,8 +123,8 @@ class MembershipManager {
   // Call every round_ms. Tells the node which feature level it may propose. A leader then proposes the next
   // membership change, if one is due.
   [[nodiscard]] Round manage(MonoTime now);
-  // The servers that a leader must ask once a second whether they want to join. They may not dial the leader
-  // themselves, because their files may not list it.
+  // Returns the servers that a leader must ask once a second whether they want to join. They might never dial the
+  // leader themselves, because it can be missing from their configuration files.
   [[nodiscard]] std::vector<NodeId> absent_servers();
 
   // Handles a join request from a server that belongs to no cluster. Returns true if the caller should redial that
@@ -139,7 +140,8 @@ class MembershipManager {
 
   // Whether this server must set its data directory aside and rejoin as a new incarnation (R-413, F-706).
   [[nodiscard]] bool must_reset(const Rejections& rejections) const;
-  // Whether a reconfig may change addresses, so that the log may be more current than the files.
+  // Returns whether clients may change server addresses with a reconfig. If so, an address in the log can be newer than
+  // the one in the configuration file.
   [[nodiscard]] bool may_reconfig_move() const;
   [[nodiscard]] const HostLookup& host_lookup() const { return settings_.lookup; }
   // Whether and since when this server leads, as of the latest manage().
@@ -175,20 +177,21 @@ class MembershipManager {
   HeldEntries held_;
   std::optional<Term> led_term_;
   MonoTime led_since_{};
-  MonoTime next_role_change_{};  // A promotion that fails again and again must leave time for other changes.
+  // The earliest time for the next role change. The pause keeps a failing promotion from blocking other changes.
+  MonoTime next_role_change_{};
   bool has_had_leader_ = false;
-  bool is_unconfirmed_copy_;  // The data directory is a copy, and no tick has seen a leader since.
+  bool is_unconfirmed_copy_;  // The data directory is a file copy, and this process has not seen a leader yet.
 
   std::optional<raft::LogId> followed_;     // The configuration that the latest peer list was built from.
-  std::map<NodeId, std::string> departed_;  // ChangeDriver::departed() when that list was built.
+  std::map<NodeId, std::string> departed_;  // The value of ChangeDriver::departed() for the latest peer list.
   paxos::Seats last_seats_;                 // For each id, the incarnation that was a member last.
-  std::map<NodeId, raft::Member> former_;   // For each id, the last member that has run, with its address.
+  std::map<NodeId, raft::Member> former_;   // For each id, the newest member record that has a real incarnation.
   // The incarnation found at the address of each server that a reconfig adds.
   std::map<NodeId, paxos::Incarnation> returning_;
 
   bool is_relocated_ = false;
-  // The configuration in which this server's address seems to differ from its listed one. A pending host lookup may
-  // still show that they are the same.
+  // A logged configuration in which this server's address seems to differ from the address in zoo.cfg. A pending host
+  // lookup may still show that the two addresses are the same.
   std::optional<raft::Configuration> suspected_by_;
   std::optional<raft::Configuration> first_served_;  // The configuration when this process began to serve.
   // Members that are dialed at their logged address instead of their listed one.

@@ -61,12 +61,13 @@ void Node::tick(MonoTime now, WallTime wall) {
   const std::int64_t interval_us = clock_.tick(now, wall);
   core_.tick(now);
   contact_.update(disk_.disk_space());
-  notice_leader();  // A leader that was paused may have stepped down, and must decide nothing then.
+  notice_leader();  // The tick may have deposed this leader, which must then skip the leader's work.
   if (is_halted()) {
     return;
   }
   if (is_ready_leader_) {
-    // While the cluster is forming, this server's clock is not a majority of the future voters' clocks.
+    // Skip the clock check while this server is the only voter of a forming cluster, because the check needs the clocks
+    // of a majority of the future voters.
     if (!is_forming_) {
       clock_.check_as_leader(!application_.settings().holds_time);
     }
@@ -101,8 +102,8 @@ void Node::take_output(Output& into) {
     return;
   }
   notice_leader();
-  // A forming cluster cannot agree on the time yet, but must still propose. It accepts no client writes, but may have
-  // to raise the feature level to admit a server.
+  // Proposals normally wait until the voters agree on the time. A forming cluster has too few voters for that, but may
+  // have to propose a higher feature level to admit a server. So it does not wait. It accepts no client writes.
   forwarder_.propose(snapshots_.blocks_proposals() || (clock_.blocks_proposals() && !is_forming_));
   // A follower starts serving once it has applied what was committed when it found a leader.
   if (!is_serving_ && !is_barrier_pending_ && is_following() && clock_.now() >= barrier_not_before_) {
@@ -110,7 +111,8 @@ void Node::take_output(Output& into) {
     core_.read_index(startup_barrier, clock_.now());
   }
   pump_.take(into);
-  // The leader counts an acknowledgement toward its lease, so the setting must be in force before one is sent.
+  // A term's first entry says whether leases are on. Apply that setting before the entry is acknowledged, because the
+  // leader counts the acknowledgement toward its lease.
   if (!into.append.empty() && into.append.back().term != leases_term_) {
     leases_term_ = into.append.back().term;
     if (const std::optional<bool> are_on = leases_in(state_.format(), {into.append.begin(), into.append.end()})) {
@@ -192,9 +194,11 @@ Result<void> Node::receive(NodeId from, raft::Message&& message) {
     }
     if (disk_.trim(*append)) {
       if (append->term == core_.term()) {
-        contact_.note_committed(append->commit);  // This server falls behind, and so do its clients' reads.
+        contact_.note_committed(append->commit);  // Record the lag, because local reads are now stale.
         if (append->entries.empty()) {
-          return {};  // The leader will retry. A new term has to reach the core even without entries.
+          // Nothing fits, and the leader will retry. Only appends of the current term are dropped like this, because
+          // the core must see a new term.
+          return {};
         }
       }
     }
@@ -283,8 +287,8 @@ void Node::compare_digests(Index index) {
   const auto is_other_voter = [this](const raft::Member& member) {
     return member.id != core_.self() && member.role == raft::MemberRole::voter;
   };
-  // A cluster that has shrunk to one voter replays old configurations with several voters, so the newest configuration
-  // must have another voter too.
+  // Check the newest configuration as well as the applied one. After a restart, a cluster that has shrunk to one voter
+  // applies its old configurations with several voters again, and those must not count.
   if (is_forming_ && std::ranges::any_of(state_.configuration().members, is_other_voter) &&
       std::ranges::any_of(core_.configuration().members, is_other_voter)) {
     is_forming_ = false;
@@ -313,7 +317,7 @@ formats::StateDigest Node::digest() const {
     pump_.applied(done);
     entries -= done;
   } while (entries > 0 && pump_.has_committed() && goes_on && !divergence_);
-  contact_.update(disk_.disk_space());  // Clients may depend on it before the next tick.
+  contact_.update(disk_.disk_space());  // Update now, because clients may be served before the next tick.
   return pump_.has_committed() && !divergence_;
 }
 

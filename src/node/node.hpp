@@ -1,9 +1,9 @@
 #pragma once
 
 // Node is one member of a replicated log, without its I/O and without any knowledge of what the commands mean. It
-// connects the Raft core to an Application, and to the parts that forward writes, keep the log's time, ration disk
-// space, time snapshots, compare digests and change the members. The parts make those decisions. Node fixes the order
-// in which they run, and decides when the server starts serving and when it halts because its state has diverged.
+// connects the Raft core to an Application, and to components for write forwarding, timestamps, disk space, snapshot
+// scheduling, digest comparison and membership changes. Node fixes the order in which these components run. It also
+// decides when the server starts serving, and when the server halts because its state has diverged.
 //
 // A command that is submitted to writes() is resent to each new leader until it is applied here, and is executed
 // exactly once. A change of leader is therefore a pause and not an error (design chapter 6).
@@ -60,7 +60,7 @@ class Node {
   // Returns the effects to carry out. Everything submitted since the last call becomes one proposal with one timestamp.
   // Commands that the core cannot accept yet stay queued.
   void take_output(Output& into);
-  // Whether take_output() would return anything without further input, such as the read barriers that apply() passed.
+  // Whether take_output() would return anything without further input. For example, apply() may have completed reads.
   [[nodiscard]] bool has_output() const;
   // Like has_output(), but ignores entries that are waiting to be applied.
   [[nodiscard]] bool has_batch();
@@ -77,16 +77,17 @@ class Node {
   // Call it after a snapshot or a scrub has traversed the whole state. Returns false if the state is corrupt, in which
   // case this server has diverged.
   bool confirm_state();
-  // Completes Output::snapshot_install by replacing the whole state. The snapshot `id` must be durable, the stored log
-  // reset to its index (R-606 steps 1 and 2), and any snapshot that this server was writing abandoned. `state` comes
-  // from Application::load(), and holds the old state afterwards, because destroying a large one takes long.
+  // Completes Output::snapshot_install by replacing the whole state. The caller must first make the snapshot `id`
+  // durable, reset the stored log to the snapshot's index (R-606 steps 1 and 2), and abandon any snapshot being
+  // written. `state` comes from Application::load(). It holds the old state afterwards, so that the slow destruction
+  // can run elsewhere.
   void install(const raft::SnapshotId& id, const formats::SnapshotHeader& header, DetachedState& state);
 
   // ---- Status.
   // Whether this process has caught up with its cluster. It stays true through elections and without a leader.
   [[nodiscard]] bool is_serving() const { return is_serving_; }
-  // This server is the only voter of a cluster that must have more before it serves. Until it applies a
-  // configuration with another voter, it takes no forwarded write and lets no peer begin to serve.
+  // Whether this server is the only voter of a cluster that needs more voters before it may serve. Until this
+  // server applies a configuration with another voter, it accepts no forwarded write and lets no peer begin to serve.
   [[nodiscard]] bool is_forming() const { return is_forming_; }
   // This server leads, and has applied all that earlier leaders committed.
   [[nodiscard]] bool is_ready_leader() const;
@@ -102,9 +103,9 @@ class Node {
   [[nodiscard]] Index applied() const { return state_.applied(); }
   [[nodiscard]] const NodeStats& stats() const { return stats_; }
 
-  // ---- The parts.
-  // The inputs that need no decision of the node go straight to the core: lost links, answers from the disk, transfers
-  // of leadership and changes of members. Only the modules node and host may use this, which tools/tidy.py checks.
+  // ---- The components.
+  // Gives direct access to the core, for inputs that Node need not see: lost links, answers from the disk, leadership
+  // transfers and membership changes. Only src/node and src/host may call this, which tools/tidy.py checks.
   [[nodiscard]] raft::Core& mutable_core() { return core_; }
   [[nodiscard]] const raft::Core& core() const { return core_; }
   [[nodiscard]] Application& application() const { return application_; }
@@ -138,7 +139,7 @@ class Node {
   void broadcast_digest();
   void compare_digests(Index index);
 
-  // Each part refers only to the parts that are declared above it.
+  // Each component refers only to the components that are declared above it.
   Application& application_;
   const NodeConfig config_;
   NodeStats stats_;
@@ -161,7 +162,7 @@ class Node {
   Term leases_term_{};            // The newest term whose lease setting the core has been given.
   bool is_forming_;
   bool is_serving_ = false;
-  bool is_barrier_pending_ = false;  // The read barrier that a follower passes before it starts serving.
+  bool is_barrier_pending_ = false;  // A follower has requested the read barrier that it must pass before serving.
   MonoTime barrier_not_before_{};
   std::optional<Divergence> divergence_;
   bool is_divergence_reported_ = false;

@@ -10,7 +10,8 @@ namespace quorate::node {
 
 namespace {
 
-// No server can have had this id, so the writes of all real members count exactly as they did in the old cluster.
+// The temporary server that replays the log. No real server can have this id, so the replay executes or skips each
+// member's writes exactly as the old cluster did.
 constexpr paxos::Seat rescuer{.id = NodeId{UINT64_MAX}, .incarnation = {.high = 1}};
 
 raft::Member sole_voter(const paxos::Seat& seat) {

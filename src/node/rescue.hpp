@@ -16,13 +16,14 @@ namespace quorate::node {
 struct NewCluster {
   paxos::ClusterId id;
   paxos::Seat voter;              // Its only initial member.
-  std::uint64_t numbers_min = 0;  // See skip_numbers().
+  std::uint64_t numbers_min = 0;  // The lower bound for the new cluster's zxids or indexes. See skip_numbers().
 };
 
 // Stores the node's state under this header.
 using WriteFirstSnapshot = std::function<Result<void>(Node& node, const formats::SnapshotHeader& header)>;
 
-// These two provide the node's config and rewrite its log, so that the node is the only voter.
+// These two prepare the replay. They return the settings of a temporary server, the rescuer, and rewrite the log's
+// configurations to make the rescuer the only voter.
 [[nodiscard]] NodeConfig rescuer_config();
 void hand_to_rescuer(raft::Recovered& log, formats::SnapshotHeader& header);
 
@@ -37,8 +38,8 @@ void settle_alone(Node& node, const std::function<bool()>& apply);
 // Returns a zxid or index for the new cluster that is above any that the old cluster may have issued, because
 // applications use these numbers as fencing tokens.
 [[nodiscard]] std::uint64_t skip_numbers(std::uint64_t number, const NewCluster& cluster);
-// Returns NewCluster::numbers_min for this log. It is 0 unless the log has neither a snapshot nor a command to show how
-// high the zxids or indexes were.
+// Returns the lower bound for the new cluster's zxids or indexes. Normally the log shows how high the old ones were,
+// and the result is 0. If the log has neither a snapshot nor a command, the bound is derived from `now`.
 [[nodiscard]] std::uint64_t numbers_min_for(const raft::Recovered& log, WallTime now);
 
 }  // namespace quorate::node

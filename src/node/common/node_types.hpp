@@ -1,6 +1,6 @@
 #pragma once
 
-// The configuration, initial state and statistics of a Node. Its parts share these types.
+// The configuration, initial state and statistics of a Node. Its components share these types.
 
 #include <array>
 #include <cstdint>

@@ -59,8 +59,8 @@ class Pump {
   // the next batch.
   void persisted(raft::PersistToken token);
 
-  // Returns the oldest group of entries that are committed and durable here, but not applied yet (I-110). applied()
-  // removes entries from its front. Once the group is used up, the next one is returned.
+  // Returns the next entries that are committed and durable here, but not applied yet (I-110). Call applied() to
+  // consume them. The result is one contiguous batch, so more entries may follow once it is consumed.
   [[nodiscard]] std::span<const raft::Entry> committed();
   void applied(std::size_t entries);
   // A snapshot has replaced the log and the state. Drops the entries that still waited to be written or
@@ -83,7 +83,7 @@ class Pump {
   Output batch_;
   bool has_batch_ = false;  // `batch_` is not empty.
   std::deque<Promise> promises_;
-  std::deque<raft::Entries> committed_;  // Grouped as the core returned them. No group is empty.
+  std::deque<raft::Entries> committed_;  // The unapplied entries, in the non-empty batches that the core returned.
 };
 
 }  // namespace quorate::node

@@ -24,7 +24,7 @@ namespace quorate::node {
 using ServerList = std::vector<formats::ServerLine>;  // Ascending by id, each id once.
 using ServerLines = std::span<const formats::ServerLine>;
 
-// Calls visit with each part that is not blank, until it returns false.
+// Splits `text` at the separators, and calls `visit` with each non-blank piece until `visit` returns false.
 template <class Visit>
 bool for_each_part(std::string_view text, std::string_view separators, Visit visit) {
   while (!text.empty()) {

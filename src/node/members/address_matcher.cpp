@@ -7,7 +7,7 @@
 namespace quorate::node {
 namespace {
 
-// Whether `known` has `address`, or has no address of its IP version.
+// Whether `known` is consistent with `address`: it either contains the address, or has none of the same IP version.
 bool leaves_room_for(const std::vector<std::string>& known, const std::string& address) {
   const auto has_its_version = [&address](const std::string& each) {
     return each.contains(':') == address.contains(':');

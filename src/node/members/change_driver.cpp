@@ -35,7 +35,8 @@ void ChangeDriver::on_requested(const ServerList& servers, std::vector<std::uint
         leaving_.push_back(raw(member.id));
       }
     }
-    // Clients do not see a server that has lost its disk, so leaving it out of the list does not remove it.
+    // A server that is being replaced after a disk loss is missing from the member list that clients read. So a request
+    // that omits it is not taken as a removal.
     std::erase_if(leaving_, [this](std::uint64_t id) { return departed_.contains(node_id(id)); });
   }
   std::erase_if(refused_joiners_,
@@ -76,7 +77,8 @@ void ChangeDriver::tick_as_leader(MonoTime now) {
   if (state_.pending_change()) {
     drive_change(*state_.pending_change(), now);
   } else if (raw(core_.configuration_id().index) == 0 && !members.front().address.empty() && core_.takes_changes()) {
-    // Only the initial members know the bootstrap configuration. Other servers and clients learn it from the log.
+    // Write the bootstrap configuration to the log. Only the initial members know it, and other servers and clients can
+    // learn it only from a log entry.
     ensure(core_.change_members(members, true).has_value(), "the configuration in force can be proposed again");
   }
 }
@@ -86,7 +88,8 @@ void ChangeDriver::set_candidate(NodeId server, raft::Incarnation incarnation) {
   candidates_[server] = incarnation;
 }
 
-// A departed server is remembered until it has regained its old role, because that role is recorded nowhere else.
+// Removes from `departed_` the servers that have regained their old role. Rejoining as a learner is not enough, because
+// `departed_` is the only record of that role.
 void ChangeDriver::forget_returned() {
   const ServerList visible = servers_of(state_.configuration());
   std::erase_if(departed_, [&visible](const auto& each) { return has_line(visible, raw(each.first)); });
@@ -97,7 +100,8 @@ void ChangeDriver::drive_change(const formats::PendingChange& change, MonoTime n
   if (attempt_.term != core_.term() || attempt_.asked != change.asked) {
     attempt_ = Attempt{.term = core_.term(), .asked = change.asked, .since = now};
   }
-  // A configuration that is not applied yet may end the change. Past these checks, a refusal by Raft is final.
+  // Wait until the newest configuration is applied, because it may complete the change. Also wait until Raft accepts
+  // changes, so that a refusal below is permanent and not worth a retry.
   if (attempt_.is_begun || !core_.takes_changes() || core_.configuration_id() != state_.configuration_entry()) {
     return;
   }
@@ -108,7 +112,7 @@ void ChangeDriver::drive_change(const formats::PendingChange& change, MonoTime n
     return;
   }
   if (reason.empty() && !target) {
-    reason = explain_absence(matcher);  // Asking early gives the lookups time to finish.
+    reason = explain_absence(matcher);  // Called before the timeout, so that its host lookups have time to finish.
     if (elapsed_us(attempt_.since, now) <= core_.config().timing.catch_up_us) {
       return;
     }
@@ -162,7 +166,8 @@ std::string ChangeDriver::explain_absence(const AddressMatcher& matcher) const {
   return reasons.empty() ? "a joining server has not connected" : reasons;
 }
 
-// A server that no longer leads must not refuse the change. The next leader restarts it.
+// If the change failed because the leadership was lost, propose no refusal. The next leader restarts the
+// change.
 void ChangeDriver::on_change_ended(const raft::ChangeOutcome& outcome) {
   const bool is_own = attempt_.is_begun && attempt_.term == core_.term() && core_.role() == raft::Role::leader;
   if (!outcome.done && is_own && state_.pending_change()) {

@@ -3,9 +3,9 @@
 // ChangeDriver carries out the membership change that a client has asked for.
 //
 // The request is an ordinary write that leaves a pending change in the replicated state. Each leader tries to carry
-// that change out through Raft, so it survives a change of leader (F-502). It ends when the final configuration or a
-// leader's refusal is applied. Nothing in this class is replicated: it knows only of the entries that were applied
-// since the process started.
+// that change out through Raft, so the change survives an election (F-502). The change ends when the final
+// configuration or a leader's refusal is applied. This class's own state is not replicated, and reflects only the
+// entries that were applied since the process started.
 
 #include <cstdint>
 #include <map>
@@ -39,8 +39,8 @@ class ChangeDriver {
   // Raft has finished or aborted a membership change. If it aborted the pending change, the leader proposes a refusal.
   void on_change_ended(const raft::ChangeOutcome& outcome);
 
-  // Records the incarnation of a non-member that has connected. A reconfig that names its id admits this incarnation
-  // . It may be called at any time, and repeatedly.
+  // Records the incarnation of a non-member that has connected. A reconfig that adds this server id admits this
+  // incarnation. Call this at any time, and as often as needed.
   void set_candidate(NodeId server, raft::Incarnation incarnation);
   // Sets whether a reconfig that a client submits here may leave only one voter (standaloneEnabled=false). The default
   // is false.
@@ -50,8 +50,8 @@ class ChangeDriver {
   // If this leader has refused a reconfig since the last call, returns the reason to be logged. Clients get only an
   // error code.
   [[nodiscard]] std::optional<std::string> take_change_refusal() { return std::exchange(refusal_, std::nullopt); }
-  // The servers that the pending reconfig or the configuration names, and that have never connected. An observer may
-  // become a member before it first runs.
+  // Returns the servers in the pending reconfig or in the configuration that have never connected. The configuration
+  // can contain such a server because an observer may be added before it first runs.
   [[nodiscard]] std::vector<formats::ServerLine> wanted_members() const;
   // The addresses of members that were removed because they had lost their disks, and not by a reconfig. A leader
   // admits them again. The list is not stored: it covers the removals that this process has applied.
@@ -83,7 +83,8 @@ class ChangeDriver {
   const AppliedState& state_;
   WriteForwarder& forwarder_;
   bool allows_single_voter_ = false;
-  std::vector<std::uint64_t> leaving_;  // The servers that the request removes, whether or not clients see them.
+  // The ids that the request removes, including learners that are hidden from clients.
+  std::vector<std::uint64_t> leaving_;
   Attempt attempt_;
   std::optional<std::string> refusal_;
   std::map<NodeId, raft::Incarnation> candidates_;

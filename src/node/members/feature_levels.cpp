@@ -43,7 +43,7 @@ void FeatureLevels::set_member_level(NodeId member, std::uint32_t level) {
   }
 }
 
-// A level that was announced by an earlier incarnation with the same id does not count.
+// A feature level that an earlier incarnation with the same id has announced does not count.
 std::optional<std::uint32_t> FeatureLevels::level_of(const raft::Member& member) const {
   const auto heard = member_levels_.find(member.id);
   const bool is_known = heard != member_levels_.end() && has_incarnation(member, heard->second.incarnation);
@@ -59,9 +59,9 @@ std::uint32_t FeatureLevels::common_level() const {
   return common_level_of_ == core_.configuration_id() ? common_level_ : 0;
 }
 
-// A server may have been admitted while the raise was queued or being forwarded. The leader therefore checks the raise
-// again, against the newest configuration in its log. If a member dates from an earlier term and has never
-// announced its level to this leader, the leader trusts the server that requested the raise.
+// A server of an older release may have joined while the command that raises the feature level was on its way. So the
+// leader checks again that all members of its newest configuration support `level`. If a member joined before
+// this term and has announced nothing to this leader, the leader relies on the requesting server's check.
 bool FeatureLevels::may_append_raise(std::uint32_t level) {
   const raft::Configuration& earlier = changed_in_ == core_.term() ? before_changes_ : state_.configuration();
   const auto supports_level = [&](const raft::Member& member) {
@@ -77,7 +77,7 @@ bool FeatureLevels::may_append_raise(std::uint32_t level) {
 }
 
 void FeatureLevels::tick_as_leader() {
-  // A member that is downgraded at this very moment rejects the entry and says why.
+  // A member could be downgraded just after it announced its feature level. It then rejects the entry with an error.
   const std::pair wanted(core_.term(), common_level());
   if (wanted.second > state_.feature_level() && proposed_level_ != wanted && forwarder_.has_room(0)) {
     proposed_level_ = wanted;

@@ -18,15 +18,15 @@ class FeatureLevels {
   FeatureLevels(const FeatureLevels&) = delete;
   FeatureLevels& operator=(const FeatureLevels&) = delete;
 
-  // Makes sure that `level` is in force when this server's next write is applied, by queueing a raise if needed.
-  // Returns false if some member is not known to support the level.
+  // Makes sure that the feature level `level` is in force when this server's next write is applied, by queueing a
+  // command that raises the level if needed. Returns false if some member is not known to support that level.
   [[nodiscard]] bool require_level(std::uint32_t level);
-  // Sets the highest feature level that all members support, or 0 if one is disconnected. A leader raises the
-  // cluster's level to it, unless the configuration changes first.
+  // Sets the highest feature level that all members support, or 0 if a member is disconnected. A leader raises the
+  // cluster's feature level to this value, unless the configuration changes first.
   void set_common_level(std::uint32_t level);
-  // Records the highest level that a member announced when it connected. A level of 0 is ignored.
+  // Records the highest feature level that a member supports, as announced when it connected. 0 is ignored.
   void set_member_level(NodeId member, std::uint32_t level);
-  // Returns the level that this incarnation of the member has announced, if any.
+  // Returns the feature level that this incarnation of the member has announced, if any.
   [[nodiscard]] std::optional<std::uint32_t> level_of(const raft::Member& member) const;
   // Call it on each tick of a leader that has applied an entry of its term.
   void tick_as_leader();
@@ -34,7 +34,7 @@ class FeatureLevels {
   void on_configuration();
 
  private:
-  // The highest level that one incarnation of a member has announced.
+  // The highest feature level that one incarnation of a member supports.
   struct HeardLevel {
     std::uint32_t level = 0;
     raft::Incarnation incarnation;
@@ -47,8 +47,9 @@ class FeatureLevels {
   const AppliedState& state_;
   WriteForwarder& forwarder_;
   std::uint32_t common_level_ = 0;
-  raft::LogId common_level_of_;                      // The configuration that `common_level_` applies to.
-  std::pair<Term, std::uint32_t> proposed_level_{};  // Each level is proposed once per term.
+  raft::LogId common_level_of_;  // The configuration that `common_level_` applies to.
+  // The term and feature level of the last proposed raise, kept to avoid proposing it twice.
+  std::pair<Term, std::uint32_t> proposed_level_{};
   std::map<NodeId, HeardLevel> member_levels_;
   // `changed_in_` is the term of the latest applied configuration entry. `before_changes_` is the configuration that
   // was in force before the first change in that term.

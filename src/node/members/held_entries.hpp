@@ -17,9 +17,10 @@ class HeldEntries {
   // Records what the core knows now. A leader knows what its followers have acknowledged. A follower knows that its
   // leader has all committed entries.
   void note(const raft::Core& core);
-  // Returns the index for the incarnation of `id` in `configuration`, or 0 if none is known.
+  // Returns the highest committed index that the member `id`, with its incarnation in `configuration`, is known to have
+  // held. Returns 0 if none is known.
   [[nodiscard]] Index of(const raft::Configuration& configuration, NodeId id) const;
-  // Calls note(), and returns `held` and `is_dispensable` for the member `id`.
+  // Calls note(), and describes the member `id` for RestartCheck. Only the fields `held` and `is_dispensable` are set.
   [[nodiscard]] RestartCheck::Incumbent incumbent(const raft::Core& core, NodeId id, bool has_had_leader,
                                                   const std::function<bool(NodeId)>& is_connected);
 

@@ -10,11 +10,11 @@ namespace quorate::node {
 
 namespace {
 
-// A joining server repeats its request to all servers at least every three seconds. One that stops is forgotten and
-// replaces no member, because it may have been started by mistake without its disk.
+// A joining server is forgotten after this long without a request. It normally asks at least every three seconds. If it
+// stops, it may have been started by mistake without its disk, and must not replace a member.
 constexpr std::int64_t forget_ms = 5'000;
-// How long a member must be disconnected before it is replaced, since it may only be partitioned briefly. The
-// shorter wait applies if its replacement answers at its address.
+// For how many election timeouts a member must be disconnected before it is replaced, since it may only be partitioned
+// briefly. The shorter wait applies if the replacement answers at the member's address.
 constexpr std::int64_t election_timeouts_unseen = 10;
 constexpr std::int64_t election_timeouts_replaced = 1;
 
@@ -22,8 +22,8 @@ bool is_incarnation(const paxos::Incarnation& incarnation, std::uint64_t high, s
   return incarnation.high == high && incarnation.low == low;
 }
 
-// Whether the member is a learner although its server line says participant. This happens if the leader that admitted
-// it did not get to promote it.
+// Whether the member is a learner although its server line says participant. This happens if the leader changed between
+// the member's admission and its promotion.
 bool waits_for_its_vote(const raft::Member& member) {
   const auto line = parse_line(member.id, member.address);
   return member.role == raft::MemberRole::learner && line && !line->observer;
@@ -31,8 +31,9 @@ bool waits_for_its_vote(const raft::Member& member) {
 
 }  // namespace
 
-// A half-open link breaks within `election_timeouts_unseen`. If the member stays connected for longer while another
-// server asks to join with its id, that server is a duplicate. It must not replace the member during a restart (F-702).
+// A dead member can seem connected through a half-open link, but for at most `election_timeouts_unseen`. If a member
+// stays connected for longer while another server asks to join with the same id, the other server is a duplicate.
+// Remember the duplicate, so that it does not take over when the member restarts (F-702).
 void Joiners::asked(const paxos::Seat& seat, bool is_twin, MonoTime now) {
   Joiner& joiner = joiners_[seat.id];
   const bool is_known = joiner.seat == seat;
@@ -169,8 +170,8 @@ std::string Joiners::address_of(const raft::Member& member) const {
   return address == formats::canonical_value(*former) ? member.address : address;
 }
 
-// Frees `address` for a joining server. A member that has moved may still have that address in the log, so it gets its
-// new one from the files.
+// Frees `address` for a joining server. If the log still has that address for a member that has moved, this gives the
+// member its new address from the configuration files.
 void Joiners::make_way(std::vector<raft::Member>& members, const std::string& address) const {
   for (raft::Member& member : members) {
     member.address = member.address == address ? address_of(member) : member.address;
@@ -224,7 +225,8 @@ Joiners::Step Joiners::admit(const raft::Configuration& current, const Joiner& j
                                     : "a learner until it has caught up and can vote, with data directory ") +
                      paxos::describe(joiner.seat.incarnation).substr(0, 8)};
   make_way(step.target, formats::canonical_value(line));
-  // The core adds a new voter as a learner, and promotes it by itself.
+  // A future voter is normally requested as a voter at once, because the core itself lets it catch up as a learner
+  // first.
   const bool is_learner = line.observer || is_forming_;
   step.target.push_back(raft::Member{.id = joiner.seat.id,
                                      .incarnation_high = joiner.seat.incarnation.high,
@@ -246,8 +248,8 @@ std::optional<Joiners::Step> Joiners::replace(const raft::Configuration& current
   const MonoTime asking_since = unseen_since_.try_emplace(former.id, now).first->second;
   const auto home = at_home_.find(former.id);
   const bool is_at_home = home != at_home_.end() && home->second == successor;
-  // If the replacement has taken over the address, the time before it started counts too, so that a rolling update is
-  // not delayed.
+  // If the replacement has taken over the member's address, the wait counts from when the member disconnected, and not
+  // from the first join request. This keeps a rolling update fast.
   const MonoTime since = is_at_home ? unlinked_since_.try_emplace(former.id, now).first->second : asking_since;
   const std::int64_t timeouts = is_at_home ? election_timeouts_replaced : election_timeouts_unseen;
   if (now < after_ms(since, timeouts * election_ms_) ||

@@ -35,8 +35,8 @@ class Joiners {
   // member with the same id, but another incarnation, is connected.
   void asked(const paxos::Seat& seat, bool is_twin, MonoTime now);
 
-  // Whether this server has kept asking to join while the member with its id was connected. It is then a duplicate, and
-  // must not replace that member (F-702).
+  // Whether the server `seat` has kept asking to join while a member with the same id was connected. Such a server is a
+  // duplicate, and must not replace that member (F-702).
   [[nodiscard]] bool is_twin(const paxos::Seat& seat) const {
     const auto twin = twins_.find(seat.id);
     return twin != twins_.end() && twin->second == seat.incarnation;
@@ -47,9 +47,11 @@ class Joiners {
 
   // Sets the members that were removed without a client's request, with their addresses (ChangeDriver::departed).
   void set_departed(std::map<NodeId, std::string> departed) { departed_ = std::move(departed); }
-  void set_refused(std::set<NodeId> refused) { refused_ = std::move(refused); }  // From ChangeDriver.
+  // Sets the servers that a refused reconfig would have added (ChangeDriver::refused_joiners).
+  void set_refused(std::set<NodeId> refused) { refused_ = std::move(refused); }
 
-  // Records that `seat` answers at the address of the member with its id, which proves that the member has left it.
+  // Records that the joining server `seat` answers at the address of the member with the same id. This proves that the
+  // old member no longer runs there.
   void found_at_home(const paxos::Seat& seat) { at_home_[seat.id] = seat.incarnation; }
 
   struct Step {
@@ -83,7 +85,7 @@ class Joiners {
   struct Joiner {
     paxos::Seat seat;
     MonoTime asked{};
-    // Since when all its requests came while the member with its id was connected.
+    // Since when this joining server has been asking while a member with the same id was connected.
     std::optional<MonoTime> twin_since = {};
   };
   [[nodiscard]] std::optional<Step> step_for(const raft::Configuration& current, const Joiner& joiner,
@@ -102,13 +104,14 @@ class Joiners {
   std::span<const formats::ServerLine> listed_;
   std::int64_t election_ms_;
   std::map<NodeId, Joiner> joiners_;
-  std::map<NodeId, std::string> departed_;  // No file lists those that a reconfig had added.
+  // The addresses of former members that may return. A member that a reconfig added is in no configuration file.
+  std::map<NodeId, std::string> departed_;
   std::set<NodeId> refused_;
   bool is_forming_ = false;
   bool was_promotion_ = false;      // The last returned step was a promotion.
   bool is_promotion_next_ = false;  // Try a promotion before the join requests.
   NodeId last_{};                   // The joining server whose step was returned last.
-  NodeId begin_behind_{};           // The next search starts after this id.
+  NodeId begin_behind_{};           // next() examines the joining servers round robin, starting after this id.
   NodeId promoted_before_{};
   NodeId promoted_{};  // The learner that was last chosen for promotion.
   std::map<NodeId, paxos::Incarnation> at_home_;

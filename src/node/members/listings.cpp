@@ -59,7 +59,7 @@ void Listings::observe(const raft::Configuration& current, const std::function<M
       const auto known = before.find(member.id);
       const MonoTime since = known == before.end() ? now : known->second;
       unlinked_since_[member.id] = since;
-      // The member may be restarting with a file that lists more servers.
+      // Wait before ignoring a disconnected member, because it may be restarting with a file that lists more servers.
       is_anyone_unknown = is_anyone_unknown || now < after_ms(since, unreachable_after_ms);
     } else if (report.listed == nullptr) {
       is_anyone_unknown = true;

@@ -6,7 +6,7 @@
 // itself, unless it has reloaded a file without its line. Roles follow the files in the same way.
 //
 // Invariant: a member is retired, or gets another role, only if the files of every reachable member, and of a majority
-// of the voters, are known to say so. A missing report therefore delays a change and never causes one. Pure.
+// of the voters, are known to say so. A missing report therefore delays a change and never causes one.
 
 #include <cstdint>
 #include <functional>
@@ -33,8 +33,9 @@ inline constexpr std::int64_t unreachable_after_ms = 1000;
 // What the leader knows about another member at this moment.
 struct MemberReport {
   bool is_linked = false;
-  bool has_acknowledged = false;  // It has acknowledged an entry from this leader in the current term.
-  bool has_caught_up = false;     // It answers, and lacks at most entries that are in the leader's memory.
+  bool has_acknowledged = false;  // The member has acknowledged an entry from this leader in the current term.
+  // The member has acknowledged entries, and is so close behind that the leader still has all the rest in memory.
+  bool has_caught_up = false;
   // The servers that the member's file lists. Null if the member has not reported them, because it runs an older
   // release, has reconfig enabled, or has only just connected.
   const formats::ListedServers* listed = nullptr;
@@ -53,22 +54,23 @@ class Listings {
   // This server no longer leads, or leads a new term: earlier observations do not count.
   void reset();
 
-  // The change that retires one member; nullopt if none qualifies. Unreachable members go first, which never weakens
-  // the quorum, then voters before observers, and the leader last.
+  // Returns the change that retires one member, or nullopt if none qualifies. Unreachable members are retired first,
+  // because that never weakens the quorum. Voters are retired before observers, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> retire(const raft::Configuration& current) const;
 
-  // The change that gives one member the role that all files name; nullopt if none is due. Members that have caught up
-  // are promoted first. A voter is demoted only while more members vote than the files ask for, or to make space among
-  // seven voters. Unreachable voters go first, and the leader last.
+  // Returns the change that gives one member the role on which all configuration files agree, or nullopt if none is
+  // due. Promotions of members that have caught up come first. A voter is demoted only if there are more voters than
+  // the files list, or the limit of seven is reached. Unreachable voters are demoted first, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> change_role(const raft::Configuration& current) const;
 
   // Returns the servers in `departed` (ChangeDriver::departed) that a reachable member still lists, and that may
-  // therefore return. If this server's file has a line for one, that line replaces its former address and role.
+  // therefore return. Each gets its address and role from this server's file if it is listed there.
   [[nodiscard]] std::map<NodeId, std::string> still_listed(const std::map<NodeId, std::string>& departed) const;
 
-  // Returns the removed incarnations whose ids this server's file lists again. They are told to set their data aside
-  // and rejoin. That cannot be undone, so pass only a committed configuration. If a newer member has the same id, the
-  // old incarnation is returned only if it answers at that member's address, as `at_address` reports.
+  // Returns the removed incarnations whose ids are in this server's configuration file again. They are told to set
+  // their data aside and rejoin. That cannot be undone, so pass only a committed configuration. If a newer member has
+  // the same id, the old incarnation is returned only if it is in `at_address`, the servers found at members'
+  // addresses.
   [[nodiscard]] paxos::Seats recalled(const raft::Configuration& committed, const paxos::Seats& at_address) const;
 
  private:

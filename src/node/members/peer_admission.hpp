@@ -3,9 +3,9 @@
 // Decides which peers are accepted, and which messages they may send (R-801, R-805, S-304). The same rules apply to
 // inbound and outbound connections.
 //
-// Any server of this cluster is accepted, unless its incarnation was removed. It counts as a member only if the current
-// configuration names its incarnation, and is a guest otherwise. Guests are needed because a server that was down while
-// its peers were replaced can learn the new configuration only from those unknown peers.
+// Any server of this cluster is accepted, unless its incarnation was removed. A peer whose incarnation is not in the
+// current configuration is a "guest", and may send only certain messages. Guests are needed because a server that was
+// down while its peers were replaced can learn the new configuration only from those unknown peers.
 
 #include <cstdint>
 #include <span>
@@ -20,7 +20,7 @@ namespace quorate::node {
 // The local knowledge against which a peer's identity is checked.
 struct Acquaintance {
   formats::PeerIdentity self;
-  std::uint32_t feature_level = 0;       // The level in force in this server's cluster.
+  std::uint32_t feature_level = 0;       // The feature level in force in this server's cluster.
   paxos::Incarnation incarnation;        // The incarnation of the member with the peer's id; zero if there is none.
   std::uint64_t start = 0;               // The highest start counter seen from that incarnation.
   bool is_here = false;                  // A link to that incarnation is up.
@@ -38,8 +38,8 @@ struct Acquaintance {
 [[nodiscard]] formats::Verdict judge_answer(const Acquaintance& known, const formats::HelloAnswer& answer,
                                             NodeId receiver, formats::Lane lane);
 
-// Whether this message is accepted from a guest. Messages that count toward a quorum are not, because they would be
-// credited to another incarnation with the same id.
+// Whether this message is accepted from a peer that is not in the configuration. Votes and acknowledgements are not,
+// because they could be credited to a member that has the same id but another incarnation.
 [[nodiscard]] bool may_come_from_guest(const formats::PeerMessage& message);
 
 }  // namespace quorate::node

@@ -16,7 +16,7 @@
 
 namespace quorate::node {
 
-// Another server, as this one knows it now.
+// The identity and the address of another server.
 struct Peer {
   NodeId id{};
   // The incarnation of the current member, or of the server that is being admitted. It is zero for a non-member, to
@@ -37,12 +37,13 @@ struct PeerList {
 };
 // Identifies the removed members that must stay connected for now.
 struct Served {
-  // The leader's followers. A recently removed one still has to learn of its removal.
+  // The followers that this server tracks as the leader. They include recently removed servers, which stay connected to
+  // learn of their removal.
   std::span<const raft::Progress> peers = {};
-  // A removed leader keeps leading until its removal is committed. It needs its followers' responses for that, and then
-  // transfers its leadership.
+  // The current leader. It stays connected even if it is being removed, because it has to commit that removal and then
+  // transfer its leadership.
   NodeId leader = {};
-  // For each id, the incarnation that was a member last. If several were removed, only this one stays connected.
+  // For each id, the incarnation that was a member last. Earlier incarnations with that id do not stay connected.
   std::span<const paxos::Seat> seats = {};
   // Members that are dialed at their address in the log, regardless of the server lines.
   std::span<const NodeId> elsewhere = {};

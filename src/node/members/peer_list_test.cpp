@@ -53,7 +53,7 @@ TEST(PeerList, who_was_removed_is_served_for_a_while_and_never_let_in_again) {
   EXPECT_EQ(after.removed, (paxos::Seats{{.id = NodeId{2}, .incarnation = {12, 2}}}));
 }
 
-// a server that once lost its disk has two tombstones after it is removed.
+// server 2 has two removed incarnations, because it lost its disk once before it was removed.
 TEST(PeerList, of_several_removed_data_directories_the_last_one_is_served) {
   const raft::Configuration configuration{.members = {member(1, "")},
                                           .removed = {{.id = NodeId{2}, .incarnation_high = 12, .incarnation_low = 2},

@@ -17,8 +17,8 @@ namespace quorate::node {
 [[nodiscard]] bool adds_unlisted_server(const raft::Configuration& former, const raft::Configuration& current,
                                         ByteView pending);
 
-// Whether the refusal that is being applied ends the pending change. It must name that change, and must have been
-// decided in its entry's term.
+// Whether the refusal that is being applied ends the pending change. The refusal must refer to that change, and must
+// have been appended in the same term in which a leader decided it.
 [[nodiscard]] bool ends_pending_change(const formats::ChangeRefusal& refusal, const AppliedState& state);
 
 }  // namespace quorate::node

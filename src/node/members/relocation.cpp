@@ -42,8 +42,8 @@ bool is_relocated(ServerLines listed, const raft::Configuration& current, const 
   const std::uint64_t own_listed = listed_address(listed, self);
   const std::uint64_t own_logged = logged_address(current, self);
   const bool are_both_known = own_listed != 0 && own_logged != 0;
-  // Resolving to the same address does not rule out a move. On a cloned machine, the original's name often resolves to
-  // the clone.
+  // If the two addresses differ as text but resolve alike, check the other members below. This machine may be a clone,
+  // on which the original's host name often resolves to the clone itself.
   if (are_both_known && (own_listed == own_logged || !is_listed_as_logged(listed, current, self, matcher))) {
     return own_listed != own_logged;
   }
@@ -61,8 +61,8 @@ bool is_relocated(ServerLines listed, const raft::Configuration& current, const 
   return one_differs;
 }
 
-// is_relocated() alone is not enough. It is false for a server that has joined a restored cluster, although the other
-// members' logged addresses still lead to the original cluster.
+// In a cluster that was restored from copies, the logged addresses lead to the original cluster. is_relocated() does
+// not detect that on a server which joined later. So try a logged address only if a reconfig can explain it.
 bool may_be_at_logged_address(ServerLines listed, const raft::Configuration& current,
                               const raft::Configuration& initial, NodeId id, std::uint64_t announced) {
   const std::uint64_t logged = logged_address(current, id);

@@ -21,9 +21,9 @@ namespace quorate::node {
 [[nodiscard]] std::uint64_t listed_address(ServerLines listed, NodeId id);
 [[nodiscard]] std::uint64_t logged_address(const raft::Configuration& configuration, NodeId id);
 
-// Whether this server's address in zoo.cfg differs from its logged one. If either is unknown, or if they are two
-// spellings of one address, the other members' addresses are compared instead. The result is then true if none of their
-// addresses in zoo.cfg matches `current` or `initial`, the cluster's first configuration.
+// Whether this server's address in zoo.cfg differs from its address in the log. That test is inconclusive if either
+// address is unknown, or if they are two spellings of one address. In that case, returns true if all other members have
+// moved: none has the same address in zoo.cfg as in `current` or in `initial`, the cluster's first configuration.
 [[nodiscard]] bool is_relocated(ServerLines listed, const raft::Configuration& current,
                                 const raft::Configuration& initial, NodeId self, AddressMatcher& matcher);
 
@@ -32,9 +32,9 @@ namespace quorate::node {
 [[nodiscard]] bool may_be_at_logged_address(ServerLines listed, const raft::Configuration& current,
                                             const raft::Configuration& initial, NodeId id, std::uint64_t announced);
 
-// A member that a reconfig has moved may come back as a new incarnation while the leader's zoo.cfg still has its old
-// address. `joiner`, about to be admitted, gets its `former` line again if it has announced that address, or an IP
-// address of its host.
+// If a reconfig has moved a member, the leader's zoo.cfg may still have the old address. When that member rejoins as a
+// new incarnation, it must not get that stale address. So this sets the address of `joiner` to `former`, its last
+// server line in the log, if the address that it has `announced` matches that line by name or by IP address.
 void keep_former_address(raft::Member& joiner, const std::string& former, std::uint64_t announced,
                          AddressMatcher& matcher);
 

@@ -32,7 +32,7 @@ raft::Configuration logged(const Hosts& hosts) {
 const raft::Configuration initial = logged({"a", "b", "c"});
 constexpr NodeId first{1};
 
-// The hosts a, b and c are 10.0.0.1 to 10.0.0.3, and "pool" is two of them.
+// The hosts a, b and c resolve to 10.0.0.1 to 10.0.0.3, and "pool" resolves to the first two of those addresses.
 const HostLookup name_service = [](const std::string& host) {
   const std::map<std::string, Hosts> names = {
       {"a", {"10.0.0.1", "fd00::1"}}, {"b", {"10.0.0.2"}}, {"c", {"10.0.0.3"}}, {"pool", {"10.0.0.1", "10.0.0.2"}}};

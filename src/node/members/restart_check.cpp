@@ -7,12 +7,12 @@ namespace quorate::node {
 
 namespace {
 
-// What a dead process has sent may still arrive, and a pause of this server makes old input look new. Proof of life
-// therefore takes both time and several round trips.
+// One message does not prove that the known process is alive: it may have been sent before the process died, or have
+// waited while this server was paused. So the process must answer several pings over a minimum time.
 constexpr std::int64_t proof_ms_min = 2000;
 constexpr std::int64_t proof_election_timeouts = 2;
 constexpr unsigned proof_answers = 4;
-// The wait for an answer on a half-open link when the newcomer has bound the incumbent's own address.
+// How long to wait for the known process to answer a ping, if a new process has bound the same address.
 constexpr std::int64_t same_address_wait_ms = 300;
 
 }  // namespace
@@ -23,8 +23,8 @@ formats::Verdict RestartCheck::judge(std::uint64_t start, const formats::Origin&
     return formats::Verdict::welcome;  // Another connection of a process that was admitted.
   }
   const bool are_addresses_known = origin.address != 0 && incumbent.address != 0;
-  // A volume snapshot is not marked as a copy. At a new address, its missing entries distinguish it from a member that
-  // has moved. At the old address, a crash could also explain missing entries.
+  // A volume snapshot is not marked as a copy. It is recognized by having a new address and fewer entries than the
+  // member once had. At the old address, missing entries prove nothing, because a crash can cause them too.
   const bool is_old_snapshot = are_addresses_known && origin.address != incumbent.address && !origin.has_had_leader &&
                                origin.last_index < incumbent.held;
   if ((origin.is_copy || is_old_snapshot) && incumbent.is_dispensable) {

@@ -15,8 +15,9 @@ namespace quorate::node {
 
 // Decides, for one member, whether a process with a higher start counter may replace the known process.
 //
-// Invariant: a process that answers on its links is never displaced. A copy has forgotten votes and acknowledgements,
-// so one that is detected is admitted under the old incarnation only if there is no majority without it.
+// Invariant: a process that answers on its links is never displaced. A copy lacks the votes and acknowledgements that
+// the member has given since the copy was made. So a detected copy is admitted as that member only if the cluster has
+// no majority otherwise.
 class RestartCheck {
  public:
   // The member as this server knows it.
@@ -24,8 +25,8 @@ class RestartCheck {
     std::uint64_t start = 0;             // The start counter of the last admitted process; 0 if none.
     std::uint64_t address = 0;           // The Origin::address of that process.
     std::optional<MonoTime> heard = {};  // When that process was last heard, if a link to it is still up.
-    Index held{};                        // Its log is known to have held the committed entries up to here.
-    bool is_dispensable = false;         // The cluster has had a leader, and a majority is connected without it.
+    Index held{};                        // The highest committed index that the member's log is known to have held.
+    bool is_dispensable = false;  // The cluster has had a leader, and a majority is connected without this member.
   };
 
   // Checks a greeting with this `start` and `origin`. Returns `welcome`, `copy` or `contested`. After `contested`, the
@@ -35,7 +36,7 @@ class RestartCheck {
 
  private:
   std::uint64_t start_ = 0;  // The start counter of the newcomer that the fields below refer to.
-  MonoTime since_{};         // The time of its first greeting.
+  MonoTime since_{};         // The time of the newcomer's first greeting.
   MonoTime pinged_{};        // The time of the oldest unanswered ping.
   unsigned answers_ = 0;     // How often the incumbent was heard after a ping.
 };

@@ -1,11 +1,11 @@
 #pragma once
 
-// AppliedState is the part of the replicated state that every application has: the last applied entry, the position of
-// each server's stream of writes, the configuration, the pending membership change and the feature level. A snapshot's
-// header holds it.
+// AppliedState is the replicated state that is common to all applications: the last applied entry, the number of each
+// server's last executed write, the configuration, the pending membership change and the feature level. It is stored in
+// a snapshot's header.
 //
-// It decides which commands count, so that each write is executed exactly once and in order. The result depends
-// only on the entries, so all servers, and every replay of a log, decide alike.
+// AppliedState decides which commands are executed and which are skipped, so that each write is executed exactly once
+// and in order. The result depends only on the entries, so it is the same on every server and replay.
 
 #include <cstdint>
 #include <optional>
@@ -26,7 +26,8 @@ struct Committed {
   // The command must have no effect. It is a duplicate, follows a gap in its server's write numbers, or comes from a
   // former member or an earlier process.
   bool is_void = false;
-  bool is_own = false;  // This process submitted the command, and sees it for the first time. It may still be void.
+  // This process submitted the command, and this is its first copy in the log. `is_void` may be set too.
+  bool is_own = false;
 };
 
 class AppliedState {
@@ -80,7 +81,7 @@ class AppliedState {
   [[nodiscard]] raft::LogId configuration_entry() const { return configuration_entry_; }
   // The configuration that was in force before configuration().
   [[nodiscard]] const raft::Configuration& former_configuration() const { return former_; }
-  // The feature level never decreases.
+  // Returns the cluster's feature level, which never decreases.
   [[nodiscard]] std::uint32_t feature_level() const { return feature_level_; }
   [[nodiscard]] const formats::ContentFormat& format() const { return *format_; }
 

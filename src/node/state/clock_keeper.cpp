@@ -82,7 +82,7 @@ std::int64_t ClockKeeper::lead_ms(const VoterClocks::Majority& clocks) const {
 void ClockKeeper::check_as_leader(bool may_skip) {
   const std::optional<VoterClocks::Majority> clocks = read_clocks(reading_age_ms_max);
   if (!is_known_) {
-    // While the clocks disagree, the reading that decides between them may be on its way.
+    // If the voters' clocks disagree, wait a little, because a further voter's reading may still form a majority.
     waiting_since_ = waiting_since_.value_or(now());
     const bool has_waited = now() >= after_ms(*waiting_since_, startup_wait_ms_max);
     if (clocks && (clocks->is_agreed || has_waited)) {
@@ -110,9 +110,9 @@ void ClockKeeper::check_as_leader(bool may_skip) {
   }
 }
 
-// Sets the log time from the clocks for the first time. The gap is the time for which the log was idle, so it normally
-// counts toward TTLs. If entries may already have been stamped with the old time, it is recorded as a skip, which does
-// not count.
+// Sets the log time from the wall clocks for the first time. The jump covers the time since the last entry, which has
+// really passed and so counts toward TTLs. But if this leader has already stamped entries with the old time, their TTLs
+// would end early. In that case the jump is recorded as a skip, which TTLs ignore.
 void ClockKeeper::learn_time(const VoterClocks::Majority& clocks) {
   const std::int64_t lead = lead_ms(clocks);
   if (has_given_up_waiting_) {
@@ -127,13 +127,15 @@ void ClockKeeper::learn_time(const VoterClocks::Majority& clocks) {
 
 // Whether the clocks have been ahead of the log time for long enough to be trusted.
 bool ClockKeeper::has_lasted(const VoterClocks::Majority& clocks) {
-  // A small lead does not start the timer, so that a later clock step still has to wait the full time.
+  // Do not start the timer while the clocks are only slightly ahead. Otherwise it could already have run out when a
+  // clock makes a large step.
   if (lead_ms(clocks) < clock_tolerance_ms / 4) {
     ahead_since_.reset();
     return false;
   }
   ahead_since_ = ahead_since_.value_or(now());
-  // A clock that started behind the log was wrong then, so its step is most likely the repair.
+  // A sole voter normally waits much longer. But if its clock was behind the log at startup, a step forwards is most
+  // likely a correction, so the short wait applies.
   const std::int64_t patience_ms = clocks.is_alone && !started_behind_ ? alone_patience_ms : majority_patience_ms;
   if (now() < after_ms(*ahead_since_, patience_ms)) {
     return false;

@@ -1,12 +1,12 @@
 #pragma once
 
-// ClockKeeper decides when the log time follows the wall clocks. A step forwards can never be taken back, so a
-// leader takes one only if a majority of the voters' clocks has shown it for a while. Until then, and whenever the
-// clocks are behind, the log time advances with the monotonic clock. Followers take their log time from the leader, so
-// that the next leader continues it whatever its own wall clock shows.
+// ClockKeeper decides when the "log time", the timestamp for new entries, is adjusted to the wall clocks.
+// Timestamps can never go back, so a leader jumps forwards only if a majority of the voters' clocks has been ahead for
+// a while. Otherwise the log time advances with the monotonic clock. Followers take their log time from the leader, so
+// that the next leader continues from there, whatever its own wall clock shows.
 //
-// A process starts without knowing how long its log has been idle. Its time is *known* once a peer has told it, or
-// once it leads and has readings from a majority. A server that is the only voter has to trust its own clock then.
+// A process starts without knowing how much time has passed since the last entry. The log time becomes *known* when a
+// peer reports it, or when this server leads and has clock readings from a majority. A sole voter trusts its own clock.
 
 #include <cstdint>
 #include <functional>
@@ -29,22 +29,22 @@ class ClockKeeper {
   static constexpr std::int64_t majority_patience_ms = 2000;
   static constexpr std::int64_t alone_patience_ms = 600'000;
 
-  // `shift_ms` returns the log time minus the cluster time.
+  // `shift_ms` returns the log time minus the cluster time, which is the time that clients see.
   ClockKeeper(const raft::Core& core, std::function<std::int64_t()> shift_ms);
 
   // Takes the system's two clocks, and returns the microseconds since the previous call. `now` must be read after
   // `wall`, and after every message that the node has received.
   std::int64_t tick(MonoTime now, WallTime wall);
-  // Compares the log time with the clocks. Only a leader that has applied an entry of its term may call it, because the
-  // comparison needs every earlier correction. Unless `may_skip` is set, the log time does not jump to follow a clock
-  // step.
+  // Compares the log time with the voters' wall clocks, and adjusts it. Call this only on a leader that has applied an
+  // entry of its term, so that all earlier time corrections have been applied. Unless `may_skip` is set, the log time
+  // does not jump to follow a clock step.
   void check_as_leader(bool may_skip);
   // Call it whenever the term or the leader has changed.
   void on_new_leader();
   // Whether a leader's proposals must wait, because it does not know the time yet.
   [[nodiscard]] bool blocks_proposals() const { return !is_known_ && !has_given_up_waiting_; }
 
-  // Stores a peer's reading until the next tick, because the monotonic time of the previous tick may be stale.
+  // Queues a peer's clock reading. The next tick() processes it, because only then is the monotonic time up to date.
   void receive(NodeId from, formats::ClockReading reading);
   void note_unreadable(NodeId server) { clocks_.note_unreadable(server); }
   // Makes the next report() send a reading.
@@ -54,8 +54,8 @@ class ClockKeeper {
 
   [[nodiscard]] const LogClock& log_clock() const { return clock_; }
   [[nodiscard]] MonoTime now() const { return clock_.now(); }
-  // While the time is not known, the log time errs on the early side. It is therefore safe for deciding what has
-  // expired.
+  // Returns the timestamp for a new entry. Until knows_time() is true, the result may be too early but not too late, so
+  // nothing expires prematurely.
   [[nodiscard]] WallTime log_time() const { return clock_.log_time(); }
   [[nodiscard]] bool knows_time() const { return is_known_; }
   // The best estimate of the time that clients would see on a new entry.
@@ -83,8 +83,11 @@ class ClockKeeper {
   MonoTime next_report_{};
   bool is_known_ = false;
   std::optional<MonoTime> waiting_since_;  // Since when this server has led without knowing the time.
-  bool has_given_up_waiting_ = false;      // Entries may have got a time that is too early.
-  bool started_behind_ = false;            // The clocks were behind the log at the start, and have not reached it.
+  // Whether this leader has stopped waiting for a majority's clock readings. It then proposes entries anyway, whose
+  // timestamps may be too early.
+  bool has_given_up_waiting_ = false;
+  // Whether the wall clocks were behind the log time at startup, and have not caught up since.
+  bool started_behind_ = false;
   bool is_slowed_ = false;
   std::optional<MonoTime> ahead_since_;  // Since when the clocks have stayed ahead of the log time.
 };

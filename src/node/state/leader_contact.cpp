@@ -6,7 +6,8 @@ namespace quorate::node {
 namespace {
 
 constexpr std::int64_t contact_mark_interval_us = 100'000;
-constexpr std::size_t contact_marks_max = 256;  // Enough for half of the longest timeout of a client.
+// At one mark per interval, this covers half of the longest client timeout.
+constexpr std::size_t contact_marks_max = 256;
 constexpr std::int64_t lag_report_interval_us = 250'000;
 
 }  // namespace
@@ -21,7 +22,8 @@ void LeaderContact::update(DiskSpace disk_space) {
     return;
   }
   removed_at_.reset();
-  // The marks let the contact time advance on a server that lags but makes progress. It then trails by the lag.
+  // A busy server may never have applied the very latest commit index. So record pairs of commit index and contact
+  // time, and advance `contact_` to each recorded time once the matching index is applied.
   const Mark current{.commit = known_commit(), .heard = core_.contact()};
   const bool is_due = marks_.empty() || elapsed_us(marks_.back().heard, current.heard) > contact_mark_interval_us;
   if (state_.applied() >= current.commit || (is_due && marks_.size() < contact_marks_max)) {
@@ -33,8 +35,8 @@ void LeaderContact::update(DiskSpace disk_space) {
   update_while_flushing(disk_space);
 }
 
-// A slow flush delays applying, but the committed entries are in memory. If none of them revokes anything,
-// all clients still had what they held when the leader was last heard, and there is no need to disconnect idle clients.
+// A slow flush delays applying, but the committed entries are in memory and can be inspected. If none of them
+// takes anything from a client, such as its session, idle clients miss nothing important and may stay connected.
 void LeaderContact::update_while_flushing(DiskSpace disk_space) {
   constexpr std::size_t entries_per_call_max = 4096;
   if (core_.flush_wait_us() > core_.config().timing.stall_us || disk_space == DiskSpace::none) {
@@ -86,8 +88,8 @@ void LeaderContact::on_new_leader(NodeId previous, NodeStats& stats) {
   }
 }
 
-// A follower that gets heartbeats but no entries would otherwise believe that it is up to date until the next digest is
-// due, which may be hours away in a quiet cluster.
+// A follower that gets heartbeats but no entries cannot tell that it lags. The index in a digest would reveal the lag,
+// but in a quiet cluster the next regular digest may be hours away. So send lagging followers an extra digest.
 void LeaderContact::report_lag(const std::function<formats::StateDigest()>& digest,
                                std::vector<formats::PeerEnvelope>& out) {
   if (elapsed_us(lag_reported_at_, clock_.now()) < lag_report_interval_us) {

@@ -29,11 +29,12 @@ class LeaderContact {
 
   // Call it on each tick, and after entries were applied.
   void update(DiskSpace disk_space);
-  // The leader says that `index` is committed. Heartbeats only tell a follower of entries that it has acknowledged.
+  // Records that the leader has committed `index`. The core's commit index can be lower, because heartbeats cap it at
+  // what this follower has acknowledged.
   void note_committed(Index index) { leader_commit_ = std::max(leader_commit_, index); }
   // Call it whenever the term or the leader has changed. Counts elections and their durations in `stats`.
   void on_new_leader(NodeId previous, NodeStats& stats);
-  // Call it on each tick of the leader. Tells lagging followers how far the leader is, with its `digest`.
+  // Call it on each tick of the leader. Sends `digest` to lagging followers, to show them the applied index.
   void report_lag(const std::function<formats::StateDigest()>& digest, std::vector<formats::PeerEnvelope>& out);
 
   // When this server last heard from a leader or, as the leader, from a quorum.
@@ -62,10 +63,11 @@ class LeaderContact {
   const AppliedState& state_;
   const LogClock& clock_;
   MonoTime contact_{};
-  Ring<Mark> marks_;  // A mark's time becomes `contact_` once its commit index is applied.
+  // The contacts with the leader that do not count yet, oldest first. Each counts once its commit index is applied.
+  Ring<Mark> marks_;
   Index leader_commit_{};
   MonoTime flushing_contact_{};
-  Index harmless_through_{};  // No unapplied entry up to this one revokes anything.
+  Index harmless_through_{};  // The index up to which may_revoke() has been found false for all unapplied entries.
   std::optional<MonoTime> removed_at_;
   std::optional<MonoTime> leaderless_since_;
   MonoTime lag_reported_at_{};

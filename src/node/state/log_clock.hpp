@@ -2,8 +2,8 @@
 
 // LogClock holds the node's monotonic time, and the log time that it would stamp on a new entry.
 //
-// The log time advances with the monotonic clock, so no step of a wall clock moves it. Only the ClockKeeper sets it,
-// and the clock remembers the stretches that it has skipped, so that they do not count toward any TTL.
+// The log time advances with the monotonic clock, so a step of the wall clock does not move it. Only ClockKeeper makes
+// it jump. LogClock records the intervals that were jumped over as "skips", which do not count toward any TTL.
 
 #include <cstdint>
 #include <span>
@@ -34,7 +34,8 @@ class LogClock {
   // Both are as of the last advance().
   [[nodiscard]] MonoTime now() const { return now_; }
   [[nodiscard]] WallTime log_time() const { return log_time_; }
-  // Oldest first, without overlaps, and at most formats::ClockReading::skips_max.
+  // Returns the intervals that the log time has jumped over, oldest first. They do not overlap, and there are at most
+  // formats::ClockReading::skips_max.
   [[nodiscard]] std::span<const TimeSkip> skips() const { return skips_; }
 
  private:

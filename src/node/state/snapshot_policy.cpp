@@ -10,8 +10,9 @@ namespace {
 
 constexpr std::int64_t snapshot_retry_ms = 10000;
 constexpr std::uint64_t whole_share = 1024;
-constexpr std::uint64_t small_log_bytes = 256U << 20;    // Below this, the log's size triggers no snapshot.
-constexpr std::uint64_t smallest_log_bytes = 16U << 20;  // The lower bound instead, if memory is short.
+constexpr std::uint64_t small_log_bytes = 256U << 20;  // Below this, the log's size triggers no snapshot.
+// The log may always use this much memory, however little is free.
+constexpr std::uint64_t smallest_log_bytes = 16U << 20;
 
 }  // namespace
 
@@ -39,7 +40,8 @@ std::uint64_t SnapshotPolicy::log_bytes_max() const {
 
 bool SnapshotPolicy::is_due(MonoTime now) const {
   const StateSize size = size_();
-  // Half of the memory for the log is left to the entries that arrive while the snapshot is written.
+  // Begin a snapshot by the time the log has used half of its memory, because entries keep arriving during the
+  // snapshot.
   const std::uint64_t bytes_for_state =
       std::min(std::max<std::uint64_t>(small_log_bytes, size.bytes) * state_share_ / whole_share, log_bytes_max() / 2);
   const std::uint64_t entries_for_state =
@@ -50,7 +52,7 @@ bool SnapshotPolicy::is_due(MonoTime now) const {
 }
 
 bool SnapshotPolicy::is_due_on_disk(std::uint64_t bytes, MonoTime now) const {
-  constexpr std::uint64_t small_bytes_on_disk = 768U << 20;  // Six seconds of a restart on a disk of 125 MB/s.
+  constexpr std::uint64_t small_bytes_on_disk = 768U << 20;  // A restart reads this much in six seconds at 125 MB/s.
   if (is_in_progress_ || bytes < std::min(bytes_threshold_, small_bytes_on_disk / 2)) {
     return false;
   }

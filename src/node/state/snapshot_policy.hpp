@@ -2,9 +2,9 @@
 
 // SnapshotPolicy decides when to take a snapshot, from the entries and bytes applied since the last one.
 //
-// The log may grow about as large as the state, so that snapshots cost no more than the log does. A restart reads the
-// log after the snapshot into memory, so it must also fit there beside the state. The thresholds are randomized so that
-// the servers of a cluster do not all write their snapshots at once.
+// The log may grow about as large as the state, so that writing snapshots costs no more than writing the log. A restart
+// loads all entries after the snapshot, so those entries must also fit in memory beside the state. The thresholds are
+// randomized so that the servers of a cluster do not all write their snapshots at once.
 
 #include <cstdint>
 #include <functional>
@@ -57,7 +57,7 @@ class SnapshotPolicy {
   std::uint64_t uncovered_bytes_ = 0;  // The size of earlier entries that no durable snapshot covers yet.
   std::uint64_t entries_threshold_ = 0;
   std::uint64_t bytes_threshold_ = 0;
-  std::uint64_t state_share_ = 0;  // Scales the thresholds that follow the state's size, in 1024ths.
+  std::uint64_t state_share_ = 0;  // A random factor, in 1024ths, for the thresholds that depend on the state's size.
   bool is_in_progress_ = false;
   bool has_failed_ = false;  // No snapshot has become durable since the last failure.
   MonoTime not_before_{};

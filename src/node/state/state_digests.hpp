@@ -40,7 +40,7 @@ class StateDigests {
   static constexpr std::size_t remembered = 64;
   struct Server {
     NodeId id{};
-    // A ring, addressed by log index. Unused slots have index 0.
+    // The server's recent digests, in a ring buffer that is addressed by log index. Unused slots have index 0.
     std::array<formats::StateDigest, remembered> newest{};
   };
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// Each member numbers its writes consecutively, which forms its stream. StreamTable records how far each stream has
-// been executed, so that every write is executed exactly once. It is part of the replicated state.
+// Each member numbers its writes consecutively, and this sequence is called the member's "stream". StreamTable records
+// the last executed number of each stream, so that every write is executed exactly once. The table is
+// replicated.
 
 #include <cstdint>
 #include <vector>
@@ -33,11 +34,11 @@ class StreamTable {
 
   // Equal tables have equal digests.
   [[nodiscard]] std::uint64_t digest() const;
-  // One position per member, ascending by server id.
+  // Returns the number of each member's last executed write, ascending by server id.
   [[nodiscard]] const std::vector<formats::StreamPosition>& positions() const { return positions_; }
 
  private:
-  // The part of judge() for a stream that has no position yet.
+  // Implements judge() for a stream that is not in the table yet.
   StreamVerdict judge_new(const formats::StreamId& stream, std::uint64_t number);
 
   [[nodiscard]] const formats::StreamPosition* find(NodeId server) const;

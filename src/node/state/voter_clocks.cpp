@@ -14,7 +14,7 @@ void VoterClocks::keep_members(const raft::Configuration& configuration, NodeId 
   });
 }
 
-// During joint consensus the incoming voters count. A leader is in contact with a majority of them too.
+// During joint consensus only the new voters count. That is enough, as a leader must be in contact with their majority.
 std::optional<VoterClocks::Majority> VoterClocks::majority(const raft::Configuration& configuration, MonoTime now,
                                                            std::int64_t age_ms_max) const {
   std::vector<std::int64_t> times;

@@ -1,7 +1,7 @@
 #pragma once
 
-// VoterClocks keeps the latest reading of each voter's wall clock, and tells what time a majority of them says it is
-// . A reading arrives late, so it can make a clock seem behind, but not ahead.
+// VoterClocks keeps the latest reading of each voter's wall clock, and computes the time that a majority has reached
+// . Network delay can make a clock seem to be behind, but never ahead.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,13 +13,13 @@
 
 namespace quorate::node {
 
-// Clocks that differ by less than this agree.
+// Two clocks count as agreeing if they differ by less than this.
 inline constexpr std::int64_t clock_tolerance_ms = 1000;
 
 class VoterClocks {
  public:
   struct Majority {
-    // A majority of the clocks has reached this time. A minority of fast clocks cannot push it past the correct time.
+    // The latest time that a majority of the clocks has reached. A minority of fast clocks cannot make it too late.
     WallTime time{};
     bool is_agreed = false;  // A majority of the clocks is also within the tolerance of `time`.
     bool is_alone = false;   // Only one voter has a clock that can be read.
@@ -27,7 +27,7 @@ class VoterClocks {
 
   // The clock of `server` showed `wall` at the monotonic time `at`.
   void note(NodeId server, WallTime wall, MonoTime at) { readings_[server] = {.wall = wall, .at = at}; }
-  // The server's release cannot report its clock, so it is left out until it sends a reading.
+  // Records that `server` runs a release that sends no clock readings. It is not counted as a voter until it sends one.
   void note_unreadable(NodeId server) { readings_[server] = {}; }
   // Drops the readings of non-members, except that of `self`.
   void keep_members(const raft::Configuration& configuration, NodeId self);

@@ -27,10 +27,10 @@ Result<void> DiskAdmission::validate(const raft::AppendRequest& append) const {
   return {};
 }
 
-// A write that does not fit on the disk blocks the votes that follow it. If that happened on most servers, no leader
-// could be elected and reads would stop too.
+// Entries are dropped before the disk is completely full, because a write that does not fit would block all later
+// writes, including votes. If that happened on most servers, no leader could be elected and reads would stop too.
 bool DiskAdmission::trim(raft::AppendRequest& append) {
-  // A stale leader's entries are not written, and it must be told of the new term.
+  // Pass a stale leader's append on unchanged. The core writes none of it, and replies with the newer term.
   if (disk_space_ == DiskSpace::enough || append.term < core_.term()) {
     return false;
   }
@@ -47,7 +47,7 @@ bool DiskAdmission::trim(raft::AppendRequest& append) {
 
 bool DiskAdmission::reserve_disk(std::size_t bytes) {
   constexpr std::uint64_t reserved_bytes = 256U << 10;  // For votes and essential commands.
-  constexpr std::uint64_t block_bytes = 4096;           // The entry may be flushed alone.
+  constexpr std::uint64_t block_bytes = 4096;  // An entry that is flushed alone occupies up to one extra block.
   const bool fits = free_bytes_ >= reserved_bytes + block_bytes + bytes;
   free_bytes_ -= fits ? block_bytes + bytes : 0;
   return fits;
@@ -59,8 +59,8 @@ bool DiskAdmission::is_essential(const Blob& command) const {
   return facts.is_essential;
 }
 
-// A member that has no space either ignores the offer, so the next attempt goes to another one. The highest
-// priorities come first.
+// A member whose disk is full too ignores the offer of leadership. So successive attempts rotate through the members,
+// in the order of descending priority.
 void DiskAdmission::transfer_if_full(MonoTime now) {
   if (disk_space_ == DiskSpace::enough || core_.role() != raft::Role::leader || now < next_transfer_ ||
       core_.is_best_left_leading()) {
@@ -86,7 +86,8 @@ void DiskAdmission::transfer_if_full(MonoTime now, NodeId follower, std::span<co
       return;
     }
     next_transfer_ = after_us(now, transfer_interval_timeouts * core_.config().timing.election_us);
-    (void)core_.transfer_leadership(follower);  // If the follower cannot lead, its writes are tried here.
+    // If the transfer fails, this leader still tries to append the follower's writes.
+    (void)core_.transfer_leadership(follower);
   }
 }
 

@@ -27,7 +27,7 @@ class DiskAdmission {
   }
   [[nodiscard]] DiskSpace disk_space() const { return disk_space_; }
 
-  // Fails if the leader sends an entry that this binary could not apply. It must not be acknowledged (S-301, R-316).
+  // Fails if the append has an entry that this binary could not apply, and so must not acknowledge (S-301, R-316).
   Result<void> validate(const raft::AppendRequest& append) const;
   // Cuts the leader's entries off at the first one that the disk has no space for. Returns whether any were cut.
   [[nodiscard]] bool trim(raft::AppendRequest& append);
@@ -35,8 +35,9 @@ class DiskAdmission {
   // If this server leads and lacks disk space, offers its leadership to the next member in rotation. Call it after
   // refusing a write.
   void transfer_if_full(MonoTime now);
-  // Like the above, but offers the leadership to the follower that forwarded `commands`, if a non-essential one shows
-  // that it has space. If another voter has a higher priority, the rotation is used instead.
+  // Like the above, but offers the leadership to the follower that forwarded `commands`. A follower forwards
+  // non-essential commands only if it has disk space, so nothing happens if all are essential. If another voter has a
+  // higher priority than the follower, the rotation is used instead.
   void transfer_if_full(MonoTime now, NodeId follower, std::span<const Blob> commands);
 
  private:

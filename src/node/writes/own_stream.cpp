@@ -47,7 +47,7 @@ bool OwnStream::expect(std::uint64_t number) {
   if (number > closed_last_ + 1) {
     return false;
   }
-  next_ = std::max(number, first_unresolved_);  // Applied commands are in every leader's log.
+  next_ = std::max(number, first_unresolved_);  // Never resend applied commands, which every leader already has.
   if (next_ > closed_last_) {
     next_offset_ = closed_end_;
     return true;
@@ -82,7 +82,9 @@ void OwnStream::withdraw(Caller caller) {
     withdrawn_.clear();
   }
   if (next_ < first_unresolved_) {
-    rewind();  // The command waited to be resent, but was already in the log.
+    // The cursor points at the command that was just applied, which no longer needs to be resent. Move the cursor
+    // forwards to the oldest unapplied command.
+    rewind();
   }
   callers_.pop_front();
 }

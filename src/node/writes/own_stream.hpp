@@ -49,14 +49,14 @@ class OwnStream {
   // ---- The cursor, which points at the first command that has not been passed to the leader.
 
   [[nodiscard]] std::uint64_t next() const { return next_; }
-  // The count and the size of the commands from the cursor on, including the open batch.
+  // The count and the size of the commands from the cursor on, including those added since the last close_batch().
   [[nodiscard]] std::size_t waiting() const { return last_number_ + 1 - next_; }
   [[nodiscard]] std::size_t waiting_bytes() const { return closed_end_ + open_.size() - next_offset_; }
   // The size of the commands that have been taken but not yet applied.
   [[nodiscard]] std::size_t under_way_bytes() const { return next_offset_ - resolved_offset_; }
 
-  // Appends commands from the cursor on to `into`, and advances the cursor. Stops at the open batch, or at the first
-  // command for which `admit(bytes)` returns false.
+  // Appends commands from the cursor on to `into`, and advances the cursor. Stops at the first command that was added
+  // after the last close_batch(), or for which `admit(bytes)` returns false.
   template <class Admit>
   void take(std::vector<Blob>& into, Admit& admit) {
     if (next_ > closed_last_) {
@@ -124,17 +124,17 @@ class OwnStream {
   std::vector<std::size_t> open_ends_;
   std::vector<std::size_t> spare_ends_;  // The vector of a resolved batch, kept for reuse.
   Ring<Batch> batches_;
-  std::size_t closed_end_ = 0;  // Bytes of the stream in closed batches, resolved ones included.
+  std::size_t closed_end_ = 0;  // The total size of all batches that were ever closed, including applied ones.
   std::uint64_t closed_last_ = 0;
   std::uint64_t last_number_ = 0;
   std::uint64_t next_ = 1;
   std::size_t next_offset_ = 0;
   std::uint64_t given_up_before_ = 0;
-  std::uint64_t first_unresolved_ = 1;  // The number of callers_[0].
+  std::uint64_t first_unresolved_ = 1;  // The number of the oldest unapplied command, whose caller is callers_[0].
   std::size_t resolved_offset_ = 0;
   Ring<Caller> callers_;
   std::set<Caller> withdrawn_;
-  std::uint64_t withdrawn_through_ = 0;  // No withdrawn command has a higher number.
+  std::uint64_t withdrawn_through_ = 0;  // An upper bound on the numbers of the commands from `withdrawn_` callers.
 };
 
 }  // namespace quorate::node

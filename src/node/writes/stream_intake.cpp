@@ -9,7 +9,7 @@
 namespace quorate::node {
 namespace {
 
-// This is more than any sender can have in flight.
+// The size limit of one sender's queue. It exceeds what a sender can have in flight.
 constexpr std::size_t queue_bytes_max = stream_window_bytes + limits::batch_bytes_max;
 
 }  // namespace
@@ -95,7 +95,7 @@ void StreamIntake::gather(OwnStream& own, raft::ProposalRoom room, std::vector<B
       }
     }
     if (!share.has_room) {
-      turn_ = server;  // This server's writes go first when there is space again.
+      turn_ = server;  // The next call starts with the server whose write did not fit.
       return;
     }
   }

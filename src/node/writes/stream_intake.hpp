@@ -2,7 +2,7 @@
 
 // StreamIntake receives forwarded writes on the leader (R-318; design chapter 6). It tracks the last write number of
 // each member in the log, accepts only the writes that follow it, and queues them until the core has capacity.
-// One object serves one term.
+// A new object is used for each term.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,13 +22,13 @@ namespace quorate::node {
 
 class StreamIntake {
  public:
-  // learn_log() sets the position that each stream will have once the whole log is applied. It is needed only before
-  // the first offer(), so a leader that gets no forwarded writes never scans its log.
+  // learn_log() sets the number of each member's last write in the log, applied or not. The call can wait until the
+  // first offer(), so a leader that gets no forwarded writes never scans its log.
   [[nodiscard]] bool knows_log() const { return in_log_.has_value(); }
   void learn_log(StreamTable streams) { in_log_ = std::move(streams); }
 
-  // Queues the writes that continue their stream, and skips duplicates. If they leave a gap, returns the first missing
-  // number. Writes that exceed the queue's limit are dropped, and their sender resends them.
+  // Queues the writes that are next in their sender's numbering, and skips duplicates. If there is a gap, returns the
+  // first missing number. Writes that exceed the queue's limit are dropped, and their sender resends them.
   std::optional<std::uint64_t> offer(formats::StreamWrites&& writes);
 
   // Appends to `into` as many local and forwarded writes as fit into `room`. If not all fit, each server gets an equal
@@ -51,7 +51,7 @@ class StreamIntake {
 
   Queue& queue_of(NodeId server);
 
-  std::optional<StreamTable> in_log_;  // The positions of the streams, counting the queued writes too.
+  std::optional<StreamTable> in_log_;  // The number of each member's last write that is in the log or in a queue.
   std::vector<Queue> queues_;
   std::vector<NodeId> gathered_from_;
   std::size_t turn_ = 0;  // The source that gather() serves first: 0 is this server, and n is queues_[n - 1].

@@ -8,7 +8,7 @@
 namespace quorate::node {
 
 // Tells a leader when a follower has been synchronized from the log alone, without a snapshot. ZooKeeper calls that a
-// DIFF. One object serves one term.
+// DIFF. A new object is used for each term.
 class SyncCounter {
  public:
   // Call it for each follower in each loop iteration. Returns whether replication to the follower has just begun

@@ -56,7 +56,8 @@ void WriteForwarder::abandon_refused_raises() {
   }
 }
 
-// Later writes stay queued although their clients are disconnected, because the stream must have no gaps.
+// Writes that the snapshot does not include stay queued, even though their clients have been disconnected. Dropping
+// them would leave a gap in the write numbers.
 void WriteForwarder::on_installed() {
   const std::uint64_t first_missing = state_.streams().next(own_.id());
   while (own_.first_unresolved() < first_missing) {
@@ -79,7 +80,7 @@ void WriteForwarder::on_new_leader(bool was_leader) {
   ensure(own_.expect(first), "the log holds no write that this server never made");
 }
 
-// The position that each stream will have when the whole log is applied, by the rules of AppliedState::advance().
+// Returns the StreamTable as it will be once the whole log is applied. This must match AppliedState::advance().
 StreamTable WriteForwarder::streams_in_log() {
   StreamTable table = state_.streams();
   raft::Configuration members = state_.configuration();
@@ -199,8 +200,8 @@ Result<void> WriteForwarder::resend_from(const formats::StreamExpected& expected
   return {};
 }
 
-// A connection loses nothing while it is open, so this timer only covers losses that no connection event reports. It
-// follows the observed delay and backs off, because duplicates would make a slow link slower still.
+// Writes are normally resent on a reconnect, so this timeout only covers losses that no connection event reports. The
+// timeout adapts to the observed delay and doubles after each resend, because duplicates would burden a slow link.
 void WriteForwarder::resend_if_stalled() {
   const std::int64_t waited_us = elapsed_us(progress_at_, clock_.now());
   const std::int64_t transfer_us = static_cast<std::int64_t>(own_.under_way_bytes()) / slow_link_bytes_per_us;

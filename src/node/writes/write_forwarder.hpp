@@ -3,9 +3,9 @@
 // WriteForwarder gets writes into the leader's log. On a follower, it forwards this server's writes and decides when to
 // resend them. On the leader, it proposes them together with those that the followers have forwarded.
 //
-// Each write has a number in this server's stream and is kept until it is applied here. It can therefore be resent to
-// every new leader, and is executed exactly once and in order. What a leader decides
-// by itself, such as an expiry, is never sent to another leader (R-716, K-18).
+// This server numbers its writes, and keeps each until it is applied here. A write can therefore be resent to every new
+// leader, and is executed exactly once and in order. Commands that a leader issues by itself, such as a
+// session expiry, are never sent to another leader (R-716, K-18).
 
 #include <cstddef>
 #include <cstdint>
@@ -28,7 +28,7 @@ class WriteForwarder {
                  NodeStats& stats)
       : core_(core), state_(state), clock_(clock), stats_(stats), own_(stream) {}
 
-  // Whether the queue has space for a command with a body of this size. An empty queue always has.
+  // Whether the queue has space for a command with a body of this size. Any command fits into an empty queue.
   [[nodiscard]] bool has_room(std::size_t bytes) const;
   // Queues a command and returns its number. See OwnStream::add() for `encode`.
   template <class Encode>
@@ -96,7 +96,8 @@ class WriteForwarder {
   std::int64_t resend_timeout_us_ = 0;
   std::uint64_t last_expected_ = 0;  // The write number that the leader last asked for, or 0 after resend_all().
   std::function<bool(std::uint32_t)> may_raise_;
-  // An upper bound on the feature level of queued raises. It spares propose() from decoding every write.
+  // An upper bound on the feature level that any queued command raises the cluster to. propose() decodes the writes to
+  // look for such commands only if this exceeds the current feature level.
   std::uint32_t queued_level_ = 0;
   std::vector<Blob> proposal_;  // Kept to reuse its memory.
 };
