@@ -11,13 +11,14 @@
 
 namespace quorate::host {
 
-// Supplies server lines that may change while the server runs. It is thread-safe.
+// Supplies the server list (the `server.N` lines) if it can change while the server runs. Thread-safe.
 class ServerLineSource {
  public:
   virtual ~ServerLineSource() = default;
-  // Returns the current lines, sorted by id. This server's own line is missing if it should leave the cluster.
+  // Returns the current server lines, sorted by id. This server is missing from them if it should leave the cluster.
   [[nodiscard]] virtual std::vector<formats::ServerLine> lines() const = 0;
-  // Like lines(), but always includes this server's own line from its start. An in-process restart needs that line.
+  // Like lines(), but always includes the line that this server had when it started, because the server cannot restart
+  // in-process without a line of its own.
   [[nodiscard]] virtual std::vector<formats::ServerLine> lines_for_start() const = 0;
 };
 
@@ -28,11 +29,11 @@ struct ClusterOptions {
   bool listens_everywhere = false;                  // quorumListenOnAllIPs
   bool reconfig_moves = true;                       // reconfigMovesServers
   bool allows_single_voter = false;                 // standaloneEnabled=false
-  bool is_told_to_found = false;                    // `quorate serve --found`
+  bool is_told_to_found = false;                    // Forces a bootstrap (`quorate serve --found`).
   bool only_joins = false;                          // This server never takes part in bootstrapping an empty cluster.
   std::int64_t heartbeat_ms = 100;                  // The heartbeat interval, T_hb in the Raft rules.
   std::int64_t election_ms = 1000;                  // The election timeout, T_el.
-  std::shared_ptr<const ServerLineSource> watcher;  // Null if the lines cannot change.
+  std::shared_ptr<const ServerLineSource> watcher;  // Supplies updates of `servers`. Null if the list is fixed.
 
   [[nodiscard]] bool is_alone() const { return servers.empty(); }
   // Null if no line has this id.

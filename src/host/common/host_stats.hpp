@@ -31,7 +31,8 @@ struct RepairStats {
   std::uint64_t file_passes = 0;
   std::uint64_t file_bytes = 0;
   std::uint64_t state_checks = 0;
-  std::string wait;  // What an incomplete log is waiting for, as a clause. Empty if the log is complete.
+  // A phrase that tells the operator what the repair of the log is waiting for. Empty if no repair is in progress.
+  std::string wait;
   // Describes how this server continued after an accepted data loss. It is cleared after a day.
   std::string accepted_loss;
   WallTime accepted_loss_ends{};

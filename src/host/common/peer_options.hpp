@@ -31,11 +31,13 @@ struct PeerOptions {
   NodeId node{};
   ClusterOptions cluster = {};
   std::shared_ptr<const LinkSecurity> security = {};  // If null, links are plaintext and unauthenticated.
-  bool reconfig_enabled = false;                      // See node::MembershipSettings for this flag and the next two.
+  bool reconfig_enabled = false;                      // The setting reconfigEnabled.
   bool has_acl_schemes = false;
   bool has_keeper_extensions = false;
-  std::uint32_t supported_level = formats::known_feature_level();  // The simulator lowers it to run an older release.
-  std::function<std::uint64_t()> random = nullptr;  // Required. It must return different numbers in every process.
+  // The highest feature level that this server supports. The simulator lowers it to imitate an older release.
+  std::uint32_t supported_level = formats::known_feature_level();
+  // The source of random numbers. It must be set, and must return different numbers in every process.
+  std::function<std::uint64_t()> random = nullptr;
   std::function<ImportDecision(const storage::DataDirectory&)> read_import = nullptr;
   Logger logger = {};
 };

@@ -33,7 +33,8 @@ bool may_remain(const std::vector<NodeId>& voters, const std::vector<NodeId>& li
   return outside + std::min(inside, minority) > voters.size() / 2;
 }
 
-// Omits the initial configuration, because a log that holds no later one is too short to serve as evidence.
+// Collects the configurations in the log and in the entries salvaged from damaged files. The bootstrap configuration is
+// left out, because a log that holds no later configuration is too short to show who the voters are.
 std::map<raft::LogId, KnownConfiguration> known_configurations(const MemberEvidence& evidence) {
   std::map<raft::LogId, KnownConfiguration> known;
   for (const raft::StoredConfiguration& kept : evidence.kept) {
@@ -73,7 +74,7 @@ std::optional<std::string> find_split_risk(const MemberEvidence& evidence, const
   if (!known.empty() && is_marked_entry_lost(evidence)) {
     return fmt::format("the lost entry {} changed the members, and nothing shows how", raw(evidence.marked.index));
   }
-  // Every configuration from the newest committed one on may be in force somewhere.
+  // Check the newest committed configuration and all later ones, because some server may be using any of them.
   for (const auto& [id, each] : std::views::reverse(known)) {
     for (const std::vector<NodeId>& voters :
          {incoming_voters(each.configuration),

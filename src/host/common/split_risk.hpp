@@ -1,8 +1,8 @@
 #pragma once
 
-// Decides whether continuing after a data loss could leave two running clusters. The successor cluster starts
-// when a majority of the listed voters has left the old one. The old cluster is dead only if the remaining servers are
-// not a quorum of its actual voters, and a lost entry may have changed those voters.
+// Decides whether continuing after a data loss could leave two running clusters. A new cluster starts once a
+// majority of the voters in the configuration file has left the old one. That is safe only if the servers that stay
+// cannot form a quorum of the old cluster. They might, if a lost log entry changed the old cluster's voters.
 
 #include <optional>
 #include <span>
@@ -20,16 +20,17 @@ struct MemberEvidence {
   std::vector<raft::StoredConfiguration> kept;
   Index commit{};
   raft::LogId last{};
-  raft::LogId marked{};  // See raft::Loss::configuration.
+  raft::LogId marked{};  // An upper bound on the position of the newest configuration entry before the damage.
   std::span<const raft::SalvagedRun> salvage = {};
 };
 
-// Returns why the cluster could split if `self` leaves it, as a clause for the operator, or nothing if the evidence
-// shows no risk. `listed` must be sorted.
+// Returns a phrase that tells the operator why the cluster could split if the server `self` leaves, or nothing if the
+// evidence shows no risk. `listed` are the voters in the configuration file, and must be sorted.
 [[nodiscard]] std::optional<std::string> find_split_risk(const MemberEvidence& evidence,
                                                          const std::vector<NodeId>& listed, NodeId self);
 
-// Returns such a clause for a risk that the server `objector` has found, or nothing if `objector` is NodeId{}.
+// Returns a phrase that tells the operator that the server `objector` has found a risk of a split, or nothing if
+// `objector` is NodeId{}.
 [[nodiscard]] std::optional<std::string> objection_of(NodeId objector);
 
 // Returns the voters. For a joint configuration, it omits those that are only in the outgoing half.

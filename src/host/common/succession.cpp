@@ -13,9 +13,10 @@ namespace {
 
 using Stance = paxos::LossNote::Stance;
 
-// Members that have just connected get this many election timeouts to recover without losing data.
+// A member waits this many election timeouts before it leaves, so that servers that have just connected can still
+// repair the cluster without data loss.
 constexpr std::int64_t ready_timeouts = 3;
-constexpr std::int64_t heard_us_max = 3'500'000;  // Three ticks.
+constexpr std::int64_t heard_us_max = 3'500'000;  // A peer's message is forgotten after three one-second ticks.
 constexpr std::int64_t fresh_us_max = 1'500'000;
 
 raft::LogId last_in(const paxos::LossNote& note) {
@@ -69,8 +70,9 @@ NodeId Succession::find_founder(const View& view) const {
   return NodeId{};
 }
 
-// A voter counts as present if it would follow us or belongs to no cluster. An unmounted volume looks the same as a
-// lost disk, so `quorate repair` asks the operator to rule out an unmounted volume.
+// Returns the voters that the new cluster cannot count on. It can count on a voter that has sent a LossNote, and on one
+// that belongs to no cluster, as after a lost disk. An unmounted volume looks the same as a lost disk, so `quorate
+// repair` asks the operator to rule that out.
 std::vector<NodeId> Succession::missing_voters(const View& view) const {
   std::vector<NodeId> missing;
   for (const NodeId id : view.voters) {
@@ -93,7 +95,8 @@ std::string Succession::find_obstacle(const View& view) const {
     if (last_in(heard.content) > view.last) {
       return fmt::format("waiting for the entries of server {}, which has a longer log", raw(id));
     }
-    // Two servers that have left with different logs would block the successor's election.
+    // That server has left with a shorter log. If we left too, the two different logs would block the new cluster's
+    // election.
     if (heard.content.stance == Stance::has_left) {
       return fmt::format(
           "waiting for the operator to empty the data directory of server {}, which has accepted the loss with fewer "
@@ -123,7 +126,8 @@ Succession::Step Succession::tick(const View& view, MonoTime now) {
   }
   const bool is_voter = std::ranges::binary_search(view.voters, self_);
   Step step{.objector = find_stance(Stance::objects)};
-  // Wait one election timeout before the first note, so that an ordinary election causes none.
+  // Send a LossNote only after a whole election timeout without a leader, so that ordinary elections cause no notes. A
+  // member with a damaged log sends it at once.
   if (view.is_incomplete || elapsed_us(*leaderless_since_, now) >= election_us_) {
     step.note = paxos::LossNote{.cluster = cluster_, .last_term = view.last.term, .last_index = view.last.index};
     if (view.split_risk) {
@@ -140,7 +144,8 @@ Succession::Step Succession::tick(const View& view, MonoTime now) {
     ready_since_ = now;
   }
   if (view.is_incomplete && is_accepted) {
-    // Wait until any server that did not answer the last note has either answered again or been forgotten.
+    // A server that has just stopped must not count towards the majority. So wait until every stale answer has been
+    // renewed or has expired.
     const bool are_answers_fresh = std::ranges::all_of(
         answers_, [now](const auto& each) { return elapsed_us(each.second.at, now) <= fresh_us_max; });
     step.founds = is_voter && are_answers_fresh && ready_since_ &&

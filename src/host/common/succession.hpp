@@ -1,16 +1,16 @@
 #pragma once
 
-// Succession decides when a member leaves its cluster for the successor, the new cluster that continues after the
-// operator has accepted a data loss. Members without a leader tell each other where their logs end. A member
-// leaves in three cases:
+// After the operator has accepted a data loss, the members abandon their cluster and form a new one, called the
+// successor. This class decides when a member leaves the old cluster. Members without a leader tell each other
+// where their logs end, and a member leaves in three cases:
 //
-// 1. The operator has accepted this member's loss, it has every entry that the running members have, and a majority of
-//    the listed voters would follow it. It then starts the successor from its own data, as `quorate rescue` would.
+// 1. The operator has accepted this member's loss, the member has every entry that the running members have, and a
+//    majority of the listed voters would follow it. It starts the successor from its own data, like `quorate rescue`.
 // 2. Another server has left as in case 1, and has kept all of this member's entries.
 // 3. The successor already exists, which means that a majority has left permanently.
 //
-// A member that hears of a leader never leaves. The successor starts only after a majority has left, because it needs
-// an election among restored servers (paxos/restore.hpp), in which members of the old cluster cannot vote.
+// A member that hears of a leader never leaves. The successor cannot start before a majority has left, because only
+// servers outside the old cluster can vote in the election that creates it (paxos/restore.hpp).
 
 #include <cstdint>
 #include <map>
@@ -30,17 +30,17 @@ class Succession {
     std::vector<NodeId> voters;  // The voters in the server lines, sorted by id.
     raft::LogId last{};
     bool is_led = false;
-    bool is_fetching = false;    // Its log is still growing, or is not durable yet.
-    bool is_incomplete = false;  // Its log has lost entries to damage.
+    bool is_fetching = false;    // The member's log is still growing, or is not durable yet.
+    bool is_incomplete = false;  // The member's log has lost entries to damage.
     bool is_accepted = false;
     std::optional<std::string> split_risk = {};
   };
   struct Step {
     std::optional<paxos::LossNote> note = {};  // To be sent to all other listed servers.
-    bool founds = false;                       // This member leaves now, and its data starts the successor.
-    NodeId follows{};       // If set, this member leaves now to join the successor that starts on that server.
-    NodeId objector{};      // A server that knows of a split risk.
-    std::string wait = {};  // Why an accepted loss has no effect yet, as a clause.
+    bool founds = false;    // This member must leave now, and start the new cluster from its own data.
+    NodeId follows{};       // If set, leave now and join the new cluster that this peer has started.
+    NodeId objector{};      // A server, if any, that has reported that leaving could split the cluster in two.
+    std::string wait = {};  // A phrase that tells the operator why the accepted loss has had no effect yet.
   };
 
   Succession(NodeId self, paxos::ClusterId cluster, std::int64_t election_us)

@@ -11,18 +11,20 @@ namespace quorate::host {
 
 namespace {
 
-// Reading a part of the log takes one or two loop iterations. Parts grow with that time, so that a follower catches up
-// faster than the cluster writes.
+// A lagging follower gets the log in chunks, one every one or two loop iterations. It has to catch up faster than the
+// cluster writes, even if iterations are slow. So a chunk's size grows with the time since the previous chunk.
 constexpr std::size_t log_part_bytes_min = 4U << 20;
 constexpr std::size_t log_part_bytes_max = 16U << 20;
-constexpr std::size_t log_bytes_a_us = 200;  // Higher than any cluster's write rate.
+// The target catch-up rate in bytes per microsecond. It is higher than any cluster's write rate.
+constexpr std::size_t log_bytes_a_us = 200;
 constexpr std::size_t log_part_entries = 65536;
 
 constexpr std::int64_t refusal_ms_min = 1000;
 constexpr std::int64_t refusal_ms_max = 60'000;
 constexpr std::int64_t refusal_for_space_ms_max = 5'000;
 
-// After an I/O error the disk's state is unknown.
+// Whether the server may keep running after this error. It may not after an I/O error, which leaves the disk's state
+// unknown.
 bool leaves_disk_sound(const Error& error) {
   return error.code != ErrorCode::io;
 }
@@ -123,7 +125,7 @@ void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
 
 void CatchUpDesk::write_snapshot(raft::SnapshotWrite&& part) {
   if (refusal_ && refusal_->id == part.id && part.offset > 0) {
-    return;  // This part was already in flight when an earlier one failed.
+    return;  // Ignore chunks that were already in flight when an earlier chunk of this snapshot failed.
   }
   refusal_.reset();  // The core has started a new transfer.
   is_receiving_ = true;
@@ -137,7 +139,8 @@ void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>&
   if (stored) {
     parts_.node.mutable_core().snapshot_stored(id, *stored);
   } else if (stored.error().code == ErrorCode::invalid || storage::is_environmental(stored.error())) {
-    if (!refusal_ || refusal_->id != id) {  // The parts that were queued behind a failed one fail too.
+    // After one chunk fails, the chunks queued behind it fail too. Refuse the snapshot only once.
+    if (!refusal_ || refusal_->id != id) {
       put_off(id, stored.error(), false);
     }
   } else {
@@ -145,9 +148,9 @@ void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>&
   }
 }
 
-// Schedules the refusal of a snapshot. `has_come` means that the whole snapshot has arrived, but the log has no space
-// to continue after it. A full snapshot disk already fails the first part, so retries are cheap and more frequent in
-// that case.
+// Refuses a snapshot after a backoff delay, whereupon the leader resends it. `has_come` means that the whole snapshot
+// arrived, but could not be installed because the log's disk is full. If the snapshot disk is full instead, the delay
+// is shorter, because such a transfer fails at its first chunk and is cheap to retry.
 void CatchUpDesk::put_off(const raft::SnapshotId& id, const Error& error, bool has_come) {
   environment_.on_snapshot_refused(error);
   refusal_ms_ = std::clamp(2 * refusal_ms_, refusal_ms_min, refusal_ms_max);
@@ -167,7 +170,8 @@ bool CatchUpDesk::is_refusal_due() const {
          (now_ >= refusal_->due || (now_ >= refusal_->due_with_space && parts_.log.space() == node::DiskSpace::enough));
 }
 
-// Refuses a completely received snapshot. There is no delay, because this server ignores other messages until then.
+// Refuses a snapshot that arrived completely but failed verification. The refusal is not delayed, because this server
+// ignores other messages while it waits to install a snapshot.
 void CatchUpDesk::give_up(const raft::SnapshotId& id, const Error& error) {
   environment_.on_snapshot_refused(error);
   options_.logger.warning(fmt::format("cannot accept the leader's snapshot at index {}; the leader will resend it: {}",

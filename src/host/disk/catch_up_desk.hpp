@@ -1,8 +1,8 @@
 #pragma once
 
-// Does the disk work that lets a lagging server catch up. On the sending side, it reads entries that are no longer in
-// memory and parts of snapshots. On the receiving side, it assembles, verifies and installs the snapshot (R-605
-// to R-608). The work runs on its own thread, so that it delays neither heartbeats nor flushes.
+// Does the disk work that lets a lagging server catch up. On the sending side, it reads snapshot chunks, and log
+// entries that are no longer in memory. On the receiving side, it assembles, verifies and installs the snapshot
+// . The work runs on its own thread, so that it delays neither heartbeats nor flushes.
 
 #include <atomic>
 #include <map>
@@ -37,7 +37,8 @@ class CatchUpDesk {
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
   [[nodiscard]] std::uint64_t snapshots_sent() const { return snapshots_sent_; }  // Includes unfinished transfers.
-  // A snapshot has replaced the log, and only a restart can load it.
+  // Whether the server must restart to load a received snapshot, because the old and new states do not both fit in
+  // memory.
   [[nodiscard]] bool must_reload() const { return must_reload_; }
   // Returns true if part of the log is unreadable, so that a lagging server can only catch up from a newer snapshot.
   [[nodiscard]] bool wants_snapshot() const { return parts_.snapshotter.newest() < unreadable_; }
@@ -69,7 +70,9 @@ class CatchUpDesk {
   storage::SnapshotSender sender_;  // Only the worker thread uses `sender_` and `receiver_`.
   storage::SnapshotReceiver receiver_;
   std::optional<Error> failed_;
-  Index unreadable_{};  // All unreadable data lies before this index.
+  // The applied index when reading the log or a snapshot last failed. A snapshot at this index or later replaces the
+  // unreadable data.
+  Index unreadable_{};
   std::atomic<bool> is_stopping_ = false;
   bool must_reload_ = false;
   bool is_sending_ = false;
@@ -77,11 +80,12 @@ class CatchUpDesk {
   bool is_receiving_ = false;
   std::uint64_t snapshots_sent_ = 0;
   std::map<NodeId, MonoTime> log_asked_;  // When each peer last requested a part of the log.
-  // The leader resends a refused snapshot, so the refusal is delayed, with exponential backoff.
+  // A refusal of the leader's snapshot that has not been reported yet. The leader resends a snapshot as soon as it is
+  // refused, so refusals are delayed, with exponential backoff.
   struct Refusal {
     raft::SnapshotId id;
     MonoTime due{};
-    MonoTime due_with_space{};  // Replaces `due` if the log's disk has enough space by then.
+    MonoTime due_with_space{};  // An earlier due time, which applies only if the log's disk has enough space again.
   };
   std::optional<Refusal> refusal_;
   std::int64_t refusal_ms_ = 0;  // The delay of the latest refusal.

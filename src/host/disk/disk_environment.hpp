@@ -1,8 +1,8 @@
 #pragma once
 
-// DiskEnvironment is all that the disk classes need from their surroundings: clocks, threads that may wait for the
-// disk, and a way back to the loop. A server has real ones. The simulator runs the same tasks on its one thread, each
-// after a delay, and may end the process inside any of them.
+// DiskEnvironment is all that the disk classes need from their surroundings: clocks, threads that may block on the
+// disk, and a way to post results to the event loop. A server uses real clocks and threads. The simulator runs the same
+// tasks on its single thread, each after a delay, and may simulate a crash in the middle of any task.
 
 #include <cstddef>
 #include <cstdint>
@@ -34,18 +34,20 @@ class DiskEnvironment {
   // Any thread may call these three.
   [[nodiscard]] virtual MonoTime now() const = 0;
   [[nodiscard]] virtual WallTime wall_time() const = 0;
-  // The loop runs such tasks in order, between two of its steps.
+  // Queues a task for the event loop, which runs such tasks in order.
   virtual void run_on_loop(Task task) = 0;
 
   // Only the loop thread calls the remaining functions.
   virtual void run_on(DiskThread thread, Task task) = 0;
-  // Runs `change`, which alters the application's state or its snapshot walk, while no other thread reads that state.
+  // Runs `change` while no other thread reads the application's state. Use it to modify that state or to advance a
+  // snapshot of it.
   virtual void exclusively(const std::function<void()>& change) { change(); }
   // Called when a snapshot begins, before any of its tasks is given to a thread.
   virtual void on_snapshot_begun(raft::LogId /*point*/) {}
-  // The leader's snapshot has replaced the state. It is called inside exclusively().
+  // Called, inside exclusively(), when the leader's snapshot has replaced the state.
   virtual void on_snapshot_installed(raft::LogId /*point*/) {}
-  // The leader's snapshot could not be stored or loaded. It has been logged, and will be sent again.
+  // Called when the leader's snapshot could not be stored or loaded. The caller logs the error, and the leader will
+  // resend the snapshot.
   virtual void on_snapshot_refused(const Error& /*why*/) {}
 };
 

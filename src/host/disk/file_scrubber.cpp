@@ -19,7 +19,8 @@ constexpr std::int64_t pause_a_pass = 4;
 FileScrubber::FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment,
                            RepairStats& stats)
     : options_(options), parts_(parts), environment_(environment), stats_(stats) {
-  (void)parts_.directory.attachments().take_damage();  // Startup has already handled this damage.
+  // Discard earlier damage reports, which startup has already handled.
+  (void)parts_.directory.attachments().take_damage();
 }
 
 void FileScrubber::tick(MonoTime now) {
@@ -63,7 +64,7 @@ void FileScrubber::scrub_small_files(Slice& slice) {
   };
   note(directory.scrub_identity());
   if (slice.failure || slice.obstacle) {
-    return;  // Without a verified identity, this may not be our directory.
+    return;  // The identity file could not be verified, so write nothing: this may be another server's directory.
   }
   if (!founding_) {
     founding_ = storage::read_founding(directory).value_or(std::nullopt);
@@ -93,7 +94,8 @@ void FileScrubber::take(const Slice& slice) {
   for (const storage::BadFile& file : slice.found) {
     begin_repair(file);
   }
-  // A record or a block is read whole, so a slice may exceed the budget of one second. Wait longer in that case.
+  // Records and blocks are read whole, so this step may have read more than one second's budget of bytes. If so, delay
+  // the next step to keep the average rate.
   const MonoTime now = environment_.now();
   const auto extra_seconds = static_cast<std::int64_t>(slice.bytes / options_.scrub_bytes_a_second) - 1;
   next_slice_ = after_ms(now, std::max<std::int64_t>(extra_seconds, 0) * 1000);
@@ -120,7 +122,7 @@ void FileScrubber::begin_repair(const storage::BadFile& file) {
   const auto is_same = [&file](const Repair& repair) {
     return repair.file.segment == file.segment && repair.file.snapshot == file.snapshot;
   };
-  // The server may have released the segment, or replaced the snapshot by two newer ones, since the pass began.
+  // Skip files that the server has stopped using since this pass began: released segments and purged snapshots.
   const bool is_snapshot = file.segment == 0;
   const bool is_purged = is_snapshot && file.is_gone && file.snapshot < parts_.snapshotter.newest();
   if (must_reload_ || is_purged || (!is_snapshot && file.segment < parts_.wal.extent().first) ||
@@ -141,8 +143,8 @@ void FileScrubber::begin_repair(const storage::BadFile& file) {
   }
 }
 
-// A snapshot begun before the damage was found does not count. It may be the damaged file, or may not have been
-// scrubbed yet.
+// Whether a new snapshot has made the damaged file unnecessary. Only a snapshot begun after the damage was found
+// counts, because an earlier one may be the damaged file itself, or may not have been scrubbed yet.
 bool FileScrubber::is_covered(const Repair& repair) const {
   const Snapshotter& snapshotter = parts_.snapshotter;
   return repair.needed && snapshotter.stats().taken > repair.snapshots_before && snapshotter.newest() >= *repair.needed;

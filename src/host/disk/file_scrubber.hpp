@@ -1,10 +1,10 @@
 #pragma once
 
-// FileScrubber rereads the data directory in the background, at a bounded rate, and replaces damaged files.
-// This is possible because a running server has their contents in memory: a new snapshot supersedes a damaged snapshot
-// or segment, and the small files are rewritten. The exception is a damaged attachment of the newest snapshot, because
-// the live state uses that same file. In that case the member restarts, and loads only data that passes verification
-//
+// FileScrubber rereads the data directory in the background, at a bounded rate, and replaces damaged files. A
+// running server has their contents in memory, so it can rewrite a small file, and can take a new snapshot to replace a
+// damaged snapshot or log segment. This does not work for an application's file that is attached to the newest
+// snapshot, because the live state uses that same file. If such a file is damaged, the member restarts, and loads only
+// data that passes verification.
 
 #include <cstdint>
 #include <memory>
@@ -22,7 +22,7 @@ class FileScrubber {
  public:
   FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment, RepairStats& stats);
 
-  // Reads the next slice and continues the repairs. Call this once a second.
+  // Checks the next portion of the files, and continues the repairs. Call this once a second.
   void tick(MonoTime now);
   [[nodiscard]] bool wants_snapshot() const { return !bad_.empty() && is_snapshot_due(); }
   [[nodiscard]] bool must_reload() const { return must_reload_; }
@@ -33,7 +33,7 @@ class FileScrubber {
   struct Slice {
     std::uint64_t bytes = 0;
     std::vector<storage::BadFile> found;
-    std::vector<std::string> rewritten;  // The faults of the small files that were rewritten.
+    std::vector<std::string> rewritten;  // A description of the damage in each small file that was rewritten.
     std::optional<Error> obstacle;       // Why a file could not be checked.
     std::optional<Error> failure;
     bool is_last = false;
@@ -67,7 +67,7 @@ class FileScrubber {
   bool must_reload_ = false;
   MonoTime pass_began_{};
   MonoTime next_slice_{};
-  std::vector<Repair> bad_;  // One for each file at most.
+  std::vector<Repair> bad_;  // The repairs in progress, at most one per file.
   std::optional<Error> failed_;
 };
 

@@ -11,8 +11,8 @@ namespace quorate::host {
 
 namespace {
 
-// Delays the message that space is available again. A nearly full disk can change between full and not full several
-// times a second.
+// How many seconds the disk must have had space before that is logged. A nearly full disk can change between full and
+// not full several times a second.
 constexpr int ticks_until_told = 10;
 
 }  // namespace
@@ -42,7 +42,8 @@ void LogWriter::flush(bool may_wait) {
   }
   const bool is_small =
       staged_entries_ <= options_.inline_entries_max && wal_.staged_bytes() <= options_.inline_bytes_max;
-  // Do not flush inline near the end of a segment either, because starting the next segment takes several syncs.
+  // Flush on the loop thread only if that will be quick. This rules out a nearly full segment too, because starting the
+  // next segment takes several syncs.
   const bool is_quick = environment_.now() >= quick_since_;
   if (options_.may_flush_inline && may_wait && is_small && is_quick && wal_.room() > options_.inline_bytes_max) {
     flush_inline();
@@ -141,7 +142,7 @@ void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
   }
   judge_space(outcome.result);
   if (!disk_full_ && !is_put_off_) {
-    keep_house();  // Otherwise tick() retries once a second.
+    keep_house();  // Prepare and release segments. After a failure, tick() does this instead, once a second.
   }
 }
 
@@ -173,11 +174,12 @@ void LogWriter::kept_house(storage::Wal::Flush&& job, const Result<void>& result
   }
   judge_space(result);
   if (result) {
-    keep_house();  // A spare segment may still be needed after a release.
+    keep_house();  // Look for another job, such as preparing a spare segment after releasing old ones.
   }
 }
 
-// Only the Wal decides whether space is low. A second, independent check here could disagree with it.
+// Updates `disk_full_` from the Wal, and logs when the disk becomes full. It makes no check of its own, which could
+// disagree with the Wal.
 void LogWriter::judge_space(const Result<void>& latest) {
   const bool full = wal_.low_on_space();
   if (full == disk_full_) {

@@ -42,8 +42,8 @@ class LogWriter {
   // The newest durable token, if the disk has completed an fsync since the last call. It may be the same as before.
   std::optional<raft::PersistToken> take_durable();
 
-  // Call this when the server is idle. It writes a marker that proves the last record durable and records the
-  // commit index, unless the log already holds both facts.
+  // Call this when the server is idle. Appends a marker record with the commit index, unless the marker would add
+  // nothing new. After a crash, the marker shows that the record before it was completely written.
   void idle(Index commit);
   // Continues the log in a new segment.
   void close_segment();
@@ -84,8 +84,8 @@ class LogWriter {
   storage::Wal& wal_;
   DiskEnvironment& environment_;
   std::size_t staged_entries_ = 0;
-  std::optional<Installation> installation_;  // Waits for the flush that is under way.
-  MonoTime quick_since_{};                    // When a flush in the loop is allowed again.
+  std::optional<Installation> installation_;  // A snapshot installation that waits for the running flush to end.
+  MonoTime quick_since_{};  // After a slow flush, the time from which the loop thread may flush again.
   raft::PersistToken durable_{};
   bool has_synced_ = false;  // An fsync has completed since the last take_durable().
   bool is_keeping_house_ = false;

@@ -16,7 +16,8 @@
 
 namespace quorate::host {
 
-// A member's decision to leave its cluster. The next start carries it out, and the file stays as a record.
+// A member's decision to leave its cluster, as stored on disk. The member acts on it at its next start, and
+// keeps the file as a record.
 struct Departure {
   paxos::ClusterId cluster;
   std::uint64_t incarnation = 0;  // The high 64 bits of the leaving member's incarnation.
@@ -30,10 +31,11 @@ Result<void> write_departure(storage::Disk& disk, const std::string& directory, 
 Result<std::optional<Departure>> read_departure(storage::Disk& disk, const std::string& directory);
 Result<void> remove_departure(storage::Disk& disk, const std::string& directory);
 
-// Facts that a waiting member records for `quorate repair --accept-loss`, which cannot find them in the log.
+// Information about the other servers that `quorate repair --accept-loss` needs and cannot find in the log. A member
+// writes it to disk while its log awaits repair.
 struct RepairPeers {
   std::vector<NodeId> voters;  // The voters in the server lines.
-  NodeId objector{};           // See Succession::Step.
+  NodeId objector{};           // A server, if any, that has reported that leaving could split the cluster in two.
 
   friend bool operator==(const RepairPeers&, const RepairPeers&) = default;
 };

@@ -70,7 +70,8 @@ void LossWatch::tick(MonoTime now) {
   }
   const raft::LogRepair& repair = core_.repair();
   const raft::LogId last = core_.log().last();
-  // Check when the leader was last heard, because a server that never campaigns keeps naming a silent leader.
+  // core_.leader() alone is not enough: on a server that never campaigns, it stays set after the leader has died. So
+  // also check when the leader was last heard.
   const bool is_led =
       core_.role() == raft::Role::leader ||
       (core_.leader() != NodeId{} && elapsed_us(core_.leader_heard(), now) < 2 * core_.config().timing.election_us);
@@ -98,7 +99,7 @@ void LossWatch::tick(MonoTime now) {
   peers_.objector = step.objector;
   const bool is_news = std::exchange(wait_, step.wait) != step.wait;
   if (repair.is_active()) {
-    consult_directory();  // RepairWatch reports the wait.
+    consult_directory();  // During a repair, RepairWatch logs `wait_`, so it is not logged here.
   } else if (is_news && !wait_.empty()) {
     options_.logger.warning(wait_);
   }
@@ -121,8 +122,8 @@ void LossWatch::consult_directory() {
   });
 }
 
-// Restarts even if the write fails. It may still have reached the disk, so only the next start can tell whether this
-// member has left.
+// Writes the decision to leave to disk, and requests a restart. The restart is needed even if the write fails, because
+// the file may still have reached the disk. Only the next start can tell whether this member has left.
 void LossWatch::leave(NodeId follows) {
   must_restart_ = true;
   const storage::Identity& identity = directory_.identity();

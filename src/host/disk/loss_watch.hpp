@@ -1,8 +1,9 @@
 #pragma once
 
-// LossWatch runs a member's Succession. It finds the operator's acceptance in the data directory, and records
-// there that the member leaves. The member must then restart before it sends anything more, because a vote or an
-// acknowledgement after that decision would be lost with its data.
+// LossWatch moves a member to a new cluster after the operator has accepted a data loss. It looks for the
+// operator's acceptance in the data directory, asks Succession when to leave the old cluster, and writes that decision
+// to disk. The member must then restart without sending anything more, because it would forget any further vote or
+// acknowledgement when it leaves.
 
 #include <optional>
 #include <span>
@@ -25,7 +26,8 @@ class LossWatch {
   LossWatch(const StorageOptions& options, const storage::DataDirectory& directory, const raft::Core& core,
             DiskEnvironment& environment, RepairStats& stats);
 
-  // Sets the server lines. In a cluster, this class does nothing until they are set.
+  // Sets the servers that the configuration file lists. Except on a standalone server, this class does nothing before
+  // the first call.
   void set_listed(std::span<const formats::ServerLine> lines);
   void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
   // Call this once a second.
@@ -33,9 +35,9 @@ class LossWatch {
   [[nodiscard]] std::vector<paxos::FoundingEnvelope> take_outgoing() { return std::exchange(outgoing_, {}); }
 
   [[nodiscard]] bool must_restart() const { return must_restart_; }
-  // See Succession::Step.
+  // Returns a phrase that tells the operator why the accepted loss has had no effect yet, or an empty string.
   [[nodiscard]] const std::string& wait() const { return wait_; }
-  // Why this member's loss cannot be accepted, as a clause.
+  // Returns a phrase that tells the operator why accepting this member's data loss is unsafe, or nothing if it is safe.
   [[nodiscard]] std::optional<std::string> refusal() const;
 
  private:

@@ -1,7 +1,8 @@
 #pragma once
 
-// MarkWriter records about once a second how far the log is durable, in the identity file and on a thread of its own,
-// so that no write waits for it. A start uses the mark to tell a damaged end of the log from a torn write.
+// About once a second, MarkWriter stores the durable end of the log, called the mark, in the identity file. At
+// startup, the mark distinguishes damage near the end of the log from a torn write. It is written on a separate thread,
+// so that no client write waits for it.
 
 #include <cstdint>
 #include <optional>
@@ -26,7 +27,7 @@ class MarkWriter {
   const storage::Wal& wal_;
   DiskEnvironment& environment_;
   std::uint64_t end_ = 0;  // The end of the log according to the newest mark.
-  int slots_behind_ = 0;   // How many slots of the identity file do not hold the newest mark yet.
+  int slots_behind_ = 0;   // The identity file has two copies of the mark. This many of them are out of date.
   bool is_writing_ = false;
   std::optional<Error> failed_;
 };

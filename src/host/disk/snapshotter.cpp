@@ -13,7 +13,8 @@ namespace quorate::host {
 
 namespace {
 
-constexpr std::size_t items_a_step = 8;  // Items between two checks of the queue. Each may be a megabyte.
+// How many items are serialized between two checks of the write queue. It is low because an item may take a megabyte.
+constexpr std::size_t items_a_step = 8;
 constexpr std::int64_t slice_us_min = 500;
 constexpr std::int64_t slice_us_max = 1000;
 // The worker reports back after this many blocks, so that the loop learns that the queue has space again.
@@ -55,15 +56,15 @@ Snapshotter::Snapshotter(const StorageOptions& options, storage::DataDirectory& 
 void Snapshotter::consider(bool due, bool disk_full, std::uint64_t log_segments, MonoTime now) {
   const bool was_full = std::exchange(was_full_, disk_full);
   if (disk_full && !was_full) {
-    // Keep only the newest snapshot. An older one retains the log after it, which may be what fills the disk.
+    // Keep only the newest snapshot. The log is retained back to the oldest snapshot, and may be what fills the disk.
     ++purges_;
     environment_.run_on(DiskThread::snapshots, [this, retain = kept()] { purge(retain); });
   } else if (was_full && !disk_full) {
     not_before_ = now;  // Retry at once, before the log uses up the freed space.
   }
-  // A full disk refuses writes, so their count never makes a snapshot due. `relieves` starts one anyway. A snapshot is
-  // not queued behind a purge, because the purge may have to read an old snapshot, and changes would pile up in memory
-  // meanwhile.
+  // Snapshots normally become due through writes, but a server with a full disk refuses writes. So also start a
+  // snapshot if it would free log segments (`relieves`). Do not start one during a purge: the purge may keep the worker
+  // thread busy reading an old snapshot, and the new snapshot's data would pile up in memory.
   const bool relieves = disk_full && log_segments > 1 && node_.applied() > newest_;
   if ((due || relieves) && !is_running() && !failed_ && !node_.has_diverged() && purges_ == 0 && now >= not_before_ &&
       node_.application().may_snapshot()) {
@@ -128,13 +129,12 @@ bool Snapshotter::can_walk() const {
   return walking_ && writer_->has_room() && !node_.application().is_snapshot_waiting();
 }
 
-// A longer loop iteration gives the walk a longer slice. A busy server's log grows faster during the snapshot, and a
-// restart would have to replay all of it.
+// Serializes the next portion of the state. The longer this loop iteration has taken, the more time the snapshot gets.
+// A busy server must finish its snapshot soon, because its log grows fast and a restart would have to replay it all.
 void Snapshotter::walk(MonoTime turn) {
   const std::int64_t slice_us = std::clamp(elapsed_us(turn, environment_.now()) / 4, slice_us_min, slice_us_max);
   bool done = false;
-  // Start timing the slice only once the readers are locked out, because waiting for them may take longer than the
-  // slice.
+  // Start the timer inside exclusively(), because waiting for the lock could otherwise use up all of `slice_us`.
   environment_.exclusively([&] {
     const MonoTime end = after_us(environment_.now(), slice_us);
     std::size_t left = options_.snapshot_items_a_turn;
@@ -169,7 +169,7 @@ void Snapshotter::hand_over() {
     }
     environment_.run_on_loop([this, more = std::move(more)] { took(more); });
     if (is_whole) {
-      purge(retain);  // This may be slow, so the result was posted first.
+      purge(retain);  // Purging may be slow, so it comes after reporting the snapshot to the loop.
     }
   });
 }
@@ -187,7 +187,7 @@ void Snapshotter::abandon() {
 }
 
 void Snapshotter::drop() {
-  // Destroying the writer removes its file, and the loop must not wait for that.
+  // Destroy the writer on the worker thread, because its destructor deletes the file and could block the loop.
   environment_.run_on(DiskThread::snapshots, [writer = std::move(writer_)] {});
   walking_ = false;
   is_abandoned_ = false;
@@ -266,9 +266,8 @@ void Snapshotter::give_up(const Error& error) {
   options_.logger.warning(fmt::format("snapshot failed; retrying in {} s: {}", wait_ms_ / 1000, error.message));
 }
 
-// Abandons a stalled snapshot that is blocking writes (F-308). Writes block while the snapshot's queue is full, or
-// while the log may not grow. Without the snapshot they can continue, and only this class still waits for the stalled
-// job.
+// Client writes are blocked while the snapshot's queue is full, or while the log has reached its memory limit. If the
+// snapshot's disk stalls in that state, abandon the snapshot so that writes can continue (F-308).
 void Snapshotter::give_up_if_stalled(MonoTime now) {
   const bool holds_up = is_full() || node_.snapshots().log_exceeds_memory();
   if (job_under_way_ && holds_up && elapsed_us(job_began_, now) > stall_us) {

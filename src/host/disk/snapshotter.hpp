@@ -27,20 +27,21 @@ class Snapshotter {
   Snapshotter(const StorageOptions& options, storage::DataDirectory& directory, node::Node& node,
               DiskEnvironment& environment, const KnownSnapshots& known);
 
-  // Begins a snapshot if one is `due`, or if the disk is full and a snapshot would free log segments. After a failure
-  // it backs off exponentially, unless the disk stops being full. When the disk becomes full, it deletes old
-  // snapshots, and keeps only one until there is space again.
+  // Begins a snapshot if one is `due`, or if the disk is full and a snapshot would free log segments. A failed snapshot
+  // is retried with exponential backoff, or at once when the disk stops being full. While the disk is full, all
+  // snapshots but the newest are deleted.
   void consider(bool due, bool disk_full, std::uint64_t log_segments, MonoTime now);
   // Walks one slice of the state and passes the output to the worker thread. `turn` is when this loop iteration began.
   // Returns true if the next iteration should start at once.
   bool step(MonoTime turn);
-  // Returns true if the write queue has reached its limit. Applying entries adds to the queue, so it must slow down.
+  // Returns true if the queue of unwritten snapshot data has reached its limit. Applying entries adds to that queue, so
+  // the caller must apply more slowly.
   [[nodiscard]] bool is_full() const { return walking_ && writer_->is_full(); }
-  // Returns true if the write queue is so far over its limit that applying must pause. The worker's next report wakes
-  // the loop.
+  // Returns true if the queue is so far over its limit that the caller must stop applying entries. The worker thread
+  // wakes the loop when it has written more.
   [[nodiscard]] bool is_overfull() const { return walking_ && writer_->is_overfull(); }
   [[nodiscard]] bool is_running() const { return writer_ != nullptr; }
-  // Grows with each block that is written.
+  // A counter that increases as snapshot blocks are written.
   [[nodiscard]] std::uint64_t progress() const { return jobs_done_; }
   [[nodiscard]] Index newest() const { return newest_; }  // The index of the newest usable snapshot.
   [[nodiscard]] WallTime newest_time() const { return newest_time_; }
@@ -48,13 +49,16 @@ class Snapshotter {
   void abandon();
   // Reports that a received snapshot is on disk under its final name, and that the log restarts after it.
   void installed(Index index);
-  // The file of this snapshot is damaged. It no longer counts, and may be discarded once there is a newer one.
+  // Marks this snapshot's file as damaged. It no longer counts as a retained snapshot, and may be deleted with
+  // discard() once there is a newer one.
   void distrust(Index index);
   void discard(Index index);
-  // Frees disk space after writing or receiving a snapshot has run out of it. From now on at most two snapshots
-  // are kept. If that was already the limit, it deletes all but the newest readable one.
+  // Deletes old snapshots. Call this when writing or receiving a snapshot has failed for lack of space. If more
+  // than two snapshots were being kept, two are kept from now on. Otherwise all but the newest readable one are
+  // deleted.
   void make_room();
-  // Returns the index up to which no retained snapshot needs the log. It has a value once after each snapshot.
+  // Returns the index below which the log may be deleted, because no retained snapshot needs it. Returns nothing if old
+  // snapshots have not been purged since the last call.
   std::optional<Index> take_release();
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }

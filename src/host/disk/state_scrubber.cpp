@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::int64_t check_slice_us = 500;
 constexpr std::int64_t check_interval_ms = 200;
-constexpr std::size_t checked_items_a_step = 8;  // Items between two clock checks. Each may be a megabyte.
+// How many items are checked between two reads of the clock. It is low because an item may take a megabyte.
+constexpr std::size_t checked_items_a_step = 8;
 
 }  // namespace
 

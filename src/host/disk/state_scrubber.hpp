@@ -1,7 +1,8 @@
 #pragma once
 
-// StateScrubber has the application compare its state with its digest, over and over, in slices that take a small share
-// of the loop's time. It finds a flipped bit in memory also on a server that takes no snapshots.
+// StateScrubber repeatedly makes the application verify its in-memory state against the state's digest. This
+// detects flipped bits even on a server that takes no snapshots. The check runs in short slices, and takes only a small
+// share of the loop's time.
 
 #include "host/disk/disk_environment.hpp"
 #include "host/disk/storage_options.hpp"

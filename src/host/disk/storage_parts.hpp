@@ -8,7 +8,7 @@
 
 namespace quorate::host {
 
-// References to the basic parts of a StorageService, for the parts that are built on them.
+// References to the StorageService components that FileScrubber and CatchUpDesk need.
 struct StorageParts {
   storage::DataDirectory& directory;
   storage::Wal& wal;

@@ -67,7 +67,8 @@ void StorageService::end_turn(bool is_idle) {
   if (!node_.core().is_in_doubt()) {
     wal_->end_doubt();
   }
-  // In a short pause between writes the mark would be wasted, because the next record proves the last one durable.
+  // Any later record shows that the one before it is durable, so a marker would be wasted in a short pause between
+  // writes. Write it only if the log has not grown since the previous idle iteration.
   const Index last = node_.core().log().last().index;
   if (is_idle && std::exchange(last_when_idle_, last) == last) {
     log_.idle(node_.core().commit_index());

@@ -26,27 +26,29 @@ namespace quorate::host {
 
 class StorageService {
  public:
-  // The constructor does not call `environment`, whose threads must have ended before this object does.
+  // The constructor does not call `environment`. The environment's threads must end before this object is destroyed.
   StorageService(StorageOptions options, std::unique_ptr<storage::DataDirectory> directory,
                  std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node,
                  DiskEnvironment& environment);
   StorageService(const StorageService&) = delete;
   StorageService& operator=(const StorageService&) = delete;
 
-  // Gives the node the newest durable token, and returns it. Returns nothing if no flush has completed since the last
-  // call.
+  // Tells the node how far its writes are durable, and returns the token for that point. Returns nothing if no flush
+  // has completed since the last call.
   std::optional<raft::PersistToken> report_durable();
-  // Begins a snapshot if one is due, continues the running one, and releases the segments that the last one has made
-  // obsolete. `is_wanted` says that the node has requested a snapshot. Returns true if the next loop iteration should
-  // start at once.
+  // Begins a snapshot if one is due, or continues a running snapshot. Also releases the log segments that a finished
+  // snapshot has made obsolete. `is_wanted` says that the node has requested a snapshot. Returns true if the next loop
+  // iteration should start at once.
   [[nodiscard]] bool step_snapshot(bool is_wanted, MonoTime now);
-  // Tells the node how much disk space is left. If two idle calls see the same last entry, it marks the end of the log
-  // as durable.
+  // Call this at the end of each loop iteration. It tells the node how much disk space is left. When writes have
+  // paused, it also appends a marker to the log, which shows after a crash that the last record was completely written
+  //
   void end_turn(bool is_idle);
   // Retries work that failed for lack of space, and releases the segments that followers no longer need. Call this once
   // a second.
   void tick(MonoTime now);
-  // At a clean stop, after the last flush: records where the log ends. It waits for the disk.
+  // Records where the log ends, and blocks until that is on disk. Call it at a clean stop, after the last
+  // flush.
   Result<void> seal() { return wal_->seal(); }
 
   // Replaces StorageOptions::segments_for_followers_max.

@@ -9,8 +9,8 @@ namespace quorate::host {
 namespace {
 
 constexpr std::int64_t application_budget_ms = 10;
-// A member stays busy for this long after its last work. That is enough to pass on the sessions' activity, and to mark
-// the end of the log.
+// A member counts as busy, and so wakes up more often, for this long after its last work. That leaves time to report
+// session activity to the leader, and to write the marker at the end of the log.
 constexpr std::int64_t busy_ms = 300;
 constexpr std::int64_t tick_interval_ms = 1000;
 constexpr std::int64_t handover_timeouts_max = 3;
@@ -61,7 +61,7 @@ void Member::turn(Wakeup wakeup) {
   carry_out_output();
   // A server without peers may flush on this thread, if its StorageOptions allow that.
   storage_.log().flush(node_.core().peers().empty());
-  // Votes and acknowledgements leave as soon as they are durable, before anything is applied.
+  // Send votes and acknowledgements as soon as their state is durable, before applying anything.
   if (report_durable() && peers_) {
     carry_out_output();
   }
@@ -84,10 +84,11 @@ void Member::carry_out_output() {
   if (!node_.core().peers().empty()) {
     storage_.log().flush(false);  // The leader writes to its own disk while the followers write to theirs.
   }
-  // The only voter of a cluster may run without any servers listed in its configuration file. Its messages are then
-  // dropped, and its learners catch up when the servers are listed again.
+  // `peers_` is null if the configuration file lists no servers, which is allowed for a cluster's only voter. Messages
+  // to its learners are then dropped, and the learners catch up once the servers are listed again.
   if (peers_) {
-    peers_->send(output_.send);  // The node has held back the messages that have to wait for a flush.
+    // These may be sent at once, because the node holds back any message that has to wait for a flush.
+    peers_->send(output_.send);
     storage_.catch_up()->obey(output_);
   }
   if (output_.divergence) {
@@ -98,8 +99,8 @@ void Member::carry_out_output() {
 
 // Tells the node about the flushes that have completed, and returns whether there was one.
 bool Member::report_durable() {
-  // If a restart is needed to load an installed snapshot, the core does not know that the log was replaced. The token
-  // would then cover entries that were dropped, so it is withheld.
+  // If a received snapshot has replaced the log but needs a restart to load, the Raft core still assumes the old log.
+  // Do not report the flush in that case, or the core would consider the dropped entries durable.
   const std::optional<raft::PersistToken> token = storage_.must_reload() ? std::nullopt : storage_.report_durable();
   if (token) {
     observer_.after_flush(*token);
@@ -107,9 +108,9 @@ bool Member::report_durable() {
   return token.has_value();
 }
 
-// Applying, saving a snapshot and delivering may each run the user's code, and one call of it can take any time. So
-// none of them starts once the peers are due again. A turn that had to leave the later steps out is followed by one
-// that does only those, so that a long backlog of entries cannot starve them.
+// Applies entries, advances the snapshot and delivers replies. Each step may call the user's code, which can take any
+// time, so no call starts after `peers_due`, when the peers need attention again. If applying uses up all the time, the
+// next turn skips it, so that a long backlog of entries cannot starve the other two steps.
 void Member::run_application() {
   const MonoTime peers_due = after_ms(now_, application_budget_ms);
   const bool skips_apply = std::exchange(is_catching_up_, false);
@@ -124,7 +125,7 @@ void Member::run_application() {
     has_work_ = storage_.step_snapshot(wants_snapshot, now_) || has_work_;
     application_.after_snapshot_step(elapsed_us(applied, environment_.now()));
   }
-  // No reply may rest on a state that has just turned out to be wrong.
+  // Send no replies if the state has just turned out to be corrupt.
   if (!is_state_wrong()) {
     application_.deliver(peers_due);
   }
@@ -166,8 +167,8 @@ bool Member::is_over() {
   return is_stopping_ && !is_handing_over();
 }
 
-// Returns whether the stop has to wait for another leader. If a transfer fails, for example because the successor's
-// disk is full, the next one goes to another voter.
+// Drives the leadership transfer before a stop, and returns whether the stop must still wait for it. If a transfer
+// fails, for example because the target's disk is full, another voter is tried.
 bool Member::is_handing_over() {
   const NodeId successor = peers_ ? peers_->successor(last_successor_) : NodeId{};
   if (successor == NodeId{}) {
@@ -208,15 +209,16 @@ void Member::finish_application() {
   if (disk_failure()) {
     return application_.abort();
   }
-  storage_.snapshotter().abandon();  // Applying would wait for the unfinished snapshot, which no turn continues.
+  // Nothing advances a snapshot after the loop has ended, so an unfinished one could block applying forever.
+  storage_.snapshotter().abandon();
   report_durable();
   application_.finish();
 }
 
 void Member::seal_log() {
   environment_.flush_all();
-  // The next start applies the log up to this index at once. If the state is wrong, record only the applied index, so
-  // that the same state can be reproduced and examined.
+  // Record the index up to which the next start applies the log at once, normally the commit index. If the state is
+  // corrupt, record the applied index instead, so that the same state can be reproduced and examined.
   storage_.log().idle(is_state_wrong() ? node_.applied() : node_.core().commit_index());
   environment_.flush_all();
   // The recorded end lets the next start tell a damaged log from an interrupted write.

@@ -29,30 +29,32 @@ namespace quorate::host {
 //   member.finish();
 //
 // A turn is one iteration of this loop. The order of its steps gives these guarantees:
-// - Peers come first. Their messages are read before the node's clock first advances in a turn, so that a pause of this
-//   process between two turns is not taken for their silence.
+// - Peers' messages are read before the node's clock advances. If this process was paused between two turns, the node
+//   therefore does not conclude that its peers were silent.
 // - The log gets the node's output before any message is sent, and the node learns that an entry is durable only after
 //   its flush.
-// - The application's work is bounded in time. However much of it is waiting, no call of the user's code starts later
-//   than 10 ms into a turn. So only the one call that is running then can delay a heartbeat any further.
+// - The application's work is bounded in time. No call into the user's code starts later than 10 ms into a turn, so a
+//   heartbeat is delayed by at most those 10 ms plus one such call.
 class Member {
  public:
-  // What has ended the wait before a turn. Heartbeats alone do not make a member busy.
+  // Why the event loop woke up. Peer traffic is told apart because a member that only exchanges heartbeats is idle.
   enum class Wakeup : std::uint8_t { timeout, peer_traffic, other };
 
-  // These must outlive the member. Its constructor calls neither the application nor the observer.
+  // The objects that a Member uses, which must outlive it. Member's constructor calls neither the application nor the
+  // observer.
   struct Parts {
     node::Node& node;
     StorageService& storage;
     MemberEnvironment& environment;
     MemberApplication& application;
     MemberObserver& observer;
-    Transport* transport;  // It is null on a standalone server.
+    Transport* transport;  // Null on a standalone server.
   };
 
   Member(const Parts& parts, const PeerOptions& options, const paxos::Cluster& cluster);
 
-  // Makes a standalone server's new term durable. That commits its whole log, which it can apply before its first turn.
+  // Makes a standalone server's new term durable, which commits its whole log. The server can then apply the log before
+  // it enters the event loop.
   void commit_alone();
 
   // Returns when the next turn has to start at the latest.
@@ -65,15 +67,15 @@ class Member {
   Result<void> hand_over(NodeId successor, HandoverCause cause);
   // Returns the connected voter that is best suited to take over the leadership, or 0 if there is none.
   [[nodiscard]] NodeId successor() const { return peers_ ? peers_->successor(NodeId{}) : NodeId{}; }
-  // Starts a change of members on this leader, without a client's replicated request. The simulator's operators use it.
+  // Starts a membership change directly on this leader, without a client's reconfig request. The simulator uses this.
   Result<void> change_members(std::vector<raft::Member> target) {
     return node_.mutable_core().change_members(std::move(target));
   }
   // Records the election priority that a follower has announced, which affects the choice of a successor.
   void note_priority(NodeId peer, unsigned priority) { node_.mutable_core().set_priority_of(peer, priority); }
 
-  // Asks the member to stop. A leader first hands over, so that writes pause for a moment and not for an election
-  // timeout. It gives that up after three election timeouts.
+  // Asks the member to stop. A leader first transfers its leadership, so that writes pause only briefly and not for an
+  // election timeout. If no transfer succeeds within three election timeouts, it stops anyway.
   void request_stop() { is_stopping_ = true; }
   // Call this before every turn(). It returns true when the loop must end.
   [[nodiscard]] bool is_over();
@@ -86,7 +88,8 @@ class Member {
   // Returns the write or flush that has failed. The data on disk is then uncertain, and the process must stop.
   [[nodiscard]] const std::optional<Error>& disk_failure() const;
   [[nodiscard]] const std::optional<node::Divergence>& divergence() const { return divergence_; }
-  // Returns what the next start does about that divergence, or the error that kept it from being recorded.
+  // If this member's state has diverged, returns how the next start will repair it. Returns an error if the divergence
+  // could not be recorded on disk.
   [[nodiscard]] const Result<Remedy>& remedy() const { return remedy_; }
 
   // Returns null on a standalone server.
@@ -115,9 +118,10 @@ class Member {
   std::optional<MonoTime> next_tick_;
   // The member counts as idle from this time on. Any activity other than heartbeats postpones it.
   MonoTime idle_from_{};
-  bool has_work_ = true;         // The next turn must not wait.
-  bool was_busy_ = false;        // The current turn has not waited.
-  bool is_catching_up_ = false;  // The previous turn had no time left after applying.
+  bool has_work_ = true;   // Work is pending, so the next loop iteration must start at once.
+  bool was_busy_ = false;  // The current loop iteration started at once, because work was pending.
+  // Applying used up the previous iteration's time, so this iteration skips it and runs the other steps.
+  bool is_catching_up_ = false;
 
   bool is_stopping_ = false;
   std::optional<MonoTime> stop_deadline_;

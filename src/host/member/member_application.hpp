@@ -15,8 +15,8 @@ class MemberEnvironment {
 
   [[nodiscard]] virtual MonoTime now() const = 0;
   [[nodiscard]] virtual WallTime wall_time() const = 0;
-  // Returns when everything that the log has been given is durable, or cannot be made so. A member calls this only
-  // before its first turn and after its last.
+  // Blocks until all pending log writes are durable or have failed. A member calls this only before and after its event
+  // loop.
   virtual void flush_all() = 0;
 };
 
@@ -24,9 +24,9 @@ enum class HandoverCause : std::uint8_t { shutdown, requested, drained };
 
 // The side of an application that faces its clients. node::Application is the side that executes entries.
 //
-// Member calls the functions of a turn in the order in which they are declared, except that on_output() may also follow
-// apply(). No function may wait. Each one that runs requests or callbacks does a bounded amount of work, and reports
-// the rest through has_work().
+// In each turn (one iteration of the event loop), Member calls these functions in the order in which they are declared,
+// except that on_output() may also follow apply(). No function may block. A function that runs requests or callbacks
+// must do a bounded amount of work, and report any remaining work through has_work().
 class MemberApplication {
  public:
   virtual ~MemberApplication() = default;
@@ -45,14 +45,14 @@ class MemberApplication {
   // Called after the member has carried out an output of the node, possibly several times in a turn. The application
   // handles the read barriers in `output`.
   virtual void on_output(const node::Output& output, MonoTime now) = 0;
-  // Applies committed entries, and starts no further one after `budget_ms`. Returns true if that has led to new
-  // requests, which the member then proposes in the same turn.
+  // Applies committed entries until `budget_ms` has passed. Returns true if applying has produced new requests, which
+  // the member then proposes in the same loop iteration.
   virtual bool apply(std::int64_t budget_ms) = 0;
   // Returns whether the application wants a snapshot that the node has not asked for.
   [[nodiscard]] virtual bool wants_snapshot(MonoTime /*now*/) { return false; }
   // Reports how long this turn's work on a snapshot has taken.
   virtual void after_snapshot_step(std::int64_t /*took_us*/) {}
-  // Sends the replies. It starts no callback of a user after `until`.
+  // Sends the replies. It must not start a user's callback after the time `until`.
   virtual void deliver(MonoTime until) = 0;
   virtual void end_turn(MonoTime /*now*/) {}
   // This is called once a second, at the end of a turn.
@@ -64,7 +64,7 @@ class MemberApplication {
   virtual void on_handover(NodeId /*successor*/, HandoverCause /*cause*/) {}
   // Returns whether the application cannot continue, so that the member has to stop.
   [[nodiscard]] virtual bool has_failed() const { return false; }
-  // The last turn is over, and the log is durable. The application may still apply entries and send their replies.
+  // Called after the event loop has ended and the log is durable. The application may still apply entries and reply.
   virtual void finish() {}
   // This is called instead of finish() if the disk has failed or the state may be wrong. Nothing more may be answered.
   virtual void abort() {}

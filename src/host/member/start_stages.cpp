@@ -30,7 +30,7 @@ Result<void> BootstrapStage::turn(Received received, MonoTime now, std::vector<p
   return {};
 }
 
-// A new state is logged at most once a second, and an unchanged one twice a minute.
+// Logs the bootstrap status, at most once a second if it changes, and otherwise twice a minute.
 void BootstrapStage::log_standing(MonoTime now) {
   constexpr std::int64_t line_interval_ms = 1000;
   constexpr std::int64_t repetition_interval_ms = 30'000;
@@ -61,7 +61,8 @@ ClusterSearch::ClusterSearch(const PeerOptions& options, storage::DataDirectory&
   }
 }
 
-// A restored directory already names a cluster, but that cluster does not exist until the voters have agreed on it.
+// Omits the cluster id. A directory restored from a backup already has one, but that cluster does not exist until the
+// voters have agreed on it.
 storage::Identity ClusterSearch::identity() const {
   return without_cluster(directory_.identity());
 }
@@ -70,8 +71,8 @@ bool ClusterSearch::is_over(MonoTime /*now*/) const {
   return cluster() != nullptr || options_.cluster.has_new_lines();
 }
 
-// The usual advice for a restored server is to empty the other servers. After an accepted loss, they may hold the only
-// copy of the lost writes.
+// The default message advises the operator of a restored server to empty the other servers. After an accepted loss,
+// those servers may hold the only copy of the lost writes, so a different message is used.
 std::string ClusterSearch::describe(const paxos::Report& report) const {
   if (is_after_loss_ && report.standing == paxos::Standing::restoring) {
     return "this server has left its cluster after an accepted loss, and waits for a majority of the listed voters to "
@@ -88,8 +89,8 @@ SecondClusterCheck::SecondClusterCheck(const PeerOptions& options, storage::Data
     : BootstrapStage(options, directory, paxos::FoundingState{.enrolled = {}, .decree = {}, .cluster = cluster}),
       cluster_(cluster.id),
       began_(now) {
-  // Claim to have a leader, since this server could lead at once. That keeps another sole voter in this stage from
-  // starting.
+  // Tell the others that our cluster has a leader, since this server could lead at once. Another sole voter that is
+  // running the same check then does not start.
   desk_.set_led(true);
 }
 
@@ -100,8 +101,8 @@ Result<void> SecondClusterCheck::turn(Received received, MonoTime now, std::vect
   return turned;
 }
 
-// The other cluster may be the lost one from which this server was rescued, and that must not block the start.
-// So wait only long enough for it to elect a leader, and start if it does not.
+// A second cluster blocks the start only if it has a leader. Without one, it may be the dead cluster from which this
+// server was rescued. So wait long enough for an election there, and start if no leader appears.
 bool SecondClusterCheck::is_over(MonoTime now) const {
   constexpr std::int64_t answer_wait_ms = 1000;
   constexpr std::int64_t election_wait_ms_min = 10'000;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The stages of a start that depend on the other servers. Each is a state machine over bootstrap messages, and never
-// waits. Its driver calls turn() whenever messages have arrived, and several times a second, until is_over().
+// The startup stages in which a server depends on the other servers. Each stage is a non-blocking state machine that
+// exchanges bootstrap messages. Call turn() whenever messages have arrived, and several times a second, until
+// is_over().
 
 #include <cstdint>
 #include <span>
@@ -24,7 +25,7 @@ class StartStage {
   virtual ~StartStage() = default;
   // Returns the identity with which this server greets the others in this stage.
   [[nodiscard]] virtual storage::Identity identity() const = 0;
-  // Replaces `outgoing` with the messages to send. It fails if the disk does.
+  // Handles `received`, and replaces `outgoing` with the messages to send. Fails on a disk error.
   virtual Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) = 0;
   [[nodiscard]] virtual bool is_over(MonoTime now) const = 0;
 };
@@ -70,10 +71,11 @@ class ClusterSearch final : public BootstrapStage {
   bool is_after_loss_;
 };
 
-// The stage for a cluster's only voter whose server lines list more servers. Those servers may have run alone too, with
-// their own data. This server does not start while one of them leads or follows in another cluster (F-704).
+// The startup stage for a server that is its cluster's only voter, although its configuration file lists more servers.
+// Those servers may have run alone too, with their own data. This server does not start while one of them leads or
+// follows in another cluster (F-704).
 //
-// The stage ends after a second without answers, so it only guards against mistakes. The rule that prevents two
+// This is a best-effort check, because it ends after a second without answers. The rule that reliably prevents two
 // clusters is in sole_voter.hpp.
 class SecondClusterCheck final : public BootstrapStage {
  public:
@@ -92,9 +94,10 @@ class SecondClusterCheck final : public BootstrapStage {
   bool has_met_other_leader_ = false;
 };
 
-// The stage for a member whose data is too damaged to repair. The member may set that data aside and resync only if the
-// others have a leader without it, which proves that they hold every acknowledged write. The stage ends as soon
-// as it finds such a leader. It gives up only after half a minute or more, because the others may still be starting.
+// The startup stage for a member whose data is too damaged to repair. The member may set its data aside and resync only
+// if the other servers have elected a leader on their own, which proves that they hold every acknowledged write
+// . This stage waits for such a leader. It waits at least half a minute, because the others may still be
+// starting.
 class LeaderWait final : public StartStage {
  public:
   LeaderWait(const ClusterOptions& cluster, const storage::Identity& identity, MonoTime now);

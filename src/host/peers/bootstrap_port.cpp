@@ -23,7 +23,7 @@ MonoTime BootstrapPort::next_turn(MonoTime now) const {
 void BootstrapPort::receive(MonoTime now, std::vector<PeerPort::FoundingReceived>& received) {
   port_.read(now);
   port_.tick(now);
-  // Lost links do not matter, because a silent server is asked again. Raft messages have no node to go to yet.
+  // Discard link events and Raft messages. The bootstrap protocol retries by itself, and Raft is not running yet.
   port_.take_events(events_);
   port_.take_messages(messages_);
   port_.take_founding(received);

@@ -9,14 +9,15 @@
 
 namespace quorate::host {
 
-// The peer port of a server that has not started its member yet. It carries only bootstrap messages, between this
-// server and the listed ones.
+// The peer port during startup, before Raft is running. It carries only bootstrap messages, between this server and the
+// servers in its configuration file.
 class BootstrapPort {
  public:
   // The transport must outlive the port.
   BootstrapPort(const PeerOptions& options, const storage::Identity& identity, Transport& transport);
 
-  // Returns when the next turn has to start at the latest. A turn calls the three functions below in their order.
+  // Returns when the event loop has to wake up at the latest. Each iteration calls on_event(), receive() and send(), in
+  // this order.
   [[nodiscard]] MonoTime next_turn(MonoTime now) const;
   void on_event(const TransportEvent& event, MonoTime now) { port_.on_event(event, now); }
   // Replaces `received` with the messages that have arrived.

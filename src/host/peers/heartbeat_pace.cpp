@@ -9,8 +9,8 @@ namespace quorate::host {
 
 namespace {
 
-// The replica would treat a much longer gap between ticks as a process pause, which does not count towards session
-// expiry.
+// The longest sleep of an idle server. The replica would mistake a much longer sleep for a process pause, and would not
+// count that time towards session expiry.
 constexpr std::int64_t idle_sleep_ms_max = 150;
 
 template <class Kind>

@@ -8,9 +8,9 @@
 
 namespace quorate::host {
 
-// Says when a cluster member's loop must wake up to tick the Raft core. Wake-ups are nearly all that an idle server
-// costs, so while heartbeats flow it wakes only for them. As soon as one is late or unanswered, it ticks twice per
-// heartbeat interval again, long before any election timeout can pass.
+// Decides when the event loop must wake up to tick the Raft core. The normal rate is twice per heartbeat interval.
+// Wake-ups cause nearly all of an idle server's CPU use, so an idle server wakes only to send or receive heartbeats. If
+// a heartbeat is late or unanswered, the normal rate resumes, long before an election timeout can pass.
 class HeartbeatPace {
  public:
   explicit HeartbeatPace(std::int64_t heartbeat_ms) : heartbeat_ms_(heartbeat_ms) {}

@@ -5,7 +5,7 @@
 namespace quorate::host {
 namespace {
 
-// After this time a host counts as unresolvable until its lookup is answered.
+// If a host's first lookup takes longer than this, the host counts as unresolvable until the answer arrives.
 constexpr std::int64_t host_wait_ms = 3000;
 constexpr std::int64_t host_refresh_ms = 5000;
 constexpr std::int64_t host_unused_ms = 2500;
@@ -39,7 +39,8 @@ std::optional<std::vector<std::string>> HostCache::addresses_of(const std::strin
   return entry.addresses;
 }
 
-// A lookup that hangs keeps its entry, so that a host never has more than one thread.
+// Drops the unused entries, except those with a pending lookup. Each lookup occupies a thread, so a host whose lookup
+// hangs must not get a second one.
 void HostCache::forget_unused(MonoTime now) {
   std::erase_if(entries_, [now](const auto& each) {
     const Entry& entry = each.second;

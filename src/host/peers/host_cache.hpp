@@ -1,8 +1,8 @@
 #pragma once
 
-// The IP addresses of the hosts that the membership code is comparing. A host is looked up when it is first
-// asked for, and is forgotten soon after it was last asked for. The hosts come from server lines, so their number is
-// bounded by that of the servers. It runs on one event loop and never blocks.
+// A non-blocking DNS cache, with which the membership code compares server addresses. A host is resolved on
+// first use, and is dropped soon after its last use. The hosts come from the server list, which bounds the cache's
+// size. Only one event loop may use the cache.
 
 #include <map>
 #include <memory>
@@ -19,7 +19,8 @@ class HostCache {
  public:
   explicit HostCache(Transport& transport) : transport_(transport) {}
 
-  // See node::HostLookup. While the name service fails, the last answer stays.
+  // Returns the host's IP addresses, an empty list if it cannot be resolved, or nullopt while the first lookup is
+  // pending. If a later lookup fails, the previous addresses are still returned.
   [[nodiscard]] std::optional<std::vector<std::string>> addresses_of(const std::string& host, MonoTime now);
 
  private:

@@ -8,8 +8,8 @@
 
 namespace quorate::host {
 
-// Sees what a member gives to its node and takes from it. A server keeps the last messages for the report of a failed
-// assertion, and the simulator runs its checkers here.
+// Hooks for observing the inputs and outputs of a member's node. A server uses them to keep the last messages for the
+// report of a failed assertion, and the simulator uses them to run its invariant checkers.
 class MemberObserver {
  public:
   virtual ~MemberObserver() = default;
@@ -26,7 +26,7 @@ class MemberObserver {
   virtual void after_message(const Result<void>& /*taken*/) {}
 
   virtual void before_tick(MonoTime /*now*/) {}
-  // Nothing of `output` has been carried out yet. The simulator takes messages out of it, to lose or reorder them.
+  // Called before the member acts on `output`. The simulator removes messages from `output` to drop or reorder them.
   virtual void after_output(node::Output& /*output*/) {}
   // The node has been told that everything up to `token` is durable.
   virtual void after_flush(raft::PersistToken /*token*/) {}

@@ -10,7 +10,8 @@ namespace {
 
 constexpr int peer_accepts_per_turn = 16;
 constexpr std::ptrdiff_t pending_links_max = 32;
-constexpr std::size_t stranger_lanes_max = 32;  // Inbound bootstrap lanes, beyond one for each listed peer.
+// The limit on inbound bootstrap connections is this number plus one for each listed peer.
+constexpr std::size_t stranger_lanes_max = 32;
 
 }  // namespace
 
@@ -22,7 +23,8 @@ void PeerAcceptor::accept(std::uint32_t listener) {
       continue;
     }
     if (accepted.is_exhausted) {
-      transport_.pause_listeners(true);  // Otherwise the loop would spin until the next tick.
+      // The connection stays in the backlog and would make the loop spin, so stop polling for it until the next tick.
+      transport_.pause_listeners(true);
       is_paused_ = true;
     }
     if (accepted.connection == nullptr) {
@@ -49,7 +51,8 @@ void PeerAcceptor::tick() {
   }
 }
 
-// Evicts the oldest pending link of the address that has the most, so that non-members cannot displace a member's link.
+// If too many inbound links are still in their handshake, closes the oldest one from the host that has the most of
+// them. A flood from one host therefore cannot displace a member's link.
 void PeerAcceptor::limit_pending_links() {
   std::vector<std::pair<std::string, Link*>> pending;
   for (auto& [number, link] : table_.links()) {
@@ -73,8 +76,7 @@ void PeerAcceptor::refuse(Link& link, std::string_view why) {
   table_.close(link, why);
 }
 
-// S-302: a certificate must be valid for the host of the server that its holder claims to be. Names are never looked up
-// in reverse.
+// Checks that the peer's certificate is valid for the host of the server `claimed` (S-302). Reverse DNS is never used.
 Result<void> PeerAcceptor::check_certificate(const Link& link, NodeId claimed) const {
   const Connection& connection = link.pipe.connection();
   if (!connection.must_verify_host()) {
@@ -95,7 +97,8 @@ Result<void> PeerAcceptor::check_certificate(const Link& link, NodeId claimed) c
                : failure(ErrorCode::refused, fmt::format("its certificate is not valid for the host {} of server {}",
                                                          known->peer.host, raw(claimed)));
   }
-  // A certificate that is valid for a known server, such as a wildcard certificate, is trusted with a new id too.
+  // We know no host for the claimed id. Accept the certificate if it is valid for any known server, as a wildcard
+  // certificate would be.
   return std::ranges::any_of(table_.neighbours(), [&](const auto& each) { return is_valid_for(each.second); })
              ? Result<void>()
              : failure(ErrorCode::refused,
@@ -103,7 +106,7 @@ Result<void> PeerAcceptor::check_certificate(const Link& link, NodeId claimed) c
                                    raw(claimed)));
 }
 
-// Decides on a hello and, if it is welcome, closes the link that the new one replaces.
+// Decides whether to accept a hello. If so, closes the sender's older inbound link on the same lane.
 formats::Verdict PeerAcceptor::admit(const formats::Hello& hello) {
   const NodeId peer = hello.sender.server;
   node::Acquaintance known = table_.acquaintance(peer);
@@ -128,8 +131,9 @@ formats::Verdict PeerAcceptor::admit(const formats::Hello& hello) {
       static_cast<std::size_t>(std::ranges::count_if(table_.links(), is_founding)) >= founding_max) {
     return formats::Verdict::busy;
   }
-  // of two connections of one process for one lane, the later one wins, whichever arrives first. Bootstrap lanes
-  // of different incarnations coexist, because that is how bootstrap detects two servers with one id.
+  // If a process has opened two connections for the same lane, keep the one that it opened later, regardless of the
+  // order of arrival. Bootstrap connections from different incarnations are all kept, because that is how
+  // bootstrap detects two servers with the same id.
   const auto is_rival = [&hello](const Link& link) {
     return !link.is_outbound && link.stage == PeerTable::Stage::open && link.lane == hello.lane &&
            (link.lane != formats::Lane::founding || link.incarnation == hello.sender.incarnation);

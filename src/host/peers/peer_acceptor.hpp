@@ -6,8 +6,9 @@ namespace quorate::host {
 
 // Accepts inbound connections on the peer port, and decides from each hello whether to admit its sender.
 //
-// Until it is admitted, a connection costs only a descriptor and a small buffer, and it has a deadline. The number of
-// such connections is bounded, as is the number of bootstrap lanes, so non-members cannot lock a member out.
+// Non-members must not be able to lock a member out by using up resources. So a connection that is not admitted yet
+// gets only a descriptor and a small buffer, and has a deadline. The number of such connections is limited, and so is
+// the number of bootstrap connections.
 class PeerAcceptor {
  public:
   using Link = PeerTable::Link;
@@ -16,14 +17,14 @@ class PeerAcceptor {
                PeerPortStats& stats)
       : config_(config), clock_(clock), transport_(transport), table_(table), stats_(stats) {}
 
-  // Sets the removed incarnations whose server ids a membership change wants to add again. They are told so when they
-  // are refused.
+  // Sets the removed servers whose ids a membership change wants to add again. When such a server connects, the refusal
+  // tells it to rejoin with an empty data directory.
   void set_wanted(paxos::Seats seats) { wanted_ = std::move(seats); }
   // Accepts a bounded number of connections from the listener with this number.
   void accept(std::uint32_t listener);
   // Resumes accepting if the system had run out of memory for connections.
   void tick();
-  // Answers the hello if the link's input holds all of it. Returns false if it has closed the link.
+  // Answers the peer's hello once it has arrived completely. Returns false if the link was refused and closed.
   [[nodiscard]] bool read_hello(Link& link);
   // Closes, counts and logs a link that has not been admitted.
   void refuse(Link& link, std::string_view why);

@@ -6,14 +6,16 @@ namespace quorate::host {
 
 namespace {
 
-constexpr std::int64_t dial_timeout_ms = 1000;  // A new attempt is quicker than TCP's retry after three seconds.
+// The connect timeout. It is short because a new attempt is quicker than waiting three seconds for TCP to retry.
+constexpr std::int64_t dial_timeout_ms = 1000;
 constexpr std::int64_t contested_backoff_ms = 100;
 constexpr std::int64_t lookup_timeout_ms = 3000;
-constexpr std::int64_t lookup_reuse_ms = 1000;    // Attempts this close together share one lookup.
+constexpr std::int64_t lookup_reuse_ms = 1000;    // A DNS result is reused for this long.
 
 }  // namespace
 
-// Connection numbers start from the clock, so that they keep rising when a process replaces its port.
+// Peers prefer the connection with the higher number. The numbers start from the clock, so that they keep rising when
+// this process creates a new PeerPort.
 PeerDialer::PeerDialer(const PeerPortConfig& config, PeerClock& clock, Transport& transport, PeerTable& table,
                        PeerPortStats& stats)
     : config_(config),
@@ -78,7 +80,8 @@ void PeerDialer::dial(Neighbour& neighbour, formats::Lane lane) {
 std::optional<net::Address> PeerDialer::next_address(Neighbour& neighbour, Redial& redial) {
   const Peer& peer = neighbour.peer;
   if (neighbour.reached && redial.backoff_ms == 0) {
-    // A link has just ended, so retry its address. A refusal there proves that the process is dead.
+    // A link has just closed, so retry the same address. "Connection refused" there proves that the peer is dead
+    //
     return neighbour.reached;
   }
   if (std::optional<net::Address> address = net::parse_address(peer.host, peer.port)) {
@@ -145,7 +148,8 @@ void PeerDialer::use_addresses(Neighbour& neighbour, const Lookup::Addresses& ad
                 fmt::format("cannot resolve the address of server {}: {}", raw(id), addresses.error().message));
   } else if (!addresses->empty()) {
     neighbour.addresses = *addresses;
-    // The former address of a replaced pod often drops packets, and an attempt there would wait for its timeout.
+    // Stop dialing addresses that the name no longer resolves to. The old address of a replaced Kubernetes pod often
+    // drops packets, so each attempt there would have to time out.
     const auto is_outdated = [&neighbour](const net::Address& address) {
       return std::ranges::find(neighbour.addresses, address) == neighbour.addresses.end();
     };
@@ -168,7 +172,7 @@ void PeerDialer::use_addresses(Neighbour& neighbour, const Lookup::Addresses& ad
 
 void PeerDialer::on_connect_failed(Neighbour& neighbour, formats::Lane lane, const net::Address& address,
                                    const Error& error) {
-  // Start again with the preferred kind of handshake, which the next process at that address may accept.
+  // The peer may be restarting with other settings, so go back to the preferred kind of handshake.
   neighbour.redial[lane].way = 0;
   if (lane == formats::Lane::founding) {
     neighbour.waiting.clear();  // Bootstrap retries by itself, with newer messages.
@@ -203,7 +207,8 @@ void PeerDialer::fail_handshake(Link& link, std::string_view why) {
   Neighbour& neighbour = *table_.find(link.peer);
   Redial& redial = neighbour.redial[link.lane];
   ++stats_.refused;
-  // Report only the preferred kind of handshake, so that a persistent failure has one text and is logged once a minute.
+  // Warn only when the preferred kind of handshake fails. Warnings are rate-limited by their text, so a different text
+  // for each kind would flood the log.
   if (redial.way == 0) {
     table_.warn_cannot_connect(link.peer, link.address, why);
   }
@@ -252,7 +257,8 @@ bool PeerDialer::read_answer(Link& link) {
     table_.open(link, (*greeting)->bytes, answer.sender, answer.feature_level, answer.versions);
     return true;
   }
-  // The peer cannot tell yet whether we are a restart or a copy. That is normal after a power loss, so retry soon.
+  // The peer cannot tell yet whether this server has restarted, or is a second process on a copy of its data directory.
+  // That is normal after a power loss, so retry soon.
   if (verdict == formats::Verdict::contested) {
     Redial& redial = neighbour.redial[link.lane];
     table_.close(link, formats::describe(verdict));
@@ -264,7 +270,8 @@ bool PeerDialer::read_answer(Link& link) {
     neighbour.foreign_at = clock_.now;
   }
   refusals_.is_wanted_anew |= verdict == formats::Verdict::wanted_anew;
-  refusals_.is_removed |= answer.verdict == formats::Verdict::removed;  // `verdict` may mean that the peer was removed.
+  // Use the peer's own verdict here. The local `verdict` is also `removed` if the peer is the one that was removed.
+  refusals_.is_removed |= answer.verdict == formats::Verdict::removed;
   if (answer.verdict == formats::Verdict::copy && !std::exchange(refusals_.is_copy, true)) {
     config_.logger.warning(
         fmt::format("server {} refuses this server, whose data directory is a copy of a member's", raw(link.peer)));

@@ -4,16 +4,16 @@
 
 namespace quorate::host {
 
-// Makes this server's outbound links: it decides which lanes to dial and when, resolves names, sends the hello and
-// checks the answer.
+// Makes this server's outbound links: it decides which lanes to dial and when, does the DNS lookups, sends the hello
+// and checks the answer.
 //
-// Each lane of a peer has at most one outbound link, and each peer at most one DNS lookup in progress. Nothing here
-// blocks, and a failing name service never takes a peer's last known addresses away.
+// Each lane of a peer has at most one outbound link, and each peer has at most one DNS lookup in progress. Nothing here
+// blocks. If a lookup fails, the peer's last known addresses stay in use.
 class PeerDialer {
  public:
   using Link = PeerTable::Link;
 
-  // What other servers have said when they refused this one. A flag is never cleared.
+  // The reasons that peers have given for refusing this server. Once set, a flag is never cleared.
   struct Refusals {
     bool is_wanted_anew = false;
     bool is_removed = false;
@@ -34,10 +34,11 @@ class PeerDialer {
   // Handles the end of the TCP connect. Returns true if the link is ready for its hello, and false if it is closed or
   // has started a TLS handshake.
   [[nodiscard]] bool finish_connect(Link& link);
-  // Closes a protected link that failed before the answer. The next attempt tries the next cluster secret or plaintext.
+  // Closes a link whose TLS or SASL handshake failed. The next attempt tries the next cluster secret, or plaintext.
   void fail_handshake(Link& link, std::string_view why);
   void send_hello(Link& link);
-  // Opens the link if its input holds an acceptable answer. Returns false if it has closed the link.
+  // Reads the peer's answer to our hello, and opens the link if the answer is acceptable. Returns false if the link was
+  // closed.
   [[nodiscard]] bool read_answer(Link& link);
   [[nodiscard]] const Refusals& refusals() const { return refusals_; }
 

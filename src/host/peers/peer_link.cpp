@@ -63,7 +63,8 @@ net::Transfer PeerLink::flush() {
       outgoing_ = std::string();
     }
   } else if (sent_ > outgoing_.size() / 2) {
-    outgoing_.erase(0, std::exchange(sent_, 0));  // Each byte is moved once at most.
+    // Compacting only when over half is sent keeps the cost of copying linear.
+    outgoing_.erase(0, std::exchange(sent_, 0));
   }
   return done;
 }

@@ -24,7 +24,7 @@ class PeerLink {
   [[nodiscard]] const Connection& connection() const { return *connection_; }
   [[nodiscard]] Connection& connection() { return *connection_; }
 
-  // Returns the bytes received so far. It is empty once frames have begun.
+  // Returns the bytes of the peer's greeting that have arrived so far. Empty after begin_frames().
   [[nodiscard]] ByteView greeting() const { return greeting_; }
   // Drops the first `bytes` of greeting(). They belonged to the authentication that precedes the greeting.
   void drop_greeting(std::size_t bytes) { greeting_.erase(0, bytes); }
@@ -49,7 +49,7 @@ class PeerLink {
  private:
   std::unique_ptr<Connection> connection_;
   std::string greeting_;
-  std::optional<formats::FrameReader> reader_;  // It exists once frames have begun.
+  std::optional<formats::FrameReader> reader_;  // Set by begin_frames().
   formats::FrameCounter counter_;
   std::string outgoing_;
   std::size_t sent_ = 0;          // This much of `outgoing_` has been sent.

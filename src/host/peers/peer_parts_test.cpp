@@ -15,7 +15,7 @@ struct PortParts {
   PeerInbox inbox;
   PeerPortStats stats;
   PeerTable table{config, clock, transport, inbox};
-  net::Listener remote = any_listener();  // Where server 2 is listed. It never answers.
+  net::Listener remote = any_listener();  // Listens at the configured address of server 2, and never answers.
 
   PortParts() {
     const formats::PeerIdentity two = identity_of(2);

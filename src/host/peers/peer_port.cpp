@@ -10,7 +10,8 @@ namespace quorate::host {
 namespace {
 
 constexpr std::int64_t founding_idle_ms = 30'000;
-// A longer gap between two loop iterations is a stall of this server, and does not count as peer silence.
+// A gap between two loop iterations that exceeds this means that this server was stalled. Such a gap does not count
+// towards the peers' timeouts.
 constexpr std::int64_t own_stall_us_min = 4 * peer_tick_ms * 1000;
 constexpr std::size_t pong_queue_bytes_max = 64U << 10;
 constexpr std::size_t founding_queue_bytes_max = 2U << 20;
@@ -334,7 +335,7 @@ void PeerPort::flush() {
 
 void PeerPort::flush_link(Link& link) {
   if (link.io.is_blocked) {
-    return;  // The transport reports when there is room.
+    return;  // The socket's buffer is full. on_event() flushes again when it becomes writable.
   }
   const net::Transfer sent = link.pipe.flush();
   if (sent.timed_out) {
@@ -377,7 +378,7 @@ void PeerPort::tick(MonoTime now) {
   acceptor_.tick();
   const std::int64_t stall_us = gap_us > own_stall_us_min ? gap_us : 0;
   for (auto place = table_.links().begin(); place != table_.links().end();) {
-    Link& link = (place++)->second;  // The checks may close it.
+    Link& link = (place++)->second;  // Advance the iterator first, because the checks below may erase the link.
     link.last_input = std::min(after_us(link.last_input, stall_us), now);
     link.deadline = after_us(link.deadline, stall_us);
     if (link.stage == Stage::open) {
@@ -406,9 +407,9 @@ void PeerPort::check_pending_link(Link& link) {
 
 // Pings a silent peer and eventually closes the link, because a cut cable produces no end of stream (F-110).
 void PeerPort::check_open_link(Link& link) {
-  // On a slow link the ping may be queued behind megabytes, so a peer counts as alive while its TCP acknowledges those
-  // bytes. Bytes after the ping do not count. If a frame's length is corrupt, the peer reads them all as one long frame
-  // and never sees the ping.
+  // On a slow link, the ping may be queued behind megabytes of data. So the peer counts as alive as long as TCP keeps
+  // acknowledging the data ahead of the ping. Data behind the ping does not count: after a corrupt frame length, the
+  // peer would keep reading everything as one long frame, and never answer the ping.
   if (link.is_pinged && link.lane != formats::Lane::control) {
     const std::uint64_t arrived = std::min(link.pipe.arrived_bytes(), link.ping_end);
     if (std::exchange(link.arrived, arrived) < arrived) {

@@ -10,11 +10,12 @@ namespace quorate::host {
 // Connects this server with its peers (R-8xx). It reads and writes frames on the links that PeerDialer and PeerAcceptor
 // put into the PeerTable, and closes links that fall silent. It runs on one event loop and never blocks.
 //
-// Each server dials every other member twice: a control lane, and a bulk lane so that heartbeats never wait behind
-// entries or snapshots. It sends on its outbound link, and on the inbound one only while it has no outbound
-// link, so servers need not agree on who dials. Bootstrap (founding) lanes are dialed on demand and used both ways.
+// Each server opens two connections, called lanes, to every other member. The bulk lane carries entries and snapshots,
+// so that heartbeats on the control lane never wait behind them. A server sends on the connection that it
+// dialed, and falls back to the one that the peer dialed, so the two need not agree on which side dials. A third lane,
+// for bootstrap (founding) messages, is dialed on demand and used in both directions.
 //
-// A Raft message that is sent after `connected` arrives in the order of its lane, or else `lost` is reported.
+// After the event `connected`, the Raft messages on each lane arrive in order, unless the event `lost` is reported.
 class PeerPort {
  public:
   using Received = ReceivedPeerMessage;
@@ -26,26 +27,28 @@ class PeerPort {
   PeerPort(const PeerPort&) = delete;
   PeerPort& operator=(const PeerPort&) = delete;
 
-  // Sets the known peers, and the incarnations that the cluster has removed and that are refused from now on. Other
-  // servers of the cluster may connect as guests (peer_admission.hpp), and become members by a later call.
+  // Sets the known peers, and the removed incarnations, which are refused from now on. A server of this cluster that is
+  // in neither list may connect as a guest, with limited rights (peer_admission.hpp). A later call can make it a
+  // member.
   void set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime now);
   void set_feature_level(std::uint32_t level) { config_.feature_level = level; }
-  // Replaces PeerPortConfig::listed, and reports it on the links that are open.
+  // Updates the list of servers in this server's configuration file, and sends it to all connected peers.
   void set_listed(formats::ListedServers listed);
-  // Sets the removed incarnations whose server ids a membership change wants to add again. They are told so when they
-  // are refused.
+  // Sets the removed servers whose ids a membership change wants to add again. When such a server connects, the refusal
+  // tells it to rejoin with an empty data directory.
   void set_wanted(paxos::Seats seats) { acceptor_.set_wanted(std::move(seats)); }
-  // While set, control lanes are also opened to peers that are not members here. A server that was removed while it was
-  // down learns of that from their answers, even if all the members it knew have been replaced since.
+  // While set, this server also dials peers that it does not know as members. If it was removed while it was down,
+  // their answers tell it so, even if all the members that it knew have been replaced since.
   void set_probing(bool is_probing) { dialer_.set_probing(is_probing); }
   // Resolves the peer's name again and redials without a backoff, because the server may have a new address.
   void look_again(NodeId peer) { dialer_.redial_now(peer); }
-  // Whether a peer has answered that this server is wanted with a new data directory, that it was removed, or that it
-  // runs on a copy of a member's data directory.
+  // Whether a peer has refused this server, by reason: this server should rejoin with an empty data directory, was
+  // removed, or runs on a copy of a member's data directory.
   [[nodiscard]] bool is_wanted_anew() const { return dialer_.refusals().is_wanted_anew; }
   [[nodiscard]] bool is_removed() const { return dialer_.refusals().is_removed; }
   [[nodiscard]] bool is_refused_as_copy() const { return dialer_.refusals().is_copy; }
-  // This server has a leader, so the cluster has accepted it. Its hellos say so from now on.
+  // Call this when the server knows a leader, which shows that the cluster has accepted the server. Later hellos tell
+  // the peers so.
   void note_leader() {
     config_.origin.is_copy = false;
     config_.origin.has_had_leader = true;
@@ -57,7 +60,8 @@ class PeerPort {
   void on_event(const TransportEvent& event, MonoTime now);
   // Reads a bounded amount from every link that has input, bulk lanes last.
   void read(MonoTime now);
-  // Dials, pings and closes what is due. It follows read(), so that unread input is not mistaken for silence.
+  // Dials peers, sends pings and closes timed-out links. Call read() first, so that unread input is not mistaken for
+  // silence.
   void tick(MonoTime now);
   // These replace `into` with what has arrived. Take events first: a message may be from a peer that just connected.
   void take_events(std::vector<LinkEvent>& into) { take(inbox_.events, into); }
@@ -66,12 +70,14 @@ class PeerPort {
   // Returns the status frames that members have sent since the last call. Frames from non-members, and frames beyond a
   // limit, are dropped.
   [[nodiscard]] std::vector<StatusReceived> take_status() { return std::exchange(inbox_.status, {}); }
-  // Queues the message, or drops it if its lane has no link or is full. A full lane is reported as `lost`, takes
-  // nothing until its queue has emptied, and is then reported as `connected`.
+  // Queues the message, or drops it if its lane has no link or a full queue. When the queue fills up, the peer is
+  // reported as `lost`. The lane then drops all messages until the queue is empty, and the peer is reported as
+  // `connected` again.
   void send(NodeId to, const formats::PeerMessage& message);
-  // Queues a bootstrap message, and dials if there is no link. Drops it if the peer's address is unknown too.
+  // Queues a bootstrap message, and dials the peer if there is no link. Without a link or an address, the message is
+  // dropped.
   void send(NodeId to, const paxos::FoundingMessage& message);
-  // The same, but dials the peer's configured address even if the peer has connected to this server.
+  // Like send(), but dials the peer's configured address even if the peer has connected to this server.
   void send_home(NodeId to, const paxos::FoundingMessage& message);
   // Queues a status frame for a member. Returns false and drops it if there is no link, the member's release does not
   // know the frame, or the link is backed up. A status frame never causes a Raft message to be dropped.
@@ -79,7 +85,7 @@ class PeerPort {
   // Writes once to every link that has queued output.
   void flush();
 
-  // Returns true if the next loop iteration must not wait, because there is unread input or something to take.
+  // Returns true if the next loop iteration must start at once, because input, events or messages are waiting.
   [[nodiscard]] bool has_work() const {
     return table_.has_readable() || !inbox_.events.empty() || !inbox_.messages.empty() || !inbox_.founding.empty();
   }
@@ -88,16 +94,18 @@ class PeerPort {
   // Closes all links with a peer whose protocol violation only the Raft core can detect (S-301).
   void reject(NodeId peer, std::string_view why);
 
-  // Whether a control lane with the member is open, in either direction. Guests do not count.
+  // Whether a control connection with the member is open, in either direction. Another incarnation with its id does not
+  // count.
   [[nodiscard]] bool is_connected(NodeId peer) const { return table_.member_control_link(peer) != nullptr; }
   // Whether the outbound control lane is open, which shows that the member is at its configured address.
   [[nodiscard]] bool is_reached(NodeId peer) const;
-  // Whether this incarnation has answered a bootstrap lane at the configured address of its id.
+  // Whether we have dialed the configured address of `seat.id` for bootstrap messages, and this incarnation answered.
   [[nodiscard]] bool is_at_home(const paxos::Seat& seat) const;
-  // Returns the other incarnations that answer with a disconnected member's id at that member's address.
+  // Returns the servers that answer at a disconnected member's address with that member's id, but with a different
+  // incarnation (data directory).
   [[nodiscard]] paxos::Seats strangers() const { return table_.strangers(); }
-  // Returns the address digest that the member announced last, or 0 if there is none. If the member is disconnected and
-  // another server asks to join with its id, it returns that server's digest.
+  // Returns the hash of the address that the member last announced for itself, or 0 if there is none. If the member is
+  // disconnected and another server asks to join with the same id, returns the hash of that server's address.
   [[nodiscard]] std::uint64_t announced_address(NodeId peer) const;
   // The highest feature level that the member says it can read, or 0 if it is not connected.
   [[nodiscard]] std::uint32_t feature_level_of(NodeId peer) const;
@@ -107,10 +115,11 @@ class PeerPort {
   [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
   // The logged reason why there is no link; empty if none is known.
   [[nodiscard]] std::string trouble_with(NodeId peer) const;
-  // Whether the member is disconnected, and a server with its id has named another cluster in the last few seconds.
+  // Whether the member is disconnected, and in the last few seconds a server with its id has said that it belongs to
+  // another cluster.
   [[nodiscard]] bool is_foreign(NodeId peer) const;
   [[nodiscard]] PeerTraffic traffic_with(NodeId peer) const;
-  // The bytes that were queued for the peer and that its system has not acknowledged.
+  // The number of bytes that were queued for the peer and that TCP has not acknowledged yet.
   [[nodiscard]] std::uint64_t bytes_queued_for(NodeId peer) const;
   // Sets the counts of every peer's traffic to 0.
   void reset_traffic();
@@ -149,10 +158,11 @@ class PeerPort {
   PeerAcceptor acceptor_;
   PeerDialer dialer_;
   std::vector<std::uint32_t> batch_;  // The links that read() or flush() is working through.
-  formats::EncodedEntries encoded_;   // Entries are encoded once per loop iteration, for all peers.
+  formats::EncodedEntries encoded_;  // Caches encoded entries for one loop iteration, so that all peers share the work.
 };
 
-// The most descriptors that the port needs for `peers` other servers. They are withheld from clients.
+// Returns the most file descriptors that the port needs for `peers` other servers. Client connections must leave that
+// many free.
 [[nodiscard]] std::size_t peer_descriptors(std::size_t peers);
 
 }  // namespace quorate::host

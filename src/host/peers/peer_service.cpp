@@ -16,12 +16,12 @@ namespace {
 
 constexpr std::int64_t hurried_tick_ms = 5;
 constexpr std::int64_t difference_patience_ms = 30'000;
-// A server that is to leave fails its readiness probe for this long first, so that load balancers stop routing to it
-// while it still serves.
+// Before a server leaves the cluster, it fails its readiness probe for this long but keeps serving. That gives load
+// balancers time to stop routing to it.
 constexpr std::int64_t unready_before_leaving_ms = 10'000;
 
-// Commit notices wait for the replies to local clients only if at most this many entries remain to be applied. With
-// more, the followers' clients would lose more time than the local clients gain.
+// A leader replies to its own clients before it sends the new commit index to the followers, but only if at most this
+// many entries remain to be applied. With more, the followers' clients would lose more time than the leader's gain.
 constexpr std::uint64_t replies_first_entries_max = 64;
 
 bool is_commit_notice(const formats::PeerEnvelope& envelope) {
@@ -278,7 +278,7 @@ void PeerService::answer_founding(MonoTime now) {
   }
 }
 
-// Asks each absent server for its cluster. An answer that names no cluster counts as a request to join.
+// Asks each absent server which cluster it belongs to. If it answers "none", that counts as a request to join.
 void PeerService::ask_absent() {
   const paxos::FoundingMessage question{.sender = self_.incarnation,
                                         .content = paxos::Ask{.nonce = 1, .cluster = self_.cluster}};
@@ -288,7 +288,8 @@ void PeerService::ask_absent() {
   port_.flush();
 }
 
-// Logs a difference only after it has persisted, because a newly listed server that is running joins within seconds.
+// Warns if the configuration file's server list differs from the membership. The warning is delayed, because a newly
+// listed server usually joins within seconds.
 void PeerService::tell_difference(MonoTime now) {
   const std::int64_t leaderless_ms = 5 * options_.cluster.election_ms;
   std::string difference = node::difference_between(listed_, node_.core().configuration(), membership_.host_lookup());
@@ -314,7 +315,7 @@ std::vector<NodeId> PeerService::foreign_servers() const {
   return ids;
 }
 
-// A server that finds a second cluster while it serves goes on serving, but the operator has to know (F-704).
+// Logs an error if another server belongs to a second cluster. This server keeps serving (F-704).
 void PeerService::tell_other_cluster(MonoTime now) {
   if (now < look_for_others_) {
     return;

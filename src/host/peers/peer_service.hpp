@@ -1,8 +1,8 @@
 #pragma once
 
-// Carries messages between the peer port and the node, the bootstrap protocol and the membership manager, and paces
-// the heartbeats. It decides nothing about membership: it reports the state of the links to
-// node::MembershipManager, and makes the port do what that returns.
+// Passes messages from the peer port to the node, the bootstrap protocol and the membership manager, and sends their
+// messages. It also sets the timer for heartbeats. It makes no membership decisions: it reports the state of the links
+// to node::MembershipManager, and carries out the manager's decisions.
 
 #include <cstdint>
 #include <optional>
@@ -66,21 +66,23 @@ class PeerService {
   [[nodiscard]] bool may_reconfig_move() const { return membership_.may_reconfig_move(); }
   // Returns this server's client port in the committed configuration, or 0 if that has none.
   [[nodiscard]] std::uint16_t client_port() const;
-  // Returns the best connected voter to transfer the leadership to, or 0. It avoids `last` if there is another one.
+  // Returns the best connected voter to transfer the leadership to, or 0. `last`, the previous target, is chosen only
+  // if there is no alternative.
   [[nodiscard]] NodeId successor(NodeId last) const;
-  // See MembershipManager::must_reset().
+  // Whether this server must set its data directory aside and rejoin as a new incarnation (R-413, F-706).
   [[nodiscard]] bool must_begin_anew() const;
-  // Whether the server lines have changed while this sole voter was waiting for the other listed voters.
+  // Whether this server must restart, because the server list changed while it was the only voter and was waiting for
+  // the other listed voters to join.
   [[nodiscard]] bool must_restart_with_new_lines() const { return must_restart_; }
   // Returns the server lines that are in force.
   [[nodiscard]] const std::vector<formats::ServerLine>& listed() const { return listed_; }
-  // Describe how the server lines differed from the membership at the latest tick, and how to resolve that.
-  // difference() is empty if they agree.
+  // difference() describes how the configuration file's server list differs from the cluster's membership, and is empty
+  // if they agree. tick() updates it. difference_remedy() tells the operator how to resolve the difference.
   [[nodiscard]] const std::string& difference() const { return difference_; }
   [[nodiscard]] std::string difference_remedy() const;
   // The listed servers that belong to another cluster.
   [[nodiscard]] std::vector<NodeId> foreign_servers() const;
-  // Whether the file no longer lists this server.
+  // Whether the configuration file no longer lists this server.
   [[nodiscard]] bool is_leaving() const { return unlisted_since_.has_value(); }
 
  private:
@@ -119,7 +121,7 @@ class PeerService {
   HeartbeatPace pace_;
   MonoTime turn_{};  // When the current loop iteration began.
   MonoTime next_round_{};
-  // Ticks are more frequent until then, because a peer has died and an election may be due.
+  // After a peer has died, the loop ticks more often until this time, so that an election can start promptly.
   MonoTime hurries_until_{};
   std::optional<Error> failed_;
   std::string difference_;  // How the server lines differ from the membership.

@@ -14,7 +14,8 @@ constexpr std::int64_t rejection_backoff_ms = 1000;
 constexpr std::int64_t stable_link_ms = 1000;  // A link that lasted this long is redialed without a backoff.
 constexpr std::int64_t redial_grace_ms = 200;  // A redial to a live peer succeeds within this time.
 constexpr std::int64_t warning_repeat_ms = 60'000;
-// Pings do not detect a path that passes small packets and drops large ones, so TCP gets a deadline too.
+// A network path may drop large packets but pass small ones, and pings do not detect that. So a link is also closed if
+// TCP leaves sent data unacknowledged for this many election timeouts.
 constexpr std::int64_t unacknowledged_election_timeouts = 3;
 constexpr std::int64_t unacknowledged_ms_min = 2'000;
 
@@ -32,7 +33,7 @@ void PeerTable::Redial::back_off(PeerClock& clock, std::int64_t backoff_ms_min) 
 
 PeerTable::Link* PeerTable::Neighbour::route(formats::Lane lane) const {
   if (lane == formats::Lane::founding && inbound[lane] != nullptr) {
-    return inbound[lane];  // A reply goes back to the sender, even if two servers use one id.
+    return inbound[lane];  // Reply on the link that the request came from, in case two servers use the same id.
   }
   return outbound[lane] != nullptr && outbound[lane]->stage == Stage::open ? outbound[lane] : inbound[lane];
 }
@@ -62,7 +63,8 @@ void PeerTable::set_peer(Neighbour& neighbour, Peer peer) {
   if (has_moved) {
     neighbour.addresses.clear();
     neighbour.reached.reset();
-    // Otherwise an answer from the old address would be taken for proof that the server is at the new one.
+    // Close pending and bootstrap links to the old address. An answer on them would be taken as proof that the server
+    // is at the new address.
     close_if(neighbour.peer.id, "the server's address has changed",
              [](const Link& link) { return link.is_outbound && !is_open_raft_link(link); });
   }
@@ -80,7 +82,7 @@ void PeerTable::set_peer(Neighbour& neighbour, Peer peer) {
 
 void PeerTable::forget_unlisted() {
   std::erase_if(neighbours_, [this](const auto& each) {
-    // Search all links, because if two servers use one id, the Neighbour points to the links of only one.
+    // Search `links_` instead of using the Neighbour's pointers, which miss some links if two servers use the same id.
     return each.second.peer.host.empty() && each.second.peer.incarnation == paxos::Incarnation{} &&
            std::ranges::none_of(links_, [&each](const auto& link) { return link.second.peer == each.first; });
   });
@@ -165,7 +167,8 @@ formats::Verdict PeerTable::check_restart(const formats::PeerIdentity& other, fo
   const formats::Verdict verdict =
       neighbour->restart_check.judge(other.start, origin, incumbent, config_.election_ms, clock_.now);
   if (verdict == formats::Verdict::contested) {
-    for (Link* const link : live) {  // A machine that has rebooted answers with a reset, which closes the link.
+    // Ping the old process. If its machine has rebooted, the reply is a TCP reset, which closes the stale link.
+    for (Link* const link : live) {
       send_empty_frame(*link, formats::FrameType::ping);
     }
   }
@@ -216,7 +219,8 @@ void PeerTable::report_listed(Link& link) {
   }
 }
 
-// If the member has a link, closes the links of other incarnations with its id, and those of its earlier processes.
+// Once the member itself is connected, closes the stale links with the same server id: those from other incarnations,
+// and those from before the member's latest restart.
 void PeerTable::settle_member(Neighbour& neighbour) {
   const NodeId id = neighbour.peer.id;
   neighbour.stranger = {};
@@ -236,7 +240,8 @@ void PeerTable::settle_member(Neighbour& neighbour) {
   if (previous == 0 || start <= previous) {
     return;
   }
-  // A later start that check_restart() has admitted proves that the previous process is dead.
+  // The member has connected with a higher start counter, and check_restart() has accepted that. So its previous
+  // process is dead.
   close_if(id, "the server has restarted",
            [start](const Link& link) { return is_open_raft_link(link) && link.start < start; });
   if (std::exchange(neighbour.is_alive, false)) {
@@ -282,7 +287,8 @@ void PeerTable::close_if(NodeId peer, std::string_view why, const std::function<
   }
 }
 
-// The peer will repeat its violation. Without the delay, each side would redial as soon as the other one connects.
+// A peer that has violated the protocol will probably do so again. A server normally dials back as soon as a peer
+// connects, so the two would reconnect in a tight loop. `rejected_until` prevents that for a second.
 void PeerTable::reject(NodeId peer, std::string_view why) {
   close_if(peer, why, [](const Link&) { return true; });
   Neighbour& neighbour = neighbours_[peer];
@@ -310,8 +316,8 @@ void PeerTable::send_empty_frame(Link& link, formats::FrameType type) {
   want_flush(link);
 }
 
-// A dying process closes its connections one by one, so an inbound link is no sign of life until it has outlived the
-// outbound one by the grace period.
+// Whether the lane has a usable link to the member. A dying process closes its connections one by one. So after the
+// outbound link has closed, the inbound link counts only if it is still open at the end of a grace period.
 bool PeerTable::can_send(const Neighbour& neighbour, formats::Lane lane) const {
   const Link* const link = neighbour.route(lane);
   return neighbour.is_member(link) && !link->io.is_choked &&
@@ -345,8 +351,8 @@ void PeerTable::on_connection_refused(Neighbour& neighbour) {
   report_gone(neighbour.peer.id);
 }
 
-// Drops the dead process's queued messages. Events are taken first, so they would seem to arrive after its death
-//
+// Reports that the peer's process is dead, and drops its queued messages. The inbox's reader handles events before
+// messages, so those messages would appear to have been sent after the process died.
 void PeerTable::report_gone(NodeId peer) {
   std::erase_if(inbox_.messages, [peer](const ReceivedPeerMessage& received) { return received.from == peer; });
   inbox_.events.push_back(LinkEvent{.peer = peer, .change = LinkChange::gone});

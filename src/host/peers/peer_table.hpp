@@ -16,10 +16,10 @@ namespace quorate::host {
 
 // Holds every link to another server, and derives from them whether each peer is connected, lost or dead.
 //
-// A link belongs to a member if the other side has the incarnation that the configuration names; any other server of
-// the cluster is a guest (peer_admission.hpp). Links are opened and closed only here, so these invariants hold:
+// A link leads to a member if the other side's incarnation matches the Raft configuration. Any other server of the
+// cluster is called a guest (peer_admission.hpp). Links are opened and closed only here, so these invariants hold:
 //   - A Neighbour never points to a closed link, and the peer of an outbound or open link has a Neighbour.
-//   - For each peer, `connected` and `lost` alternate, and closing the link that a lane sends on reports `lost`.
+//   - For each peer, the events `connected` and `lost` alternate. Closing a link used for sending causes `lost`.
 //   - Once `gone` is reported, the inbox holds no message from the dead process.
 class PeerTable {
  public:
@@ -29,7 +29,7 @@ class PeerTable {
   struct IoState {
     bool awaits_read = false;
     bool awaits_flush = false;
-    bool is_blocked = false;  // The socket's buffer is full; the transport will report room.
+    bool is_blocked = false;  // The socket's buffer is full, and we are waiting for it to become writable.
     bool is_choked = false;   // The send queue was full, and has not emptied since.
     bool hangup = false;      // The other side has closed: read until the end of the stream.
   };
@@ -37,15 +37,15 @@ class PeerTable {
   // One TCP connection.
   struct Link {
     PeerLink pipe;
-    std::uint32_t number = 0;  // Identifies it to the transport, and is never reused.
-    NodeId peer{};             // 0 until the hello of an inbound link is accepted.
+    std::uint32_t number = 0;  // The link's id in transport events. It is never reused.
+    NodeId peer{};             // The other server's id. On an inbound link, it is 0 until the hello is accepted.
     formats::Lane lane = formats::Lane::control;
     bool is_outbound = false;
     Stage stage = Stage::greeting;
     std::unique_ptr<Handshake> handshake = {};  // TLS and SASL, while the stage is `securing`.
-    std::uint64_t connection = 0;               // Hello::connection.
+    std::uint64_t connection = 0;               // The dialing server's sequence number for this connection.
     net::Address address = {};
-    MonoTime deadline{};  // The link must reach the stage `open` by then.
+    MonoTime deadline{};  // The link is closed unless its handshake has finished by this time.
     // What the other side has said about itself.
     paxos::Incarnation incarnation = {};
     std::uint64_t start = 0;
@@ -56,9 +56,9 @@ class PeerTable {
     MonoTime opened{};
     MonoTime last_input{};
     MonoTime last_founding_message{};
-    bool is_pinged = false;      // A ping has been due since the last input.
-    std::uint64_t arrived = 0;   // PeerLink::arrived_bytes() at the last check.
-    std::uint64_t ping_end = 0;  // PeerLink::queued_bytes() after the last ping.
+    bool is_pinged = false;      // The peer has been silent long enough to be pinged. Any input resets this.
+    std::uint64_t arrived = 0;   // How many sent bytes TCP had acknowledged at the last liveness check.
+    std::uint64_t ping_end = 0;  // The offset in the outgoing stream at which the last ping ends.
     IoState io = {};
   };
 
@@ -66,8 +66,10 @@ class PeerTable {
   struct Redial {
     MonoTime next{};
     std::int64_t backoff_ms = 0;
-    std::size_t way = 0;   // See Transport::handshake_ways().
-    MonoTime grace_end{};  // Until then, the inbound link alone does not make the peer connected again.
+    std::size_t way = 0;  // Which kind of handshake to try next, counted up to Transport::handshake_ways().
+    // The end of a grace period after the outbound link closed. During it, an open inbound link is not enough to report
+    // the peer as connected again.
+    MonoTime grace_end{};
 
     static constexpr std::int64_t backoff_ms_max = 1000;
     // Doubles the backoff, to at least `backoff_ms_min`, and schedules the next attempt.
@@ -83,40 +85,44 @@ class PeerTable {
   // The latest warning about a peer.
   struct Warning {
     std::string text;
-    std::string previous;  // A name with two addresses produces two warnings in turn.
+    // The warning before `text`. It is suppressed too, because a host with two addresses produces two alternating
+    // warnings.
+    std::string previous;
     MonoTime repeat_at{};
   };
 
   // Everything that is known about one server id.
   struct Neighbour {
     Peer peer;
-    PerLane<Link*> outbound{};  // In any stage.
-    PerLane<Link*> inbound{};   // Open links only.
+    PerLane<Link*> outbound{};  // The links that we dialed, including those still in their handshake.
+    PerLane<Link*> inbound{};   // The links that the peer dialed, once they are open.
     PerLane<Redial> redial{};
     std::unique_ptr<Lookup> lookup;      // The DNS lookup in progress.
-    std::optional<MonoTime> foreign_at;  // When a greeting last showed that it belongs to another cluster.
+    std::optional<MonoTime> foreign_at;  // When the peer last said that it belongs to another cluster.
     std::string lookup_host;
     MonoTime lookup_started{};
     std::vector<net::Address> addresses;  // From the last successful lookup.
     std::size_t next_address = 0;
     MonoTime resolved{};
-    std::optional<net::Address> reached;  // Where it last answered a hello.
+    std::optional<net::Address> reached;  // The address at which the peer last accepted our hello.
     std::uint64_t start = 0;              // The highest start counter admitted from this member.
-    std::uint64_t announced_address = 0;  // The address digest that the member announced with that start.
+    std::uint64_t announced_address = 0;  // The hash of the address that the member's newest process announced.
     node::RestartCheck restart_check;
-    std::uint16_t version = 0;                    // The protocol version of the latest control lane, even a closed one.
-    paxos::Incarnation stranger;                  // Another incarnation that answers at the member's address.
-    bool is_connected = false;                    // The state that was last reported.
-    bool is_alive = false;                        // A link has been open since `gone` was last reported.
-    MonoTime rejected_until{};                    // Until then, its connections do not reset the backoff.
+    std::uint16_t version = 0;    // The protocol version of the latest control lane, even a closed one.
+    paxos::Incarnation stranger;  // Another incarnation that answers at the member's address.
+    bool is_connected = false;    // Whether `connected`, rather than `lost`, was reported last.
+    bool is_alive = false;        // A link has been open since `gone` was last reported.
+    // After a protocol violation, the time until which a connection from the peer does not make us redial at once.
+    MonoTime rejected_until{};
     std::vector<paxos::FoundingMessage> waiting;  // To be sent when a bootstrap lane opens.
     PeerTraffic traffic;
     Warning inbound_warning;
     Warning outbound_warning;
 
-    // The open link on which a lane sends, or null.
+    // Returns the open link to use for sending on `lane`, or null.
     [[nodiscard]] Link* route(formats::Lane lane) const;
-    // Whether `link`, which may be null, is open and leads to the member rather than to a guest.
+    // Whether `link`, which may be null, is open and leads to the member itself, not to another incarnation with its
+    // id.
     [[nodiscard]] bool is_member(const Link* link) const {
       return link != nullptr && link->stage == Stage::open && link->incarnation == peer.incarnation;
     }
@@ -136,9 +142,10 @@ class PeerTable {
   [[nodiscard]] const Neighbour* find(NodeId id) const;
   [[nodiscard]] Link* find_link(std::uint32_t number);
   [[nodiscard]] Link* member_control_link(NodeId id) const;
-  // Returns the other incarnations that answer with a disconnected member's id at that member's address.
+  // Returns the servers that answer at a disconnected member's address with that member's id, but with a different
+  // incarnation (data directory).
   [[nodiscard]] paxos::Seats strangers() const;
-  // For iteration only.
+  // Use these only to iterate. Do not insert or erase elements.
   [[nodiscard]] std::map<NodeId, Neighbour>& neighbours() { return neighbours_; }
   [[nodiscard]] std::map<std::uint32_t, Link>& links() { return links_; }
 
@@ -159,8 +166,8 @@ class PeerTable {
   // Closes all links with a peer, and does not dial it for a second.
   void reject(NodeId peer, std::string_view why);
 
-  // The want functions add a link to a list. The matching take function swaps that list into `into`, which must be
-  // empty.
+  // want_read() and want_flush() queue a link for reading or flushing. take_readable() and take_unflushed() move the
+  // queued links' numbers to `into`, which must be empty.
   void want_read(Link& link);
   void want_flush(Link& link);
   void take_readable(std::vector<std::uint32_t>& into) { std::swap(readable_, into); }
@@ -169,9 +176,11 @@ class PeerTable {
   // Queues a ping or a pong.
   void send_empty_frame(Link& link, formats::FrameType type);
 
-  // Reports `lost` or `connected` if the peer's state has changed. `may_have_lost_data` forces a `lost` first.
+  // Queues a `lost` or `connected` event if the peer's state has changed. With `may_have_lost_data`, a peer that is
+  // still connected gets both events, `lost` first.
   void update_connected(Neighbour& neighbour, bool may_have_lost_data = false, std::string_view why = {});
-  // The address at which the peer last answered refuses connections. Reports `gone` unless a link is still open.
+  // Call this when the address at which the peer last answered refuses a connection. It reports the peer's process as
+  // dead (`gone`), unless a link is still open.
   void on_connection_refused(Neighbour& neighbour);
   // Logs a warning. The same warning about a peer appears at most once a minute, and warnings about unknown servers at
   // most once a second.

@@ -1,6 +1,6 @@
 #pragma once
 
-// The plain records that PeerPort shares with its parts and with its users.
+// The plain data types that PeerPort shares with its helper classes and its callers.
 
 #include <algorithm>
 #include <cstddef>
@@ -33,15 +33,17 @@ struct PeerPortConfig {
   std::uint32_t feature_level = 0;  // The level in force in the cluster.
   std::uint32_t supported_level = formats::known_feature_level();
   std::int64_t election_ms = 1000;
-  std::size_t queue_bytes_max = 32U << 20;  // The limit for each lane. An empty queue accepts a message of any size.
+  // The size limit of each lane's send queue. An empty queue accepts a message of any size.
+  std::size_t queue_bytes_max = 32U << 20;
   formats::Origin origin = {};
-  // Optional. Supplies `held` and `is_dispensable` from the Raft state when a member connects with a higher start
-  // counter.
+  // Optional. Returns how much of the log a member is known to have, and whether the cluster has a quorum without it.
+  // This helps to tell a restart of that member from a process on a copy of its data directory.
   std::function<node::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
-  formats::ListedServers listed = {};  // What this server reports on each control lane.
+  formats::ListedServers listed = {};  // The servers in our configuration file, which are reported to every peer.
   Logger logger = {};
 
-  // How long a link may be silent (F-110). Outside the control lane, a ping may wait behind megabytes.
+  // Returns how long a link may be silent before it is closed (F-110). Lanes other than the control lane get more time,
+  // because their pings may be queued behind megabytes of data.
   [[nodiscard]] std::int64_t silence_timeout_ms(formats::Lane lane) const {
     return std::max(peer_pings_per_timeout * peer_tick_ms, election_ms * (lane == formats::Lane::control ? 2 : 10));
   }
@@ -51,7 +53,7 @@ enum class LinkChange : std::uint8_t {
   connected,    // Both lanes to the member are open: what is sent from now on arrives, unless `lost` follows.
   lost,         // A link ended or a queue was full: some of what was sent may never arrive.
   undelivered,  // A link was closed because TCP could not deliver its data, though the peer may be alive (F-108).
-  gone,         // The process is certainly dead: its address refuses connections, or a later start answers.
+  gone,         // The peer's process is certainly dead: its address refuses connections, or it has restarted.
 };
 struct LinkEvent {
   NodeId peer{};
@@ -78,7 +80,7 @@ struct PeerTraffic {
   WallTime established{};
   std::uint64_t messages_received = 0;
   std::uint64_t messages_sent = 0;
-  std::uint64_t requests = 0;  // The writes that it has forwarded, and its requests for a read index.
+  std::uint64_t requests = 0;  // The number of writes and read index requests that the peer has sent us.
 };
 
 // The time of the current loop iteration, and the port's only timer.

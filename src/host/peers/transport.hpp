@@ -42,7 +42,7 @@ class Connection {
   // Starts to report events under `number`. The connection breaks if sent data stays unacknowledged for `give_up_ms`.
   // It fails if the transport cannot watch another connection.
   virtual Result<void> attach(std::uint32_t number, std::int64_t give_up_ms, bool watches_output) = 0;
-  // Input is always reported. Room to write is reported only while this is on.
+  // Turns events for a writable connection on or off. Events for input are always on.
   virtual void watch_output(bool is_on) = 0;
   // Returns how an attempt to connect has ended. ErrorCode::refused proves that nothing listens at that address.
   [[nodiscard]] virtual Result<void> connect_outcome() const = 0;
@@ -55,19 +55,20 @@ class Connection {
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
   // Returns why the encryption has failed, or nothing.
   [[nodiscard]] virtual std::string encryption_failure() const { return {}; }
-  // Returns whether the other side has shown a certificate that has to be valid for its host.
+  // Returns whether the peer has presented a certificate that the caller must check with is_certified_for().
   [[nodiscard]] virtual bool must_verify_host() const { return false; }
   [[nodiscard]] virtual bool is_certified_for(const std::string& /*host*/) const { return false; }
 };
 
-// Encrypts and authenticates a connection. Until it is done, nothing that the other side sends is taken for a hello.
+// Encrypts and authenticates a connection. The peer's hello is read only after this handshake has completed.
 class Handshake {
  public:
   virtual ~Handshake() = default;
   // Call this when the connection may be ready. It returns true when the handshake is done, and link.greeting() may
-  // then hold the beginning of the hello. After an error the link must be closed. Errors quote no text of the peer.
+  // then hold the beginning of the hello. After an error the link must be closed. Error messages never include text
+  // that the peer sent.
   virtual Result<bool> advance(PeerLink& link, MonoTime now) = 0;
-  // Returns whether a rate limit has put off the last advance(). It must then be repeated at next_attempt().
+  // Returns whether a rate limit has postponed the last advance(). If so, call advance() again at next_attempt().
   [[nodiscard]] virtual bool is_waiting() const = 0;
   [[nodiscard]] virtual MonoTime next_attempt(MonoTime now) const = 0;
 };
@@ -85,7 +86,7 @@ class Lookup {
 class Transport {
  public:
   struct Accepted {
-    std::unique_ptr<Connection> connection = {};  // It is null if none was accepted.
+    std::unique_ptr<Connection> connection = {};  // Null if no connection was accepted.
     net::Address source = {};
     bool was_refused = false;   // A connection was closed at once, because the process has no descriptor left.
     bool is_exhausted = false;  // The system is out of memory, so the connection stays in the backlog.
@@ -104,8 +105,8 @@ class Transport {
   virtual void pause_listeners(bool is_on) = 0;
   [[nodiscard]] virtual std::unique_ptr<Lookup> look_up(const std::string& host, std::uint16_t port) = 0;
 
-  // Returns in how many ways a connection can be protected, such as one for each cluster secret. The dialer tries them
-  // in order. If there are none, connections are plaintext, and the two functions below are not called.
+  // Returns how many kinds of outbound handshake there are, for example one for each cluster secret. The dialer tries
+  // them in order. If there are none, connections are plaintext, and the two functions below are not called.
   [[nodiscard]] virtual std::size_t handshake_ways() const { return 0; }
   [[nodiscard]] virtual std::unique_ptr<Handshake> handshake_inbound(const net::Address& /*source*/) { return {}; }
   [[nodiscard]] virtual std::unique_ptr<Handshake> handshake_outbound(std::size_t /*way*/, const std::string& /*host*/,

@@ -16,7 +16,7 @@ namespace quorate::host {
 // A BootstrapPort on real sockets, with an event loop of its own.
 class FoundingLane {
  public:
-  // It borrows the listeners of the peer port until take_listeners().
+  // `listeners` are the peer port's listening sockets. Call take_listeners() to get them back.
   FoundingLane(const PeerOptions& options, const storage::Identity& identity, std::vector<net::Listener> listeners,
                const WaitHooks& hooks);
 

@@ -22,7 +22,7 @@ class LastWords final : public MemberObserver {
   LastWords(const LastWords&) = delete;
   LastWords& operator=(const LastWords&) = delete;
 
-  // Payloads are left out, because they cost memory and may hold znode data (S-604).
+  // Remembers the message without its payload, which would cost memory and may hold znode data (S-604).
   void before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) override;
 
   [[nodiscard]] std::string text() const;
@@ -31,11 +31,11 @@ class LastWords final : public MemberObserver {
   struct Heard {
     MonoTime at{};
     NodeId from{};
-    std::optional<raft::Message> message;  // It is empty for a message that is not Raft's.
+    std::optional<raft::Message> message;  // Empty if the message was not a Raft message.
   };
 
   const raft::Core& core_;
-  std::array<Heard, 16> heard_{};  // A ring.
+  std::array<Heard, 16> heard_{};  // A ring buffer of the most recent messages.
   std::size_t count_ = 0;
 };
 

@@ -15,7 +15,7 @@ namespace quorate::host {
 class LinkSecurity {
  public:
   virtual ~LinkSecurity() = default;
-  // Returns the handshake for an inbound connection from `source`. This object and `limit` must outlive it.
+  // Returns the handshake for an inbound connection from `source`. This object and `limit` must outlive the handshake.
   [[nodiscard]] virtual std::unique_ptr<Handshake> accept(net::tls::HandshakeLimit& limit,
                                                           const net::Address& source) const = 0;
   // Returns the handshake for a connection to `host`, which resolved to `address`. `way` is less than outbound_ways().
@@ -23,7 +23,7 @@ class LinkSecurity {
                                                            const net::Address& address) const = 0;
   // Returns how many kinds of outbound handshake there are, at least one. The dialer tries them in order.
   [[nodiscard]] virtual std::size_t outbound_ways() const = 0;
-  // Whether the certificate of a server that connects must name its host.
+  // Whether a connecting server's certificate must be valid for that server's host.
   [[nodiscard]] virtual bool verifies_client_host() const = 0;
 };
 

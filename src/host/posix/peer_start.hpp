@@ -11,11 +11,13 @@
 
 namespace quorate::host {
 
-// The part of a StartEnvironment that is the same for every real member: the clock, random identities, and the stages
-// that ask the other servers. It blocks in each stage until that is over. A subclass supplies the application's state.
+// The base of every StartEnvironment outside the simulator. It supplies the clock and random identities, and runs the
+// startup stages that consult the other servers, blocking until each is over. A subclass supplies the application's
+// state.
 class PeerStart : public StartEnvironment {
  public:
-  // Each stage borrows the listeners of the peer port, and gives them back unless it fails.
+  // `listeners` are the peer port's listening sockets. Each startup stage moves them out of this vector, and puts them
+  // back if the stage succeeds.
   PeerStart(PeerOptions options, WaitHooks hooks, std::vector<net::Listener>& listeners)
       : options_(std::move(options)), hooks_(std::move(hooks)), listeners_(listeners) {}
 

@@ -26,7 +26,8 @@ class SocketConnection final : public Connection {
   void watch_output(bool is_on) override { poller_.change(stream_.number(), interest(is_on), tag_); }
   [[nodiscard]] Result<void> connect_outcome() const override {
     Result<void> outcome = stream_.connect_outcome();
-    // In a TCP self-connection nothing listens, and the kernel has chosen the destination port as the source port.
+    // If nothing listens on a local port, the kernel may pick that same port as the source, and the socket connects to
+    // itself. Treat that as a refused connection.
     if (outcome && stream_.local_address() == stream_.peer_address()) {
       return failure(ErrorCode::refused, "connection refused");
     }

@@ -21,7 +21,7 @@ class SocketTransport final : public Transport {
   SocketTransport(net::Poller& poller, std::vector<net::Listener> listeners,
                   std::shared_ptr<const LinkSecurity> security = {}, net::NameLookup::Resolve resolve = net::resolve);
 
-  // Translates a report of the poller that has one of those three tags.
+  // Converts a poller event with the tag peer_listener, peer_link or peer_names to a TransportEvent.
   [[nodiscard]] TransportEvent take_event(const net::Ready& ready);
   // Stops accepting. New connections wait in the backlog for the transport that gets the listeners next.
   [[nodiscard]] std::vector<net::Listener> take_listeners();

@@ -21,7 +21,8 @@ void ThreadedStorage::stop_threads() {
     catch_up()->stop();
   }
   threads_.reset();
-  std::vector<Task> dropped;  // The tasks may hold parts of the log, so they must not outlive it.
+  // Destroy the queued tasks now, because they may refer to the Wal and must not outlive it.
+  std::vector<Task> dropped;
   inbox_.take_all(dropped);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// ThreadedStorage is the StorageService on real threads and clocks. Only the loop that reads its inbox may call it.
+// A StorageService that uses real threads and clocks. Only the event loop that reads `inbox` may call it.
 
 #include <memory>
 #include <optional>
@@ -18,7 +18,7 @@ class ThreadedStorage : protected DiskEnvironment, public MemberEnvironment, pub
                   std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node, Inbox& inbox);
   ~ThreadedStorage() override { stop_threads(); }
 
-  // It runs the inbox's tasks while it waits.
+  // Blocks until the log is durable or has failed, and runs the inbox's tasks meanwhile.
   void flush_all() final;
 
  protected:

@@ -40,7 +40,8 @@ Result<bool> TlsHandshake::within_limit(MonoTime now, const std::function<Result
   }
   Result<bool> is_complete = limit_->run(address_, now, ticket_, step);
   if (!is_complete && is_logging_in()) {
-    // Checking a password is cheap, so a failed login is charged extra. That limits an address to 20 guesses a second.
+    // The rate limit counts time spent, and checking a password takes very little. So charge extra time for a failed
+    // login, which limits an address to 20 guesses a second.
     constexpr std::int64_t guess_us = 5000;
     limit_->charge(address_, now, guess_us);
   }

@@ -19,7 +19,8 @@ struct TlsRules {
   bool allows_plaintext = false;  // Inbound connections may be plaintext.
   bool has_certificates = false;  // If false, the other side must have the pre-shared key.
   bool verifies_host = false;     // On outbound connections, the certificate must match the host.
-  std::string_view required_by;   // This field and the next are static texts for error messages.
+  // Static texts for error messages: the setting that requires TLS, and advice for a wrong cluster secret.
+  std::string_view required_by;
   std::string_view secret_advice;
 };
 

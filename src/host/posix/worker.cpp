@@ -9,8 +9,9 @@ namespace quorate::host {
 
 namespace {
 
-// This gives a background thread a third of the loop's CPU share when they compete for a core. A niceness of 10 (a
-// ninth) starves snapshots: a busy machine completes only one while 1,000,000 znodes are created.
+// With this niceness, a background thread gets a third as much CPU as the event loop when they compete for a core. A
+// niceness of 10 would give it a ninth, which starves snapshots: a busy machine then completes only one snapshot while
+// 1,000,000 znodes are created.
 constexpr int background_niceness = 5;
 
 }  // namespace
@@ -28,7 +29,7 @@ Worker::Worker(const char* name, Priority priority)
     : thread_([this, name = std::string(name), priority] {
         (void)::pthread_setname_np(::pthread_self(), name.c_str());
         if (priority == Priority::background) {
-          // On Linux this concerns the calling thread alone.
+          // On Linux, this sets the priority of the calling thread only, not of the whole process.
           (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), background_niceness);
         }
         work();
