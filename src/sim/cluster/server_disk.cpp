@@ -1,5 +1,5 @@
-// A server's start, and the threads on which its disk classes work. The decisions are those of the host's production
-// code. This file lets each task take its time, and any of them may be the last thing that the process does.
+// The start of a simulated server, and its disk threads. The production code in host/ makes all decisions. This file
+// gives each disk task a duration, and lets the process crash during any of them.
 
 #include <algorithm>
 #include <array>
@@ -15,6 +15,7 @@
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/reloaded_file.hpp"
 #include "sim/cluster/server_process.hpp"
+#include "sim/cluster/start_forecast.hpp"
 #include "sim/damage/copies.hpp"
 
 namespace quorate::sim {
@@ -26,16 +27,17 @@ using host::DiskThread;
 constexpr std::int64_t house_keeping_us = 2'000;
 constexpr std::int64_t snapshot_step_us = 3'000;
 constexpr std::int64_t read_us = 300;
-// A leader whose reads hang for longer catches up nobody; F-308 is about writes.
+// Limits the delay of reads, or a leader could never catch up a follower. F-308 is only about stalled writes.
 constexpr std::int64_t read_lag_us_max = 4'000'000;
 constexpr std::size_t snapshots_kept = 2;
 
-// Nothing of it, all of it, or as far as one of its first operations; `tears`: up to its sync.
+// Runs a task that a crash interrupts. At random it runs fully, not at all, or up to one of its first disk operations.
+// With `tears` it always stops at its sync.
 void run_cut_short(host::Task& task, bool tears, Prng& prng, Disk& disk, Counters& counters) {
   const std::uint64_t fate = tears ? 1 : prng.below(3);
   if (fate == 1) {
     const std::uint64_t operation =
-        tears ? 2 : 1 + prng.below(prng.chance(1, 2) ? 2 : 6);  // Most are a write and that.
+        tears ? 2 : 1 + prng.below(prng.chance(1, 2) ? 2 : 6);  // Most tasks are one write and one sync.
     disk.crash_at(operation, prng.chance(1, 2));
     ++counters.torn_flushes;
   }
@@ -48,7 +50,7 @@ std::size_t count_snapshots(const Disk& disk) {
   return disk.count("data/snapshots/") - disk.count("data/snapshots/", ".attached");
 }
 
-// What a start has set aside last; empty if nothing.
+// Returns the identity file of the data that was last set aside, or an empty string if there is none.
 std::string set_aside_on(const Disk& disk) {
   const std::string path = storage::set_aside_paths(machine_paths).data + "/identity";
   return disk.holds(path) ? disk.contents(path) : std::string();
@@ -74,8 +76,8 @@ raft::Config Server::config() {
                       .codec = formats::configuration_codec()};
 }
 
-// Until a supervisor edits them all files are the same: spare machines are listed nowhere, and somebody has to ask for
-// them.
+// All machines have the same file until a supervisor edits it. That file does not list the spare machines, which join
+// only on request.
 std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deployment>& deployment) const {
   const Knobs& knobs = around_.knobs;
   std::vector<formats::ServerLine> lines;
@@ -87,7 +89,7 @@ std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deploy
     const auto role = votes ? raft::MemberRole::voter : raft::MemberRole::learner;
     const auto line =
         node::parse_line(NodeId{id}, place_of(NodeId{id}, role, deployment && deployment->moved.contains(NodeId{id})));
-    ensure(line.has_value(), "a machine's place is a server line");
+    ensure(line.has_value(), "place_of() returns a valid server line");
     lines.push_back(*line);
   }
   return lines;
@@ -100,7 +102,8 @@ std::vector<formats::ServerLine> Server::all_server_lines() const {
 
 void Server::restore_backup() {
   tell("copy", "of a backup");
-  // The backup of an imported cluster's first server becomes the cluster. Any other one finds it running.
+  // An initial member's backup gets the simulated cluster's id. Any other backup will find that cluster already
+  // running.
   const storage::Identity identity{.cluster_high = is_founder_ ? simulated_cluster.high : incarnation_,
                                    .cluster_low = simulated_cluster.low,
                                    .node = id_,
@@ -112,7 +115,7 @@ void Server::restore_backup() {
 }
 
 void Server::start() {
-  ensure(process_ == nullptr && !is_out_, "only what is down is started");
+  ensure(process_ == nullptr && !is_out_, "a server is started only if it is down and able to start");
   around_.network.set_power(id_, true);
   const Scenario scenario = around_.knobs.scenario;
   if (lives_ == 0 && is_founder_ &&
@@ -133,10 +136,11 @@ void Server::start() {
   const std::string aside = set_aside_on(disk_);
   MachineStart start;
   host::Started<host::OpenedData> data = open_data(start);
-  if (set_aside_on(disk_) != aside && !may_begin_anew()) {
+  if (set_aside_on(disk_) != aside && around_.judges.checks("R-117", around_.judges.unless_loss_accepted()) &&
+      !may_begin_anew()) {
     around_.judges.violate("R-117", fmt::format("server {} sets its data aside, and knows of no leader", raw(id_)));
   }
-  if (disk_.has_crashed()) {  // In the midst of its recovery (F-206).
+  if (disk_.has_crashed()) {  // The process crashed during its recovery (F-206).
     ++counters_.cut_short_recoveries;
     data = host::start_failure({}, {});
     (void)has_met_fate();
@@ -177,10 +181,17 @@ host::Started<host::OpenedData> Server::open_data(MachineStart& start) {
   start.rescue_state = std::bind_front(&Server::rescue, this);
   start.has_found_member = std::exchange(has_found_member_, std::nullopt);
   start.has_found_leader = may_begin_anew();
+  const StartForecast forecast(options, disk_);
   host::Started<host::OpenedData> data = host::open_data(options, disk_, start);
+  if (around_.judges.checks("R-130", unless("fault-during-start", forecast.was_disturbed(data)))) {
+    if (const std::optional<std::string> difference = forecast.find_difference(start, data)) {
+      around_.judges.violate("R-130", fmt::format("server {}: {}", raw(id_), *difference));
+    }
+  }
+  const bool needs_attachments = around_.judges.checks("R-614", unless("damaged-disk", wear_.was_damaged));
   for (const storage::Damage& damage : start.damage) {
     tell("damage", storage::describe(damage));
-    if (damage.explanation.contains(".attached") && !wear_.was_damaged) {
+    if (needs_attachments && damage.explanation.contains(".attached")) {
       around_.judges.violate("R-614", "after a crash alone " + damage.explanation);
     }
     counters_.torn_tails += damage.kind == storage::Damage::Kind::torn_tail ? 1U : 0U;
@@ -198,15 +209,18 @@ void Server::refuse_start(const host::StartFailure& failure) {
   is_out_ = true;
   ++counters_.refused_starts;
   tell("refuses", failure.message);
-  if (failure.kind == damaged && !wear_.faults.is_damaged) {
+  if (failure.kind == damaged && around_.judges.checks("I-107", unless("damaged-disk", wear_.faults.is_damaged))) {
     around_.judges.violate("I-107", "after a crash alone " + failure.message);
-  } else if (failure.kind == damaged && (may_begin_anew() || leader_wait_ == nullptr) && machines_->size() > 1) {
+  } else if (failure.kind == damaged &&
+             around_.judges.checks("R-117", around_.judges.unless_loss_accepted(),
+                                   unless("sole-voter", machines_->size() == 1)) &&
+             (may_begin_anew() || leader_wait_ == nullptr)) {
     around_.judges.violate("R-117", fmt::format("server {} does not resync: {}", raw(id_), failure.message));
   }
 }
 
 host::PeerOptions Server::peer_options() {
-  // Whoever founds the cluster draws the id that the judges know.
+  // The first two random numbers are fixed, so that a bootstrap yields the cluster id that the checkers expect.
   host::PeerOptions options{.node = id_,
                             .reconfig_enabled = around_.knobs.scenario != Scenario::files,
                             .random =
@@ -232,12 +246,12 @@ host::PeerOptions Server::peer_options() {
   return options;
 }
 
-// With `own_cluster` it is a sole voter that checks for a second cluster. Otherwise it looks for its cluster.
+// With `own_cluster`, the server is a sole voter and checks for a second cluster. Otherwise it looks for its cluster.
 void Server::begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster) {
   auto waiting = std::make_unique<WaitingStart>();
   host::PeerOptions& options = waiting->options;
   options = peer_options();
-  // Where operators change the members, they give a new machine a file in which it finds those of today.
+  // An operator would give a new machine a file that lists the current members.
   if (!own_cluster && around_.knobs.spares > 0 && around_.knobs.scenario != Scenario::files && !is_after_loss()) {
     options.cluster.servers = all_server_lines();
   }
@@ -265,7 +279,8 @@ void Server::begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster) {
   bootstrap_ = std::move(waiting);
 }
 
-// A real start would go on from here. This one is repeated, and finds the answer on its disk or in its environment.
+// When the stage is over, a real start would continue. A simulated start is repeated instead, and finds the stage's
+// result on the disk or in its MachineStart.
 void Server::after_bootstrap_turn(const Result<void>& turned) {
   if (!turned) {
     return fail_stop(turned.error());
@@ -283,7 +298,7 @@ void Server::after_bootstrap_turn(const Result<void>& turned) {
   start();
 }
 
-// The wait has no end here. When it has succeeded, somebody starts this machine again.
+// Waits without a timeout until the other servers have a leader. The nemesis then starts this server again.
 void Server::begin_leader_wait(const storage::Identity& identity) {
   leader_wait_ = std::make_unique<WaitingStart>();
   host::PeerOptions& options = leader_wait_->options;
@@ -304,7 +319,7 @@ void Server::adopt_incarnation(std::uint64_t stored) {
   if (stored != incarnation_) {
     tell("wipe", "it has set its data aside");
     ++counters_.resyncs;
-    disk_.mend_sectors();  // They are in files that nobody reads any more.
+    disk_.mend_sectors();  // Any bad sectors are in files that are no longer read.
     become(stored);
   }
 }
@@ -316,8 +331,10 @@ void Server::judge_cluster(const host::OpenedData& data) {
   if (around_.knobs.scenario == Scenario::restored && is_first && founding_.members.size() > 1) {
     std::erase_if(founding_.members, [this](const raft::Member& member) { return member.id != id_; });
   }
-  if (data.directory->identity().cluster_high != simulated_cluster.high ||
-      (seats(data.cluster) != seats(cluster_of(founding_)) && !wear_.was_damaged)) {
+  if (around_.judges.checks("R-421", around_.judges.unless_loss_accepted()) &&
+      (data.directory->identity().cluster_high != simulated_cluster.high ||
+       (seats(data.cluster) != seats(cluster_of(founding_)) &&
+        !around_.judges.excuses("R-421", unless("damaged-disk", wear_.was_damaged))))) {
     around_.judges.violate("R-421", fmt::format("server {} starts a second cluster", raw(id_)));
   }
 }
@@ -337,7 +354,7 @@ void Server::begin_process(host::OpenedData data) {
                   .prng = Prng(prng_.next_u64())};
   raft::Recovered& log = restart.stored.log;
   if (log.configuration_entry == raft::LogId{} && !is_of_successor()) {
-    log.configuration = founding_;  // It may have learners, which a bootstrap cannot name.
+    log.configuration = founding_;  // Unlike the result of a bootstrap, this may include learners.
     log.hard_state.term = std::max(log.hard_state.term, is_founder_ ? knobs.first_term : Term{});
   }
   process_ = std::make_unique<Process>();
@@ -353,8 +370,8 @@ void Server::begin_process(host::OpenedData data) {
   process_->was_in_doubt = may_lack_last || log.loss || data.directory->is_in_doubt();
   tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(log.snapshot), log.entries.size()));
   process_->node = &begin(std::move(restart), counters_);
-  // Until the faults end, some followers lose the entries that they need, as they do at a server that would have to
-  // keep too many.
+  // Until healing, every second process keeps only four segments for lagging followers. Some followers then lose the
+  // entries that they need, as they do when a real server reaches its limit.
   const host::StorageOptions options{.snapshots_kept = snapshots_kept,
                                      .snapshot_items_a_turn = knobs.snapshot_items,
                                      .snapshot_part_bytes = knobs.snapshot_part_bytes,
@@ -385,7 +402,7 @@ void Server::begin_member(const paxos::Cluster& cluster) {
   turn();
 }
 
-// A trace shows what an operator would be warned of.
+// Returns a logger that writes warnings and errors to the trace.
 host::Logger Server::logger() {
   return {[this](host::LogLevel level, std::string_view line) {
     if (level >= host::LogLevel::warning) {
@@ -403,7 +420,7 @@ void Server::Process::cut_short(bool tears, Prng& prng, Disk& disk, Counters& co
       run_cut_short(tasks_of(thread).front(), tears && thread == DiskThread::flush, prng, disk, counters);
     }
   }
-  disk.crash_at(1, false);  // A destructor of a process that is killed does not run.
+  disk.crash_at(1, false);  // A killed process runs no destructors, so they must not change the disk.
 }
 
 void Server::run_on(DiskThread thread, host::Task task) {
@@ -427,12 +444,12 @@ void Server::schedule_task(DiskThread thread) {
   } else if (thread == DiskThread::mark) {
     lag_us = around_.knobs.flush_max_us + flush_lag_us_ + (is_hung_ ? for_ever_us : 0);
   } else if (thread == DiskThread::catch_up) {
-    lag_us = read_us + std::min(flush_lag_us_, read_lag_us_max);  // Slow disks are slow for all.
+    lag_us = read_us + std::min(flush_lag_us_, read_lag_us_max);  // A slow disk delays reads too.
   }
   later(lag_us, [this, thread] { run_task(thread); });
 }
 
-// A task takes effect at the end of its time, and the loop hears of it at once.
+// A task takes effect when its duration has passed, and the event loop is notified at once.
 void Server::run_task(DiskThread thread) {
   Process& process = *process_;
   host::StorageService& storage = *process.storage;
@@ -456,8 +473,10 @@ void Server::run_task(DiskThread thread) {
   if (storage.failure()) {
     return end_member();
   }
-  if (thread == DiskThread::flush && storage.directory().newest_segment() == segment &&
-      !storage.log().wal().low_on_space() && !was_installing) {
+  if (thread == DiskThread::flush &&
+      !around_.judges.excuses(
+          "R-124", unless("flush-with-other-work", storage.directory().newest_segment() != segment ||
+                                                       storage.log().wal().low_on_space() || was_installing))) {
     judge_syncs(disk_.syncs() - syncs);
   }
   counters_.flushes += thread == DiskThread::flush ? 1U : 0U;
@@ -498,6 +517,7 @@ void Server::on_snapshot_begun(raft::LogId point) {
 }
 
 void Server::on_snapshot_installed(raft::LogId point) {
+  around_.judges.checks("R-605");  // The snapshot was verified, or on_snapshot_refused() would have been called.
   ++counters_.snapshots_installed;
   tell("install", "snapshot at " + std::to_string(raw(point.index)));
   process_->staging.reset();
@@ -506,9 +526,9 @@ void Server::on_snapshot_installed(raft::LogId point) {
   around_.judges.snapshot_installed(id_, point, true_digest());
 }
 
-// each part goes behind the one before, and what is installed is whole.
+// snapshot chunks are written in order, and an installed snapshot is complete.
 void Server::on_snapshot_refused(const Error& why) {
-  if (why.code == ErrorCode::invalid) {
+  if (around_.judges.checks("R-605") && why.code == ErrorCode::invalid) {
     around_.judges.violate("R-605", fmt::format("server {} {}", raw(id_), why.message));
   }
 }
@@ -527,14 +547,14 @@ std::string Server::work() const {
   return process.tasks_of(DiskThread::catch_up).empty() ? "" : "reads or writes for its peers";
 }
 
-// I-406: of what the disk holds beside the log. A snapshot may be on its way to the disk, and another one from a peer;
-// one may be damaged, and a crash may have come before an old one went. A flush may have had a segment at hand that it
-// did not need.
+// I-406: checks the number of files besides the log. Four extra snapshots are allowed: one being written, one being
+// received, a damaged one, and an old one that a crash has left. One extra spare segment is allowed, because a flush
+// may have reserved a segment that it did not need.
 void Server::judge_files() const {
   const std::size_t spares = std::max<std::size_t>(around_.knobs.recycled_segments, 1) + 1;
   const std::size_t snapshots = std::max(snapshots_kept + 4, process_->snapshots_at_start + 2);
   around_.judges.judge_limit(id_, "snapshots", count_snapshots(disk_), snapshots);
-  // Two more may be held for peers, and a repair keeps those of the snapshots that it has set aside.
+  // Two more sets of attachments may be held for peers. A repair also keeps one set for each salvaged snapshot.
   around_.judges.judge_limit(id_, "sets of attachments", disk_.count("data/snapshots/", ".0-"),
                              snapshots + 2 + disk_.count("data/salvage/"));
   around_.judges.judge_limit(id_, "spare segments", disk_.count("datalog/log/spare"), spares);

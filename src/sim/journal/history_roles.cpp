@@ -31,7 +31,7 @@ class PastReader final : public HistoryActor {
   using HistoryActor::HistoryActor;
 
  private:
-  // The live tree comes from the model: only the way back is under test.
+  // The current tree is taken from the model, because only rewinding it is under test.
   void act() override {
     const std::int64_t now = stage_.checker.last();
     const std::int64_t past = draw_past();
@@ -45,7 +45,7 @@ class PastReader final : public HistoryActor {
   }
 };
 
-// Only it writes to its subtree, apart from the servers' cleanup.
+// This client is the only writer of /own, apart from the servers' cleanup of containers and TTL znodes.
 class Undoer final : public HistoryActor, private subtree::Host {
  public:
   using HistoryActor::HistoryActor;
@@ -75,14 +75,22 @@ class Undoer final : public HistoryActor, private subtree::Host {
     plan_ = history::plan_undo(changes_);
     context_.emplace(scope_.session(), static_cast<subtree::Host&>(*this));
     undo_.emplace(*context_, plan_, /*is_forced=*/false);
-    undo_->start([this](const zk::Result<void>& undone) { undone ? finish() : give_up(undone.error()); });
+    undo_->start([this](const zk::Result<void>& undone) {
+      if (undone) {
+        finish();
+      } else {
+        give_up(undone.error());
+      }
+    });
   }
 
   void give_up(const zk::Error& error) {
     using enum zk::Code;
     const bool is_conflict =
         std::ranges::count(std::array{no_node, node_exists, not_empty, bad_version}, error.code) > 0;
-    if (is_conflict && !stage_.checker.has_cleaned_up(own_top, planned_at_)) {
+    if (stage_.around.judges.checks(
+            "H-504", unless("failed-operation", !is_conflict),
+            unless("cleanup-during-undo", stage_.checker.has_cleaned_up(own_top, planned_at_)))) {
       stage_.around.judges.violate("H-504", fmt::format("an undo to zxid {} fails: {}", to_, zk::to_string(error)));
     }
     pause();
@@ -90,7 +98,10 @@ class Undoer final : public HistoryActor, private subtree::Host {
 
   void finish() {
     HistoryChecker& checker = stage_.checker;
-    if (undo_->has_written() && undo_->has_restored_counters() && !checker.has_cleaned_up(own_top, planned_at_)) {
+    if (undo_->has_written() &&
+        !stage_.around.judges.excuses("H-504", unless("counters-not-restored", !undo_->has_restored_counters())) &&
+        !stage_.around.judges.excuses("H-504",
+                                      unless("cleanup-during-undo", checker.has_cleaned_up(own_top, planned_at_)))) {
       checker.check_subtree("H-504", checker.subtree_at(own_top, checker.last()), own_top, to_);
       stage_.count(HistoryGoal::undone);
     }
@@ -136,7 +147,8 @@ class FeedFollower final : public Role {
         scope_.after(delay, [this] { ask(); });
         return;
       }
-      if (batch.error().code == zk::Code::history_gap) {  // As a user would, it reads the tree and starts from there.
+      // After a gap, resume from the present, as a real application would after rereading the tree.
+      if (batch.error().code == zk::Code::history_gap) {
         stage_.count(HistoryGoal::feed_gap);
         bookmark_ = zk::Position{stage_.checker.last() + 1};
       }
@@ -147,7 +159,7 @@ class FeedFollower final : public Role {
   void take(const zk::ChangeBatch& batch) {
     stage_.checker.check_all("H-601", {.path = shared_top, .query = {.recursive = true}}, batch.changes, *bookmark_,
                              batch.next);
-    if (batch.next.ordinal != 0) {
+    if (stage_.around.judges.checks("H-601") && batch.next.ordinal != 0) {
       stage_.around.judges.violate("H-601", fmt::format("a batch ends within transaction {}", batch.next.zxid));
     }
     bookmark_ = batch.next;

@@ -62,12 +62,12 @@ bool CloneGreeter::is_original_dispensable() const {
 void CloneGreeter::repeat() {
   constexpr std::int64_t interval_us = 100'000;
   if (!is_over()) {
-    member_->turn();  // It reads what is waiting, so that nothing but the greeting changes its links.
+    member_->turn();  // Handle pending input first, so that only the hello can change the member's links.
   }
   if (is_over()) {
     return;
   }
-  if (!hears_original()) {
+  if (!around_.judges.checks("F-706", unless("silent-original", !hears_original()))) {
     heard_since_.reset();
   } else if (!greet_once()) {
     return;

@@ -58,7 +58,7 @@ std::string RegisterWorkload::what_waits() const {
   return std::ranges::any_of(clients_, [](const auto& group) { return group->waiting() > 0; }) ? "clients wait" : "";
 }
 
-// `floor`: of a read, the state that was known when it was called.
+// Returns the reply callback for a call of ask_all(). For a read, `floor` is the lowest index that it may read from.
 Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> floor) {
   open_.insert(call);
   return [this, call, floor](const Answer& answer) {
@@ -67,13 +67,13 @@ Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> 
     }
     open_.erase(call);
     const std::string wrong = floor ? replay_.judge_read(0, answer.value, answer.index, *floor, true) : std::string();
-    if (!wrong.empty()) {
+    if (around_.judges.checks("I-502") && !wrong.empty()) {
       around_.judges.violate("I-502", wrong);
     }
   };
 }
 
-// The write finds another value than it expects, so that the histories need not know of it.
+// The write is a compare-and-set that always fails, so it need not be recorded in the histories.
 void RegisterWorkload::ask_all(NodeId leader, const std::vector<NodeId>& members) {
   for (const NodeId id : members) {
     servers_[raw(id) - 1]->read(0, answer_to(fmt::format("a read at server {}", raw(id)), replay_.floor()));
@@ -107,14 +107,15 @@ void RegisterWorkload::judge() {
     judge_history("CONS-05", sequential.verdict, describe(weak, sequential));
     const CausalConsistency causal = check_causal(weak);
     judge_history("CONS-06", causal.verdict, describe(weak, causal));
-    // What the levels are there for (READ-02): reads of whatever a server has are older than the newest answer.
+    // Note whether any sequential read was stale, which shows that the read levels really differ (READ-02).
     is_weak_stale_ = check_linearizable(weak, first).verdict == Verdict::broken;
   }
 }
 
-void RegisterWorkload::judge_history(const char* invariant, Verdict verdict, const std::string& words) {
-  if (verdict == Verdict::broken) {
-    around_.judges.violate(invariant, words);
+void RegisterWorkload::judge_history(RuleId invariant, Verdict verdict, const std::string& words) {
+  if (around_.judges.checks(invariant, unless("undecided-history", verdict == Verdict::gave_up)) &&
+      verdict == Verdict::broken) {
+    around_.judges.violate(invariant.name(), words);
   }
   undecided_histories_ += verdict == Verdict::gave_up ? 1U : 0U;
 }

@@ -20,7 +20,8 @@ bool is_in_first_cluster(const Server& server) {
   return directory && *directory && (*directory)->identity().cluster_high == simulated_cluster.high;
 }
 
-// The others hear of the successor as soon as one server has recorded it, which is before that server restarts in it.
+// This reads the disk, because other servers can learn of the successor cluster as soon as one server has recorded it,
+// even before that server restarts as a member of it.
 bool has_recorded_successor(const Server* server) {
   Disk durable = server->disk().durable_copy();
   const auto directory = storage::DataDirectory::peek(server->format(), durable, machine_paths, NodeId{});
@@ -33,7 +34,7 @@ bool has_recorded_successor(const Server* server) {
   return cluster != 0 && cluster != simulated_cluster.high;
 }
 
-// It was restored from a backup, and has never joined the cluster that began with that.
+// Returns whether the server was restored from a backup and has not joined a cluster since.
 bool holds_backup(const Server& server) {
   Disk durable = server.disk().durable_copy();
   const auto directory = storage::DataDirectory::peek(server.format(), durable, machine_paths, NodeId{});
@@ -60,7 +61,7 @@ void LossTrial::run(bool is_needed, const std::function<void(std::int64_t)>& run
   run_for_ = run_for;
   resource_.highest_zxid = static_cast<std::int64_t>(raw(around_.judges.committed()));
   list_members();
-  if (voters_.size() < 2) {
+  if (around_.judges.excuses("R-424", unless("sole-voter", voters_.size() < 2))) {
     return;
   }
   around_.judges.retire();
@@ -76,26 +77,28 @@ void LossTrial::run(bool is_needed, const std::function<void(std::int64_t)>& run
   }
   are_clients_active_ = true;
   const bool has_healed = pass(10, 5, [this] { return is_served(); });
-  if (std::ranges::any_of(listed_, [](const Server* each) { return departure_of(*each).has_value(); })) {
-    fail("a member leaves, and no loss was accepted");
+  if (around_.judges.checks("R-424") &&
+      std::ranges::any_of(listed_, [](const Server* each) { return departure_of(*each).has_value(); })) {
+    fail("a member leaves although no loss was accepted");
   }
-  if (has_healed || !accept()) {
+  if (has_healed || around_.judges.excuses("R-424", unless("nobody-accepts", !accept()))) {
     return;
   }
   await_successor();
   late_members_ = successor_ ? away_.size() : 0;
   away_ = {};
   const std::uint64_t writes = resource_.writes;
-  if (!pass(50, 30, [&] { return resource_.writes > writes + 10 || around_.knobs.tree_bytes_max != 0; })) {
+  if (around_.judges.checks("R-424", unless("full-tree", around_.knobs.tree_bytes_max != 0)) &&
+      !pass(50, 30, [&] { return resource_.writes > writes + 10; })) {
     fail("no client gets the lock");
   }
   are_clients_active_ = false;
-  if (!pass(100, 30, [this] { return has_converged(); })) {
-    fail("the listed servers do not come to serve one state");
+  if (around_.judges.checks("R-424") && !pass(100, 30, [this] { return has_converged(); })) {
+    fail("the listed servers do not converge on the same state");
   }
 }
 
-// The operator brings the files up to date with the committed members, and switches the other machines off.
+// Acts as an operator who lists the committed members in the configuration files, and switches the other machines off.
 void LossTrial::list_members() {
   const Knobs& knobs = around_.knobs;
   const raft::Configuration& members = *around_.judges.open_configurations(servers_.front()->founding()).front();
@@ -112,7 +115,7 @@ void LossTrial::list_members() {
     are_files_original = are_files_original && !server->deployment();
   }
   if (are_files_original && files.listed == MachineSet::first(knobs.servers)) {
-    listed_.assign(servers_.begin(), servers_.end());  // With the observers.
+    listed_.assign(servers_.begin(), servers_.end());  // This includes the observers.
     return;
   }
   listed_ = voters_;
@@ -128,7 +131,7 @@ void LossTrial::stage_loss() {
   const std::size_t minority = (voters_.size() - 1) / 2;
   const std::size_t behind = prng_.below(minority + 1);
   const std::size_t absent = prng_.below(minority + 1);
-  are_clients_active_ = prng_.chance(1, 2);  // Otherwise the lock is taken in the entries that are lost.
+  are_clients_active_ = prng_.chance(1, 2);  // If the clients start later, the lock's grant is in the lost entries.
   pass(20, 2, [this] { return is_served() && (!are_clients_active_ || resource_.grants > 0); });
   for (std::size_t at = 0; at < behind; ++at) {
     away_.insert(voters_[at]->id());
@@ -152,7 +155,7 @@ void LossTrial::stage_loss() {
   }
 }
 
-// It loses its newest segment's records, or those of all segments and its snapshots.
+// Destroys either the records of the server's newest log segment, or all its log records and snapshots.
 void LossTrial::damage(Server& server) {
   Disk& disk = server.disk();
   const bool loses_all = prng_.chance(1, 3);
@@ -170,7 +173,8 @@ void LossTrial::damage(Server& server) {
   around_.trace.event(server.id(), "rot", loses_all ? "all entries are gone" : "the newest entries are gone");
 }
 
-// On one waiting member, or on several at once. False: none waits, or the command would refuse.
+// Accepts the loss on one or several members that wait for a repair. Returns false if no member is waiting, or if the
+// operator's command would be refused.
 bool LossTrial::accept() {
   std::vector<Server*> waiting = listed_;
   std::erase_if(waiting,
@@ -186,14 +190,14 @@ bool LossTrial::accept() {
     promised_ = std::min(promised_, server->core().log().last());
     server->accept_loss();
   }
-  // The servers refuse to choose between the kept data and an old backup, and tell the operator to empty one.
+  // The servers refuse to choose between the surviving data and an old backup, so the operator wipes the backup.
   for (Server* server : listed_) {
     if (holds_backup(*server) && !departure_of(*server)) {
       server->crash(false);
       server->wipe();
     }
   }
-  // As the accepting server's log says, a majority needs usable or empty directories.
+  // Follow the advice that the accepting server logs: a majority must have usable or empty data directories.
   const auto unusable = std::ranges::count_if(voters_, &Server::is_out);
   for (Server* server : listed_) {
     if (server->needs_operator() || (server->is_out() && 2 * unusable >= std::ssize(voters_))) {
@@ -216,13 +220,13 @@ void LossTrial::await_successor() {
   for (Server* server : listed_) {
     server->disk().fail_no_more();
   }
-  // A member that has returned with more entries rightly makes the operator decide again.
-  if (!has_gone_on && has_early_return) {
+  // If a member has returned with more entries, the operator has to accept the loss again. That is not a violation.
+  if (!has_gone_on && around_.judges.excuses("R-424", unless("early-return", has_early_return))) {
     empty_overtaken();
     has_gone_on = accept() && pass(100, 60, is_over);
   }
-  if (!has_gone_on) {
-    fail("the operator has accepted the loss, and nobody serves");
+  if (around_.judges.checks("R-424") && !has_gone_on) {
+    fail("the operator has accepted the loss, but no server serves clients");
   }
 }
 
@@ -257,7 +261,8 @@ bool LossTrial::pass(std::int64_t timeouts, std::int64_t seconds, const std::fun
   return is_done();
 }
 
-// A start that leaves the cluster takes about a hundred operations on the disk, and any of them may be its last.
+// Restarts a stopped server, and injects crashes. A start that leaves the old cluster takes about a hundred disk
+// operations, and may be made to fail at any of them.
 void LossTrial::supervise(Server& server) {
   if (away_.contains(server.id()) || server.is_out()) {
     return;
@@ -280,8 +285,8 @@ void LossTrial::supervise(Server& server) {
   server.disk().fail_no_more();
 }
 
-// A member that is too late for the successor follows it with whatever it has. One that leaves before must lose
-// nothing.
+// Records the voters that leave the old cluster before the successor is chosen. The successor must have all their
+// entries. A member that leaves later joins the successor even if it loses entries by that.
 void LossTrial::note_departures() {
   is_successor_chosen_ = is_successor_chosen_ || std::ranges::any_of(listed_, has_recorded_successor);
   if (!is_successor_chosen_) {
@@ -295,17 +300,17 @@ void LossTrial::check_successor(const Server& server) {
   if (!server.is_serving() || server.cluster().id == simulated_cluster || server.cluster().id == successor_) {
     return;
   }
-  if (std::exchange(successor_, server.cluster().id) || !server.is_of_successor()) {
+  if (around_.judges.checks("R-424") && (std::exchange(successor_, server.cluster().id) || !server.is_of_successor())) {
     fail("a second cluster starts");
   }
   const auto remaining = std::ranges::count_if(voters_, [](const Server* each) { return is_in_first_cluster(*each); });
-  if (2 * remaining >= std::ssize(voters_)) {
+  if (around_.judges.checks("R-424") && 2 * remaining >= std::ssize(voters_)) {
     fail("the successor starts before a majority has left");
   }
   const Server& founder = *servers_[raw(server.cluster().founders.front().seat.id) - 1];
   const std::optional<host::Departure> kept = departure_of(founder);
-  if (!kept || kept->last < promised_ || !founder.is_serving() ||
-      founder.core().log().last().index < kept->last.index) {
+  if (around_.judges.checks("R-424") && (!kept || kept->last < promised_ || !founder.is_serving() ||
+                                         founder.core().log().last().index < kept->last.index)) {
     fail("the successor lacks entries that the operator was promised");
   }
   for (const Server* voter : early_leavers_) {

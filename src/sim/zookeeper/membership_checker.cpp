@@ -71,7 +71,8 @@ void MembershipChecker::after_round(const node::MembershipManager::Round& round)
   }
 }
 
-// The files are those that the running processes have read, including processes that cannot report them.
+// Checks each member that the change removes. It uses the configuration files as the running processes have read them,
+// even if a process is too old to report its file.
 void MembershipChecker::check_change(const MembershipChange& change) const {
   const bool is_retirement = change.kind == MembershipChange::Kind::retirement;
   for (const raft::Member& member : members_before_round_) {
@@ -84,7 +85,8 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
              (is_retirement ? node::find_line(server(other.id).peers().listed(), member.id) != nullptr
                             : other.id == member.id);
     };
-    if (std::ranges::any_of(members_before_round_, keeps_it)) {
+    if ((is_retirement ? around_.judges.checks("R-420") : around_.judges.checks("F-702")) &&
+        std::ranges::any_of(members_before_round_, keeps_it)) {
       around_.judges.violate(
           is_retirement ? "R-420" : "F-702",
           fmt::format("server {} is {}", raw(member.id),
@@ -96,7 +98,7 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
   }
 }
 
-// The files are those of check_change().
+// a role change must agree with the configuration file of every reachable member.
 void MembershipChecker::check_role_change(const MembershipChange& change) const {
   if (change.kind != MembershipChange::Kind::role) {
     return;
@@ -110,7 +112,7 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
     const formats::ServerLine* const line = node::find_line(server(other.id).peers().listed(), changed->id);
     return line == nullptr || line->observer != observes;
   };
-  if (std::ranges::any_of(members_before_round_, disputes)) {
+  if (around_.judges.checks("R-425") && std::ranges::any_of(members_before_round_, disputes)) {
     around_.judges.violate(
         "R-425",
         fmt::format("server {} gets a role that the file of a reachable member does not name", raw(changed->id)));
@@ -118,12 +120,14 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
   const auto voters = std::ranges::count(change.target, raft::MemberRole::voter, &raft::Member::role);
   const auto voters_before = std::ranges::count(members_before_round_, raft::MemberRole::voter, &raft::Member::role);
   const auto wanted = std::ranges::count(listed(), false, &formats::ServerLine::observer);
-  if (voters < voters_before && voters < wanted && std::cmp_less(voters_before, raft::voters_max)) {
+  if (voters < voters_before &&
+      around_.judges.checks("R-425", unless("most-voters", std::cmp_greater_equal(voters_before, raft::voters_max))) &&
+      voters < wanted) {
     around_.judges.violate("R-425", fmt::format("server {} is demoted before its successor votes", raw(changed->id)));
   }
 }
 
-// F-706: a server that is not where its log says dials nothing but the addresses in its file.
+// F-706: a server whose address differs from the one in its log may dial only the addresses in its configuration file.
 void MembershipChecker::check_addresses() const {
   const raft::Member* const self = raft::find_member(current(), self_.id());
   const bool is_relocated = self != nullptr && !has_host(*self, self_.host());
@@ -134,25 +138,27 @@ void MembershipChecker::check_addresses() const {
       continue;
     }
     counters_.logged_address_rounds += line != nullptr && self_.peers().port().is_reached(peer.id) ? 1U : 0U;
-    if (is_relocated) {
+    if (around_.judges.checks("F-706") && is_relocated) {
       around_.judges.violate("F-706", fmt::format("server {} is relocated and dials {}, which its file does not list",
                                                   raw(self_.id()), peer.host));
     }
   }
 }
 
-// after an import, either one server votes and none serves, or all listed servers vote.
+// after an import, either there is a single voter and no server serves clients, or all listed servers are
+// voters.
 void MembershipChecker::check_first_voters() const {
   counters_.forming_rounds += self_.node().is_forming() ? 1U : 0U;
   const auto voters = std::ranges::count(current().members, raft::MemberRole::voter, &raft::Member::role);
   if ((around_.knobs.scenario == Scenario::imported || around_.knobs.scenario == Scenario::restored) &&
-      current().removed.empty() && voters < std::ssize(listed()) && (voters > 1 || self_.node().is_serving())) {
+      around_.judges.checks("R-422", unless("replaced-member", !current().removed.empty())) &&
+      voters < std::ssize(listed()) && (voters > 1 || self_.node().is_serving())) {
     around_.judges.violate("R-422", fmt::format("server {} {} {} of the {} listed voters", raw(self_.id()),
                                                 voters > 1 ? "counts on" : "serves with", voters, listed().size()));
   }
 }
 
-// The level that this run's settings have a use for, if every member supports `supported`.
+// Returns the feature level that this run's settings need, given that every member supports the level `supported`.
 std::uint32_t MembershipChecker::level_due(std::uint32_t supported) const {
   if (around_.knobs.has_keeper_extensions && supported >= formats::keeper_level) {
     return formats::keeper_level;
@@ -161,14 +167,14 @@ std::uint32_t MembershipChecker::level_due(std::uint32_t supported) const {
                                                    : std::min(supported, formats::extended_ids_level);
 }
 
-// a raise ends the way back to the previous release, so it needs a reason. ReplicaWorkload checks that every
-// member supports it.
+// raising the feature level prevents a downgrade, so it may rise only if a setting needs it. ReplicaWorkload
+// checks that every member supports the new level.
 void MembershipChecker::check_feature_level() const {
   const std::uint32_t level = self_.node().state().feature_level();
   const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
                                level == formats::imported_stats_level) &&
                               self_.keeps_history();
-  if (level > level_due(formats::known_feature_level()) && !is_for_history) {
+  if (around_.judges.checks("R-121") && level > level_due(formats::known_feature_level()) && !is_for_history) {
     around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));
   }
   counters_.held_level_rounds +=
@@ -194,7 +200,7 @@ std::string MembershipChecker::unfinished_work() const {
     const raft::Member* const member = raft::find_member(current(), node_id(line.id));
     if (around_.knobs.scenario == Scenario::files &&
         (member == nullptr || (member->role == raft::MemberRole::voter) == line.observer)) {
-      return fmt::format("server {} lists server {}, which is no member in that role", self, line.id);
+      return fmt::format("server {} lists server {}, which is not a member in that role", self, line.id);
     }
   }
   return self_.node().state().feature_level() < level_due(supported) ? "the feature level is not raised" : "";

@@ -30,7 +30,7 @@ std::string name_of(Opcode opcode) {
   return std::string(info_of(opcode).name);
 }
 
-// What can be read of it, for people.
+// Returns the first 200 bytes, with unprintable ones escaped.
 std::string printable(ByteView bytes) {
   std::string text;
   for (const char byte : bytes.substr(0, 200)) {
@@ -40,7 +40,7 @@ std::string printable(ByteView bytes) {
   return text;
 }
 
-// Protocol 3.11: whether removeWatches means a registration.
+// Returns whether the removeWatches request `call` matches a watch with this path and kind (protocol 3.11).
 bool is_meant(const Call& call, std::string_view path, WatchKind kind) {
   switch (static_cast<WatcherType>(call.mode)) {
     case WatcherType::any:
@@ -80,7 +80,7 @@ void Witness::violate(const char* invariant, const std::string& words) const {
   judges_.violate(invariant, fmt::format("{}, session {:x}: {}", name_, raw(session_), words));
 }
 
-// ---- Its session.
+// ---- The session.
 
 void Witness::begins(SessionId session) {
   session_ = session;
@@ -117,16 +117,17 @@ WatchLists Witness::watch_lists() const {
 }
 
 void Witness::is_refused() {
-  if (chronicle_.find_session(session_) != nullptr) {
-    violate("I-210", "it is said to have expired, and it has not");
+  if (judges_.checks("I-210") && chronicle_.find_session(session_) != nullptr) {
+    violate("I-210", "the session is reported as expired, but is still alive");
   }
 }
 
-// ---- Answers.
+// ---- Replies.
 
 void Witness::reply(const Call& call, const UserReply& reply) {
   judge_time(call, reply);
-  if (reply.is_refusal()) {  // Refused before it had a number.
+  // A refused request never reached the log, so there is no result to compare.
+  if (judges_.excuses("I-302", unless("refused-request", reply.is_refusal()))) {
     if (is_write(call.opcode)) {
       refused_.emplace_back(session_, call.xid);
     }
@@ -146,7 +147,7 @@ void Witness::reply(const Call& call, const UserReply& reply) {
   }
   if (call.opcode == Opcode::set_watches || call.opcode == Opcode::set_watches2) {
     judge_watches_set(reply.zxid);
-  } else if (!is_catching_up_) {
+  } else if (!judges_.excuses("I-207", unless("watches-not-restored", is_catching_up_))) {
     judge_watches(reply.zxid);
     judge_lasting_watches(reply.zxid);
   }
@@ -167,20 +168,20 @@ void Witness::reply(const Call& call, const UserReply& reply) {
   }
 }
 
-// I-201, and the real time of I-502.
+// Checks that the session's zxids never decrease (I-201), and that linearizable calls respect real-time order (I-502).
 void Witness::judge_time(const Call& call, const UserReply& reply) {
-  if (reply.zxid < seen_ || reply.zxid > chronicle_.last()) {
+  if (judges_.checks("I-201") && (reply.zxid < seen_ || reply.zxid > chronicle_.last())) {
     violate("I-201", fmt::format("{} is answered at zxid {} after {}; committed is {}", name_of(call.opcode),
                                  raw(reply.zxid), raw(seen_), raw(chronicle_.last())));
   }
-  // A read sees no later write of its session.
-  if (is_write(call.opcode) && !reply.is_refusal() && reply.zxid == read_at_) {
+  // A read must not see a write that its session sent after it.
+  if (is_write(call.opcode) && !reply.is_refusal() && judges_.checks("I-202") && reply.zxid == read_at_) {
     violate("I-202", fmt::format("{} is executed at zxid {}, which an earlier read has seen", name_of(call.opcode),
                                  raw(reply.zxid)));
   }
   read_at_ = info_of(call.opcode).op_class == wire::OpClass::read && !reply.is_refusal() ? reply.zxid : read_at_;
   const bool is_late = is_write(call.opcode) ? reply.zxid <= call.floor : reply.zxid < call.floor;
-  if (call.is_linearizable && is_late && !reply.is_refusal()) {
+  if (call.is_linearizable && judges_.checks("I-203", unless("refused-request", reply.is_refusal())) && is_late) {
     violate("I-203", fmt::format("{} {} is answered at zxid {}, and {} was known before it was called",
                                  name_of(call.opcode), call.path, raw(reply.zxid), raw(call.floor)));
   }
@@ -188,8 +189,9 @@ void Witness::judge_time(const Call& call, const UserReply& reply) {
 
 void Witness::judge_write(const Call& call, const UserReply& reply) {
   const Written* written = chronicle_.find(reply.zxid);
-  if (written == nullptr || written->is_void || written->session != session_ || written->xid != call.xid) {
-    violate("I-204", fmt::format("write {} is answered at zxid {}, where the log does not carry it out", call.xid,
+  if (judges_.checks("I-204") &&
+      (written == nullptr || written->is_void || written->session != session_ || written->xid != call.xid)) {
+    violate("I-204", fmt::format("write {} is answered at zxid {}, but that log entry does not execute it", call.xid,
                                  raw(reply.zxid)));
     return;
   }
@@ -246,7 +248,8 @@ std::string Witness::expected_read(const Call& call, const UserReply& reply) con
     std::ranges::transform(znode->acl, std::back_inserter(acl), [](const tree::testing::ModelAclEntry& entry) {
       return tree::AclEntry{.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}};
     });
-    wire::encode_acl_reply(expected, header, acl, znode->stat, false);  // Everybody may change it (protocol 3.6).
+    // The ACL is not masked, because every client has the admin permission (protocol 3.6).
+    wire::encode_acl_reply(expected, header, acl, znode->stat, false);
   } else {
     wire::encode_stat_reply(expected, header, znode->stat);
   }
@@ -255,7 +258,7 @@ std::string Witness::expected_read(const Call& call, const UserReply& reply) con
 
 void Witness::judge_bytes(const Call& call, const UserReply& reply, const std::string& expected) {
   const ByteView wanted = ByteView(expected).substr(length_bytes);
-  if (reply.whole != wanted) {
+  if (judges_.checks("I-302") && reply.whole != wanted) {
     violate("I-302",
             fmt::format("{} {} at zxid {} is answered with {} {}; by the log it is {} {}", name_of(call.opcode),
                         call.path, raw(reply.zxid), std::to_underlying(reply.status), printable(reply.body),
@@ -263,7 +266,7 @@ void Witness::judge_bytes(const Call& call, const UserReply& reply, const std::s
   }
 }
 
-// In whatever order.
+// Checks a getChildren reply, whose names may be in any order.
 void Witness::judge_children(const Call& call, const UserReply& reply) {
   const bool exists = chronicle_.find(call.path, reply.zxid) != nullptr;
   std::vector<std::string> names;
@@ -274,7 +277,7 @@ void Witness::judge_children(const Call& call, const UserReply& reply) {
   std::ranges::sort(names);
   const bool is_right = reply.status == (exists ? Status::ok : Status::no_node) && reader.ok() &&
                         (!exists || names == chronicle_.children(call.path, reply.zxid));
-  if (!is_right) {
+  if (judges_.checks("I-302") && !is_right) {
     violate("I-302", fmt::format("getChildren {} at zxid {} is answered with {} {}", call.path, raw(reply.zxid),
                                  std::to_underlying(reply.status), printable(reply.body)));
   }
@@ -289,18 +292,19 @@ void Witness::check_keeper_reads(const Call& call, const UserReply& reply) {
       call.opcode == Opcode::multi_read
           ? reply.status == Status::ok && are_right_answers(chronicle_, call.keeper_reads, reply.zxid, reader)
           : is_right_answer(chronicle_, call.keeper_reads.front(), reply.zxid, reply.status, reader);
-  if (!is_right || !reader.ok() || reader.remaining() > 0) {
+  if (judges_.checks("I-302") && (!is_right || !reader.ok() || reader.remaining() > 0)) {
     violate("I-302",
             fmt::format("{} {} at zxid {} is answered with {} {}", name_of(call.opcode), call.keeper_reads.front().path,
                         raw(reply.zxid), std::to_underlying(reply.status), printable(reply.body)));
   }
 }
 
-// a server may be late to offer the writes, but never early.
+// a server may offer Keeper's writes some time after their feature level is in force, but never before.
 void Witness::check_keeper_flags(const UserReply& reply) {
   const ByteView flags = wire::Reader(reply.body).read_buffer();
   const std::optional<bool> offers = offers_writes(flags);
-  if (reply.status != Status::ok || !offers || (*offers && chronicle_.level() < formats::keeper_level)) {
+  if (judges_.checks("R-121") &&
+      (reply.status != Status::ok || !offers || (*offers && chronicle_.level() < formats::keeper_level))) {
     violate("R-121", fmt::format("the feature flags are {} {} at feature level {}", std::to_underlying(reply.status),
                                  printable(flags), chronicle_.level()));
   }
@@ -311,7 +315,7 @@ void Witness::check_unimplemented(const Call& call) {
   ++early_keeper_writes_;
   const bool may_need_level =
       call.opcode == Opcode::multi || (is_write(call.opcode) && wire::is_keeper_opcode(call.opcode));
-  if (!lacks_keeper_writes_ || !may_need_level) {
+  if (judges_.checks("I-302") && (!lacks_keeper_writes_ || !may_need_level)) {
     violate("I-302", fmt::format("{} {} is refused as unimplemented", name_of(call.opcode), call.path));
   }
 }
@@ -349,12 +353,12 @@ void Witness::put_watch(Watch&& watch) {
   }
 }
 
-// I-207: whoever is told of a state knows of every change up to there that it watches for.
+// I-207: before a client gets a reply at `zxid`, it must have got the event of every watched change up to that zxid.
 void Witness::judge_watches(Zxid zxid) {
   for (const Watch& watch : watches_) {
     const std::optional<PathChange> change = first_change(watch);
-    if (change && change->zxid <= zxid) {
-      violate("I-207", fmt::format("it is told of zxid {} before the change of {} at {}, which it watches for since {}",
+    if (judges_.checks("I-207") && change && change->zxid <= zxid) {
+      violate("I-207", fmt::format("a reply at zxid {} precedes the event for the change of {} at {}, watched since {}",
                                    raw(zxid), watch.path, raw(change->zxid), raw(watch.since)));
     }
   }
@@ -371,8 +375,8 @@ bool Witness::Watch::hears_of(const ZnodeChange& event, Zxid zxid) const {
   return event.type != EventType::children_changed && (event.path == path || event.path.starts_with(top));
 }
 
-// What the watches that last have to tell of one entry: an event for each of its steps (protocol 7.4), however many of
-// them hear of it.
+// Returns the events that the persistent watches must deliver for one entry. Each event is due once, however many
+// watches match it (protocol 7.4).
 std::vector<ZnodeChange> Witness::lasting_events(Zxid zxid) const {
   std::vector<ZnodeChange> events;
   const auto tell = [&](ZnodeChange&& event) {
@@ -390,7 +394,8 @@ std::vector<ZnodeChange> Witness::lasting_events(Zxid zxid) const {
   return events;
 }
 
-// I-207, I-208: each change once, in order, and nothing else, before anything is told of the state that it led to.
+// I-207, I-208: persistent watches must report exactly the matching changes, once and in order, before any reply that
+// reflects them.
 void Witness::judge_lasting_watches(Zxid zxid) {
   auto heard = heard_.begin();
   const bool has_any = std::ranges::any_of(watches_, &Watch::lasts);
@@ -400,21 +405,21 @@ void Witness::judge_lasting_watches(Zxid zxid) {
     for (; heard != heard_.end() && heard->first == at; ++heard) {
       told.push_back(std::move(heard->second));
     }
-    if (chronicle_.find(at)->ends_session()) {
+    if (judges_.excuses("I-208", unless("order-of-ephemerals", chronicle_.find(at)->ends_session()))) {
       std::ranges::sort(due);
       std::ranges::sort(told);
     }
-    if (told != due) {
+    if (judges_.checks("I-207") && judges_.checks("I-208") && told != due) {
       violate(told.size() < due.size() ? "I-207" : "I-208",
-              fmt::format("by its lasting watches it was told of{} and zxid {} has{} before an answer at {}",
-                          describe(told), raw(at), describe(due), raw(zxid)));
+              fmt::format("persistent watches reported{} but zxid {} requires{} before a reply at {}", describe(told),
+                          raw(at), describe(due), raw(zxid)));
     }
   }
   heard_.clear();
   judged_ = std::max(judged_, zxid);
 }
 
-// Of one that has one event: what it has it for.
+// Returns the change that fires a one-shot watch. Returns nothing if there is none yet, or if the watch is persistent.
 std::optional<PathChange> Witness::first_change(const Watch& watch) const {
   return watch.lasts() ? std::nullopt : chronicle_.first_change(watch.path, watch.of_children(), watch.since);
 }
@@ -428,7 +433,7 @@ void Witness::event(const UserReply& event) {
     missed_event(type, path);
     return;
   }
-  if (event.zxid < seen_ || event.zxid > chronicle_.last()) {
+  if (judges_.checks("I-201") && (event.zxid < seen_ || event.zxid > chronicle_.last())) {
     violate("I-201", fmt::format("an event of zxid {} comes after {}", raw(event.zxid), raw(seen_)));
   }
   seen_ = std::max(seen_, event.zxid);
@@ -442,13 +447,14 @@ void Witness::event(const UserReply& event) {
   });
   if (is_of_lasting) {
     heard_.emplace_back(event.zxid, told_of);
-  } else if (told == 0) {
-    violate("I-208", fmt::format("an event {} of {} at zxid {} is of no watch", std::to_underlying(type), path,
+  } else if (judges_.checks("I-208") && told == 0) {
+    violate("I-208", fmt::format("an event {} of {} at zxid {} matches no watch", std::to_underlying(type), path,
                                  raw(event.zxid)));
   }
 }
 
-// Protocol 7.6: what is made up for after a reconnect says what is there now, not what has happened.
+// Protocol 7.6: an event that is sent after a reconnect reflects the znode's current state, not its first missed
+// change.
 void Witness::missed_event(EventType type, std::string_view path) {
   const auto told = std::ranges::find_if(watches_, [&](const Watch& watch) {
     const bool is_meant = type == EventType::created            ? watch.of_absent
@@ -457,25 +463,25 @@ void Witness::missed_event(EventType type, std::string_view path) {
                                                                 : !watch.of_children() && !watch.of_absent;
     return is_meant && watch.path == path && first_change(watch);
   });
-  if (told == watches_.end() || !is_catching_up_) {
-    violate("I-208", fmt::format("a missed event {} of {} is of no watch", std::to_underlying(type), path));
+  if (judges_.checks("I-208") && (told == watches_.end() || !is_catching_up_)) {
+    violate("I-208", fmt::format("a missed event {} of {} matches no watch", std::to_underlying(type), path));
     return;
   }
   watches_.erase(told);
 }
 
-// I-209: what was not told of is as it was. Watches that last begin anew, and owe nothing.
+// I-209: after setWatches, the znode of each one-shot watch that has not fired must be unchanged. Persistent watches
+// start afresh, and need not report missed changes.
 void Witness::judge_watches_set(Zxid zxid) {
   is_catching_up_ = false;
   judged_ = zxid;
   for (Watch& watch : watches_) {
     const ZnodeVersion* znode = chronicle_.find(watch.path, zxid);
     const bool is_same =
-        watch.lasts() ||
         (watch.of_absent ? znode == nullptr
                          : znode != nullptr && (watch.of_children() ? znode->stat.pzxid : znode->stat.mzxid) <= seen_);
-    if (!is_same) {
-      violate("I-209", fmt::format("{} has changed between zxid {} and {}, and it is not told", watch.path,
+    if (judges_.checks("I-209", unless("persistent-watch", watch.lasts())) && !is_same) {
+      violate("I-209", fmt::format("{} has changed between zxid {} and {}, but no event was sent", watch.path,
                                    raw(watch.since), raw(zxid)));
     }
     watch.since = zxid;
@@ -484,7 +490,7 @@ void Witness::judge_watches_set(Zxid zxid) {
 
 void Witness::judge_refusals() const {
   for (const auto& [session, xid] : refused_) {
-    if (chronicle_.holds(session, xid)) {
+    if (judges_.checks("I-204") && chronicle_.holds(session, xid)) {
       violate("I-204", fmt::format("write {} was refused and is in the log", xid));
     }
   }
