@@ -25,7 +25,8 @@ namespace {
 constexpr std::int64_t removal_work_max = 4096;
 
 ReplicaConfig with_restored_settings(ReplicaConfig config, const Restored& restored) {
-  // This may become stale, which is harmless: applying a no-op never lowers the level.
+  // The cluster's feature level may rise later, and this server's no-op entries would still carry the old level. That
+  // is harmless, because applying a no-op never lowers the level.
   config.term_start.feature_level = restored.header.feature_level;
   config.raft.has_leases = restored.tree.switches().leases;
   return config;
@@ -42,8 +43,8 @@ Blob encode_noop(const wire::TermStart& start) {
   return Blob::adopt(std::move(bytes));
 }
 
-// The snapshot interval grows with the tree, so that the snapshot cost per write stays constant. The part that depends
-// on the data size is capped, because a restart replays that many entries.
+// Returns how many log entries justify a new snapshot. The number grows with the tree, so that the snapshot cost per
+// write stays constant. The estimate from the data size is capped, because a restart may replay that many entries.
 std::uint64_t entries_worth_a_snapshot(const tree::Tree& tree) {
   constexpr std::uint64_t data_bytes_per_entry = 32;
   constexpr std::uint64_t entries_by_bytes_max = 500'000;
@@ -179,8 +180,8 @@ bool Replica::propose_erasure(std::int64_t before_ms) {
   return propose_correction(wire::CommandKind::erase_history, request);
 }
 
-// Proposes an operator command that needs feature level 8. It is refused without a leader, because it would stay queued
-// and take effect at an unexpected time.
+// Proposes an operator command that needs feature level 8. Returns false if there is no leader, because the command
+// would otherwise stay queued and take effect at an unexpected time.
 bool Replica::propose_correction(wire::CommandKind kind, ByteView request) {
   if (node_.leader() == NodeId{} || !takes_operators_write(request.size()) ||
       !node_.levels().require_level(formats::corrections_level)) {
@@ -216,7 +217,7 @@ bool Replica::apply(std::size_t entries) {
   if (completeness_->update(node_)) {
     router_->publish_completeness(true);
   }
-  // Done here because mailboxes change only under the tree's lock.
+  // This writes to the mailboxes, which requires the tree's lock. It is done in apply() because the lock is held here.
   router_->publish_demand(node_.writes().first_unapplied(), node_.clock().now());
   return has_more || (tree().has_leftovers() && !node_.has_diverged());
 }
@@ -245,7 +246,8 @@ bool Replica::execute(const node::Committed& committed) {
                   is_multi ? std::span(outcome.results) : std::span(&outcome.result, 1));
     }
   } else if (outcome.kind == Outcome::Kind::session_id_taken && is_own) {
-    wire::Command again = command;  // Session ids follow from zxids, so another entry yields another id.
+    // Retry. A session id is derived from its entry's zxid, so a new entry gets a different id.
+    wire::Command again = command;
     queue_->enqueue(again, std::move(origin));
   } else {
     expirer_->on_applied(outcome, is_own);
@@ -304,8 +306,9 @@ bool Replica::is_intact() const {
 }
 
 std::unique_ptr<node::DetachedState> Replica::load() const {
-  // The leader's tree may be as large as the tree's memory limit, or of any size if there is no limit. The default
-  // limit leaves enough memory for two trees.
+  // If both trees might not fit in memory, only validate the leader's snapshot instead of loading it. Assume that the
+  // leader's tree is as large as the tree memory limit, or as all memory if there is no limit. With the default limit,
+  // two trees fit.
   const std::uint64_t present = tree().live_bytes() + tree().idle_bytes();
   const std::uint64_t limit = config_.tree_bytes_max != 0 ? config_.tree_bytes_max : config_.memory_bytes;
   const std::uint64_t both = present + std::max(present, limit);

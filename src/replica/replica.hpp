@@ -1,8 +1,8 @@
 #pragma once
 
-// Replica is ZooKeeper as an application of the replicated log: one server without its I/O. It owns a node::Node, and
-// connects it to the state machine and to the parts that admit writes, route replies and expire sessions. The parts
-// make those decisions.
+// Replica is one ZooKeeper server without its I/O, built as an application of the replicated log. It owns a node::Node,
+// and connects the node to the state machine and to the helper classes that admit writes, route replies and expire
+// sessions.
 //
 // Each Front (the client protocol layer of one event loop) submits its clients' writes here. Peer messages, disk events
 // and the time go directly to node(). Committed entries must be applied through apply() below.
@@ -33,7 +33,7 @@ class StateMachine;
 class WriteAdmission;
 class WriteQueue;
 
-// A tree that is being loaded from the leader's snapshot. After the snapshot is installed, it holds the old tree.
+// A tree that is being loaded from the leader's snapshot. Installing the snapshot swaps `tree` with the live tree.
 struct DetachedTree final : node::DetachedState {
   explicit DetachedTree(tree::Tree from = tree::Tree::for_loading()) : tree(std::move(from)) {}
   [[nodiscard]] formats::SnapshotSink sink() override;
@@ -56,8 +56,8 @@ class Replica final : private node::Application {
   [[nodiscard]] bool is_complete() const;
 
   // ---- Clients.
-  // Registers a Front; they are numbered from 0. Its replies and events go to `mailbox`, and applying entries triggers
-  // its `watches`. Both must outlive the replica's use of them.
+  // Registers a Front. Fronts are numbered from 0. The front's replies and events go to `mailbox`, and applied entries
+  // trigger the watches in `watches`. Both objects must stay alive while the replica uses them.
   void attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& watches);
   // Passes the session activity in a front's output to touch(), and its writes to submit(). Adds refused writes to
   // `news`.
@@ -67,23 +67,24 @@ class Replica final : private node::Application {
   [[nodiscard]] bool submit(std::uint32_t front, const Submission& submission);
   // Why submit() last returned false.
   [[nodiscard]] Refusal last_refusal() const;
-  // Records that the session was active at `at`. Call it within SessionExpiry::report_lag_ms of `at`, and before the
-  // tick of the same loop iteration.
+  // Records that the session was active at time `at`. To prevent a false expiry, call this no later than
+  // SessionExpiry::report_lag_ms after `at`, and before the node's tick in the same loop iteration.
   void touch(SessionId session, MonoTime at);
 
   // ---- Operator commands. Their outcome is not reported, and they may be lost when the leader changes. They return
   // false if this server accepts no writes now, or if some member is not known to support the required feature level.
-  // Closes a session on behalf of the operator with these credentials, unless it is resumed first. Also returns false
-  // if the session does not exist.
+  // Closes a session on behalf of the operator with these credentials. The close has no effect if the client resumes
+  // the session before the entry is applied. Also returns false if the session does not exist.
   [[nodiscard]] bool close_for_operator(SessionId session, tree::CredentialsView credentials);
-  // Sets the cluster time. See wire::TimeSetting.
+  // Sets the cluster time to `time`. `since` is the log time of the first entry whose time was wrong, or 0 if
+  // unknown.
   [[nodiscard]] bool correct_time(WallTime time, WallTime since);
   // Makes every member erase its history before the log time `before_ms` (H-311).
   [[nodiscard]] bool propose_erasure(std::int64_t before_ms);
   // Converts `time`, read from a correct clock, to a log time that is later than everything written before `time`.
   // While the cluster time is wrong, the result may be too late, because erasing too much is safer than too little.
   [[nodiscard]] std::int64_t log_time_for_erasure(std::int64_t time) const;
-  // The part through which a live migration proposes its steps (docs/internals/spec/live-migration.md).
+  // Returns the object that proposes the steps of a live migration (docs/internals/spec/live-migration.md).
   [[nodiscard]] MigrationProposer& migration_steps() { return *migration_steps_; }
 
   // ---- The state machine.
@@ -96,7 +97,7 @@ class Replica final : private node::Application {
   [[nodiscard]] bool can_apply();
   // Whether a front must drain its mailbox before the next call of apply().
   [[nodiscard]] bool is_mail_full() const;
-  // Tells `sink` what each entry does from now on (H-206). It must outlive the replica's use of it.
+  // Reports the changes of every later entry to `sink` (H-206), which must stay alive while the replica uses it.
   void record_changes(tree::ChangeSink& sink);
 
   [[nodiscard]] tree::Tree& tree();
@@ -108,7 +109,8 @@ class Replica final : private node::Application {
   // Visits the tree digests that this process has recorded at zxids that are multiples of 128, oldest first. The `hash`
   // command shows them (operations 2.10).
   void for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const;
-  // The part that expires sessions and deletes containers. The leader's event loop must wake up at its next_deadline().
+  // Returns the object that expires sessions and deletes containers. On the leader, the event loop must wake up at
+  // expirer().next_deadline().
   [[nodiscard]] const SessionExpirer& expirer() const { return *expirer_; }
   [[nodiscard]] const ReplicaStats& stats() const { return stats_; }
 
@@ -134,8 +136,8 @@ class Replica final : private node::Application {
   [[nodiscard]] bool takes_operators_write(std::size_t bytes) const;
   [[nodiscard]] bool propose_correction(wire::CommandKind kind, ByteView request);
 
-  // Each part refers only to the parts that are declared above it. They are on the heap so that the users of this class
-  // need not include their headers.
+  // Each member refers only to members declared above it. The helper objects are held by pointer, so that users of this
+  // class need not include their headers.
   const ReplicaConfig config_;
   ReplicaStats stats_;
   std::unique_ptr<Completeness> completeness_;
@@ -147,7 +149,7 @@ class Replica final : private node::Application {
   std::unique_ptr<SessionExpirer> expirer_;
   std::unique_ptr<ReconfigDriver> reconfig_;
   std::unique_ptr<MigrationProposer> migration_steps_;
-  std::int64_t removal_work_ = 0;  // The znodes that deletes may have visited during the current apply().
+  std::int64_t removal_work_ = 0;  // An upper bound on the znodes that deletes have visited in this apply().
 };
 
 }  // namespace quorate::replica

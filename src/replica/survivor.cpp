@@ -109,7 +109,8 @@ formats::SnapshotHeader Survivor::first_header(const node::NewCluster& cluster) 
   formats::SnapshotHeader header = node::first_header(replica_.node(), cluster);
   const std::uint64_t base = node::skip_numbers(static_cast<std::uint64_t>(raw(header.zxid_base)), cluster);
   header.zxid_base = Zxid{static_cast<std::int64_t>(base)};
-  // The new cluster has no history, and no log from which one could be recorded.
+  // Keep the migration state, but drop the erased range of the history. The new cluster has no history to erase, and no
+  // log from which to rebuild one.
   header.extensions = wire::encode_snapshot_extensions({.migration = replica_.migration()});
   return header;
 }

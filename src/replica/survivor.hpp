@@ -23,10 +23,10 @@ class Survivor {
   // Fails with ErrorCode::refused if the log ends during a live migration, because ZooKeeper may still serve the same
   // znodes.
   [[nodiscard]] Result<void> check_owned() const;
-  // Closes every session and deletes its ephemeral znodes, because the lost entries may have granted locks. Returns the
-  // number of sessions.
+  // Closes every session and deletes its ephemeral znodes, because lost log entries may have given a session's locks to
+  // other clients. Returns the number of sessions closed.
   Result<std::size_t> end_sessions();
-  // Returns the header with which a snapshot of node() becomes the first snapshot of `cluster`.
+  // Returns the snapshot header to use when this state is written as the first snapshot of the new `cluster`.
   [[nodiscard]] formats::SnapshotHeader first_header(const node::NewCluster& cluster) const;
   // Returns the state as snapshot items. They point into the tree, and are valid until it changes.
   [[nodiscard]] std::vector<tree::SnapshotItem> items();

@@ -29,8 +29,8 @@ using AuditSink = std::function<void(const AuditEvent&)>;
 // An event with the session, user and address filled in.
 [[nodiscard]] AuditEvent audit_event_of(SessionId session, tree::CredentialsView credentials);
 
-// Reports a write that was applied, with one result for each of its operations. A multi that succeeded yields an event
-// for each change, and one that failed a single multiOperation.
+// Reports an applied write to `sink`. `results` has one element per operation. A successful multi yields one event per
+// change, and a failed multi yields a single "multiOperation" event.
 void audit_write(const AuditSink& sink, const AuditEvent& who, const wire::Request& request,
                  std::span<const tree::OperationResult> results);
 

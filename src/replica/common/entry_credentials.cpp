@@ -12,13 +12,13 @@ tree::CredentialsView with_scheme_permits(const Submission& write, std::span<con
   }
   storage.assign(write.credentials.begin(), write.credentials.end());
   if (feature_level < formats::acl_schemes_level) {
-    // An older release lets the user "super" match every sasl ACL entry, and would apply a write that the other members
-    // refuse.
+    // Older releases let the SASL user "super" match every sasl ACL entry, so they would apply a write that newer
+    // members refuse. Drop that identity while such a release may be in the cluster.
     std::erase(storage, tree::Identity{.scheme = "sasl", .id = "super"});
     return storage;
   }
   for (const std::string& scheme : schemes) {
-    // A substring search is enough. A false match only adds a needless permit, which costs a few bytes.
+    // Add the permit if the scheme's name occurs anywhere in the request. A false match only wastes a few bytes.
     if (write.opcode != wire::Opcode::set_data && write.request.contains(scheme)) {
       storage.push_back(tree::scheme_permit(scheme));
     }

@@ -8,8 +8,8 @@
 namespace quorate::replica {
 namespace {
 
-// Returns the result that every replica gives to an ACL of `scheme`, when it comes from a SASL user whose server
-// enables only sasl.
+// Returns the result of validating an ACL with `scheme`, sent by the SASL user `user` to a server that enables only the
+// sasl scheme.
 tree::Status verdict_on_acl(std::string_view user, std::string_view scheme, std::uint32_t level) {
   const std::vector<std::string> schemes = {"sasl"};
   const std::vector<tree::Identity> credentials = {{.scheme = "sasl", .id = user}};

@@ -53,16 +53,19 @@ struct Mailbox {
   // The recipients of events, as connection slots. This is compact because one entry may fire millions of events.
   std::vector<std::uint32_t> watchers;
   std::string bytes;
-  std::uint32_t feature_level = 0;  // The level as of the last applied entry. clear() keeps it.
-  bool serves_reads_only = false;   // See ServiceState::owns_tree(). clear() keeps it.
-  bool is_tree_complete = true;     // See Completeness. clear() keeps it.
-  bool has_light_writer = false;    // See WriterCensus. clear() keeps it.
-  // The next two are multiples of the minimum write window (see WindowBudget). clear() keeps them.
-  double window_share = 1;  // How much the front may have in flight.
-  double window_load = 0;   // How much the front has in flight. The front sets it.
+  // The cluster's feature level as of the last applied entry. clear() resets only the three fields above.
+  std::uint32_t feature_level = 0;
+  bool serves_reads_only = false;  // Clients may only read, because the tree is a copy of a live ZooKeeper's.
+  bool is_tree_complete = true;    // False while the tree may lack data that this server once had (see Completeness).
+  // Whether some session writes far less than the others (see WriterCensus). If so, the front keeps fewer writes in
+  // flight, to reduce that session's latency.
+  bool has_light_writer = false;
+  // The next two fields measure writes in flight, as multiples of the minimum write window (see WindowBudget).
+  double window_share = 1;  // The front's limit on writes in flight, set by the replica.
+  double window_load = 0;   // The front's current writes in flight, reported by the front.
   // The size limit for the reply to a read that is attached to a write. The front sets it to the limit for a multiRead.
   std::size_t reply_bytes_max = bytes_max;
-  // For each slot, the highest ConnectionRef::life whose watches the front has begun to drop. clear() keeps it.
+  // For each slot, the ConnectionRef::life of the latest closed connection whose watches the front has begun to drop.
   std::vector<std::uint32_t> gone;
 
   void note_gone(ConnectionRef connection) {
@@ -82,8 +85,8 @@ struct Mailbox {
   [[nodiscard]] bool empty() const { return items.empty(); }
   // A measure of the work needed to deliver the contents.
   [[nodiscard]] std::size_t size() const { return items.size() + watchers.size(); }
-  // Back-pressure: applying pauses while a mailbox is full. A single entry may notify a hundred thousand watchers, or
-  // have many reads attached.
+  // Back-pressure: the replica stops applying entries while a mailbox is full. A mailbox can fill up quickly, because a
+  // single entry may notify a hundred thousand watchers, or have many reads attached.
   [[nodiscard]] bool is_full() const { return size() > items_max || bytes.size() > bytes_max; }
 
   static constexpr std::size_t items_max = 1U << 15;

@@ -20,7 +20,7 @@ void add_reads(tree::PathPrefetch& prefetch, ByteView input, std::size_t reads_m
     reader.read_int();  // The xid.
     const wire::OpcodeInfo* info = wire::find_opcode(reader.read_int());
     if (info == nullptr || info->op_class != wire::OpClass::read) {
-      return;  // Reads that follow a write do not run yet.
+      return;  // Stop at the first request that is not a read, because the reads behind it may not run yet.
     }
     prefetch.add(reader.read_string());
   }

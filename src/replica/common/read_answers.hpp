@@ -19,8 +19,9 @@
 
 namespace quorate::replica {
 
-inline constexpr std::size_t length_bytes = 4;          // The length prefix of each frame (protocol 1.1).
-inline constexpr std::size_t small_reply_bytes = 4096;  // A reply up to this size does not count as expensive work.
+inline constexpr std::size_t length_bytes = 4;  // The length prefix of each frame (protocol 1.1).
+// Larger replies count as expensive work when the event loop shares its time among connections.
+inline constexpr std::size_t small_reply_bytes = 4096;
 
 // In read requests, the empty path means the root (protocol 3.3).
 [[nodiscard]] constexpr std::string_view named(std::string_view path) {

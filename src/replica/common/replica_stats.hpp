@@ -19,7 +19,8 @@ struct ReplicaStats {
   std::uint64_t refused_for_memory = 0;  // Writes refused because of the tree's memory limit.
   std::uint64_t refused_for_log = 0;     // Writes refused because the log is too large and snapshots fail.
   Index newest_foreign_write{};          // The newest applied write that was submitted at another server.
-  // Entries without effect: from an old session generation, after a gap, or duplicates.
+  // The number of entries that had no effect: duplicates, writes that arrived out of sequence, and commands from before
+  // their session moved to another connection.
   std::uint64_t void_entries = 0;
   std::uint64_t sessions_expired = 0;
   SessionId last_expired{};  // The session that expired last.

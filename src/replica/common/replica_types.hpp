@@ -1,6 +1,6 @@
 #pragma once
 
-// The configuration and initial state of a Replica. Its parts share these types.
+// The configuration and initial state of a Replica, shared with its helper classes.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,10 +26,10 @@ struct ReplicaConfig : node::NodeConfig {
   std::size_t containers_per_minute_max = 10000;
   std::size_t tree_bytes_max = 0;  // treeMemoryLimitInMb, the limit on Tree::live_bytes() for writes; 0 means none.
   std::vector<std::string> acl_schemes = {};  // Which of sasl and x509 this server's clients may name in ACLs.
-  // Receives the writes of this process's clients as they are applied, and the expiries that this process proposed. May
-  // be empty.
+  // The audit log; may be empty. It receives the applied writes of this server's clients, and the session expiries that
+  // this server proposed.
   AuditSink audit = {};
-  // A closed session with more ephemerals is cleaned up in steps of this size (S-213).
+  // The maximum number of a closed session's ephemerals to clean up in one step (S-213).
   std::size_t ephemerals_a_slice = 1024;
 };
 
@@ -40,7 +40,8 @@ struct Restored {
   // The header of the snapshot that the tree was loaded from. Without a snapshot, only the cluster id is set. The
   // snapshot point and the configuration are taken from `log` instead.
   formats::SnapshotHeader header = {};
-  bool is_forming = false;  // See node::Node::is_forming().
+  // This server is the only voter of a new cluster, and must wait for more voters before it serves.
+  bool is_forming = false;
 };
 
 }  // namespace quorate::replica

@@ -37,15 +37,15 @@ enum class ReadDialect : std::uint8_t {
   keeper_client,
 };
 
-// A write on its way to the replica. With the kind `abandoned`, it instead withdraws the connection's pending writes.
-// Front::take_output() says how long its views are valid.
+// A write that a front passes to the replica. If `kind` is `abandoned`, it is instead a request to withdraw the
+// connection's pending writes. The views point into the front's buffers (see Front::take_output()).
 struct Submission {
   wire::CommandKind kind{};
   ConnectionRef connection{};
   SessionId session{};
   std::uint32_t generation = 0;
   tree::CredentialsView credentials{};
-  std::size_t credentials_bytes = 0;  // Their encoded size in the entry (wire::credentials_bytes).
+  std::size_t credentials_bytes = 0;  // The encoded size of `credentials` in the log entry.
   std::int32_t xid = 0;
   wire::Opcode opcode{};
   ByteView request;
@@ -53,8 +53,10 @@ struct Submission {
   std::uint32_t read_count = 0;
   ReadDialect read_dialect = ReadDialect::zookeeper;
   bool with_read_only_flag = false;  // For create_session and resume_session: the reply includes the readOnly flag.
-  std::uint64_t ordinal = 0;         // Its position among the connection's submitted requests, for Front::refused().
-  std::uint32_t level_needed = 0;    // See wire::level_needed_by().
+  // The write's sequence number among the connection's submitted requests. Front::refused() uses it to find the
+  // request.
+  std::uint64_t ordinal = 0;
+  std::uint32_t level_needed = 0;  // The feature level that the request needs, or 0 if it needs none.
 };
 
 }  // namespace quorate::replica

@@ -22,12 +22,14 @@
 namespace quorate::replica {
 namespace {
 
-// Connections are served in slices. A slice ends after this many requests, or this much ReadExecutor::cost().
+// Each connection is served for one slice at a time. A slice ends when it reaches either of these limits: a number of
+// requests, or an amount of work as measured by ReadExecutor::cost().
 constexpr std::size_t slice_requests = 64;
 constexpr std::size_t slice_cost_bytes = 256U << 10;
 constexpr std::size_t cost_bytes_a_request = 256;
 constexpr std::size_t prefetched_requests = 16;
-constexpr std::size_t watches_dropped_a_call = 4096;  // A closed connection can leave a hundred thousand watches.
+// A closed connection can leave a hundred thousand watches, so each serve() drops only this many.
+constexpr std::size_t watches_dropped_a_call = 4096;
 
 }  // namespace
 
@@ -112,7 +114,8 @@ void Front::answer_pings(Zxid undelivered) {
   }
 }
 
-// The ready connections are served first, so that their writes are queued for the write window before it is refilled.
+// Serves three groups in order: the ready connections, those that wait for space in the write window, and those that
+// LoopShares has deferred. The ready connections come first, so that their writes can compete for the window's space.
 void Front::serve_ready() {
   std::size_t served = 0;
   std::size_t prefetched = 0;
@@ -127,7 +130,8 @@ void Front::serve_ready() {
   for (served = 0; served < config_->requests_a_call && window_->has_turn();) {
     Connection* connection = window_->next_turn();
     if (connection != nullptr) {
-      // This counts as activity, as in ZooKeeper. kazoo does not ping while it receives replies to its backlog.
+      // Serving a queued request counts as session activity, as in ZooKeeper. Otherwise a kazoo session could expire,
+      // because kazoo does not ping while replies keep arriving.
       table_->touch(*connection);
     }
     served += connection == nullptr ? 1 : serve_turn(*connection);
@@ -145,7 +149,8 @@ void Front::serve_ready() {
 // Serves one slice of the connection's requests. Returns the work done, in units of one ordinary request.
 std::size_t Front::serve_turn(Connection& connection) {
   if (!connection.writes.refused_reads.empty()) [[unlikely]] {
-    delivery_->answer_refused_writes(connection);  // The barrier that their attached reads wait for may have passed.
+    // Reads attached to a refused write may be waiting for a read barrier. Retry them, because it may have passed.
+    delivery_->answer_refused_writes(connection);
   }
   const std::size_t served = serve_slice(connection);
   const std::size_t cost = reads_->take_cost();
@@ -230,7 +235,8 @@ void Front::take_output(FrontOutput& into, FrontOutput::Wanted wanted) {
   }
 }
 
-// Frees the buffers that the writes of the last output pointed into, unless newer writes may point into them too.
+// Frees the buffers behind the writes that take_output() returned last. Does nothing while new writes are pending,
+// because those may use the same buffers.
 void Front::free_taken_writes() {
   if (submissions_->empty()) {
     writes_->on_submissions_cleared();
@@ -260,7 +266,7 @@ void Front::refused(const Submission& submission, Refusal refusal) {
     return;
   }
   if (submission.kind != wire::CommandKind::client_request) {
-    // A ConnectResponse has no error code. The client tries again, here or on another server.
+    // A ConnectResponse cannot carry an error code, so close the connection. The client retries, here or elsewhere.
     closer_->close(*connection, CloseReason::writes_are_refused);
   } else if (connection->is_serving()) {
     ++stats_->writes_refused;

@@ -49,28 +49,31 @@ class TrafficSample;
 class WriteSubmitter;
 class WriteWindow;
 
-// The client protocol of one client loop, without I/O. Its shell (the server or the simulator) passes in bytes and the
-// time, and takes out bytes to send and writes to submit. The front decides when each request runs; its parts run it.
+// Front implements ZooKeeper's client protocol for one event loop, without I/O. The code that drives it (the server or
+// the simulator) is called the shell. The shell passes in bytes and the time, and takes out bytes to send and writes to
+// submit. Front decides when each request runs, and leaves the execution to helper classes.
 //
-// A session's requests take effect in arrival order, so it reads its own writes. Consecutive writes are in
-// flight together, with the reads between them. Any other request waits until the writes before it are answered,
-// and so does everything after it.
+// A session's requests take effect in arrival order, so a session reads its own writes. Several writes, and the
+// reads between them, can be in flight at once. Any other request waits until the earlier writes are answered, and
+// blocks all later requests meanwhile.
 class Front {
  public:
   using Action = ConnectionAction;
 
-  // `tree` must stay where it is, and is read only in serve(). `prng` is the source of session passwords unless the
-  // configuration has a secret, so the shell seeds it from the operating system.
+  // `tree` must keep its address, and is accessed only during serve(). Unless the configuration has a password secret,
+  // session passwords are derived from `prng`, so seed it from the operating system.
   Front(FrontConfig config, tree::Tree& tree, Prng prng);
   ~Front();
   Front(Front&&) noexcept;
   Front& operator=(Front&&) noexcept;
 
-  // The shell reports what happens on its sockets. Reports about a connection that is gone are ignored.
+  // The following functions report socket events. Events for a connection that no longer exists are ignored.
   ConnectionRef open(std::string_view peer_ip, std::uint16_t peer_port, MonoTime now);
-  // Copies the bytes. The writes of the last serve() must have been taken, because they point into the input.
+  // Appends `bytes` to the connection's input buffer, which may move the buffer. Pending writes point into that buffer,
+  // so collect them with take_output() first.
   void receive(ConnectionRef connection, ByteView bytes, MonoTime now);
-  // Bytes, perhaps a ping, have arrived but stay in the socket because wants_input() is false. Keeps the session alive.
+  // Keeps the session alive. Call it when bytes, perhaps a ping, arrive on a socket that is not being read because
+  // wants_input() is false.
   void heard(ConnectionRef connection, MonoTime now);
   // The client has half-closed the connection. The shell calls closed() once is_through() is true, or when the client
   // stops reading. Requests that have not begun by then are dropped, because they could undo the work of the client's
@@ -96,14 +99,14 @@ class Front {
   // Session activity is reported at most this often, so that a busy connection does not cause a report in every loop
   // iteration.
   static constexpr std::int64_t touch_report_ms = 50;
-  // Takes the refused writes and the finished read barriers, and clears `news`. Call it before serve() drains any newer
-  // mailbox items. serve() then answers the requests whose barrier has passed. Requests whose barrier was refused join
-  // the next one.
+  // Processes the refused writes and finished read barriers in `news`, and clears `news`. Call this before serve()
+  // drains any mailbox item that was posted after these results. The next serve() answers the requests whose barrier
+  // has passed. Requests whose barrier was refused wait for the next barrier.
   void take_news(FrontNews& news);
 
   // Sets when this server was last in contact with a leader. If this is never called, clients wait for a leader
-  // indefinitely. `while_flushing` is node::LeaderContact::contact_while_flushing(), which applies to clients that are
-  // not waiting for a write.
+  // indefinitely. `while_flushing` is a more lenient contact time, which excuses a slow flush of this server's log.
+  // That time is used for clients that are not waiting for a write.
   void set_leader_contact(MonoTime at, MonoTime while_flushing = {});
   // Whether there has been no leader for so long that clients can get read-only sessions (serves_read_only).
   [[nodiscard]] bool is_read_only() const;
@@ -124,7 +127,7 @@ class Front {
   // Returns false while the socket must not be read. Each change is announced by a ConnectionAction.
   [[nodiscard]] bool wants_input(ConnectionRef connection) const;
 
-  // Adds an identity that the shell has verified, before or after the handshake. Pending writes must have been taken
+  // Adds an identity that the caller has verified, before or after the handshake. Pending writes must have been taken
   // with take_output(). After the handshake, the caller must hold the tree's lock, as for serve(). Returns false if the
   // connection is gone, or is being closed because it has too many credentials.
   bool add_identity(ConnectionRef connection, const VerifiedIdentity& identity);
@@ -136,14 +139,14 @@ class Front {
   void limit_digest_logins(DigestLimit limit);
   // Returns the next time at which a timer requires a call of serve(), or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_turn(MonoTime latest) const;
-  // Makes the caps use the token buckets in `budgets`, which all fronts of a server share (S-216). By default a front
-  // has its own.
+  // Makes the operator's rate limits (caps) use the token buckets in `budgets`, which all fronts of a server share
+  // (S-216). By default a front has its own buckets.
   void share_cap_budgets(CapBudgets& budgets);
 
   // Answers a getChanges request from the output. Call it once per request. The next serve() sends the reply.
   void answer_history(ConnectionRef connection, HistoryAnswer answer);
 
-  // The four-letter words that are recognized (operations 2.2). The shell decides whether one is allowed.
+  // Returns all recognized four-letter words (operations 2.2). The caller checks them against the whitelist.
   [[nodiscard]] static std::span<const std::string_view> admin_words();
   // Whether the connection waits for the answer to a four-letter word. answer_admin() sends it and closes the
   // connection.
@@ -171,8 +174,8 @@ class Front {
   std::size_t serve_turn(Connection& connection);
   std::size_t serve_slice(Connection& connection);
 
-  // The parts refer to each other, so they are on the heap, where they keep their addresses when the Front is moved.
-  // Each uses only those declared above it.
+  // These objects hold references to each other, so they are on the heap, where they keep their addresses when the
+  // Front is moved. Each uses only the objects declared above it.
   const tree::Tree* tree_;
   std::unique_ptr<const FrontConfig> config_;
   std::unique_ptr<FrontStats> stats_;

@@ -29,7 +29,8 @@ class FrontOutput {
   // These fields are handled by the replica's event loop.
   std::vector<Submission> writes;  // In submission order.
   std::vector<SessionTouch> touches;
-  std::optional<ReadBarrier> barrier;  // For node::Node::read_index(). All waiting requests share it.
+  // A request to call node::Node::read_index(), once for all the reads that are waiting.
+  std::optional<ReadBarrier> barrier;
   std::vector<FourLetterWord> words;
   std::vector<HistoryRequest> history_requests;
   std::optional<NodeId> wanted_leader;  // The server to which an authorized client wants the leadership transferred.
@@ -54,7 +55,7 @@ class FrontOutput {
 // The replica's answers that bypass the log: refused writes and finished read barriers.
 struct FrontNews {
   struct RefusedWrite {
-    Submission write;  // Its views are not valid.
+    Submission write;  // The refused write. Do not use its views: `reads` below is a copy of the attached reads.
     std::string reads;
     Refusal refusal = Refusal::busy;
   };

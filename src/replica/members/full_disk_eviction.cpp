@@ -5,7 +5,9 @@ namespace quorate::replica {
 bool FullDiskEviction::update(bool is_full, Index last, Index foreign_write, MonoTime now) {
   // Time for the writes that were in flight when the disk filled up to reach the log.
   constexpr std::int64_t settle_us = 1'000'000;
-  constexpr std::int64_t series_us = 5'000'000;  // A shorter series may be the backlog of servers that are full too.
+  // Other servers must keep writing for this long. A shorter series may only be the backlog of servers whose disks are
+  // full too.
+  constexpr std::int64_t series_us = 5'000'000;
   constexpr std::int64_t pause_us = 30'000'000;
   if (!is_full) {
     had_space_ = now;

@@ -8,7 +8,8 @@ namespace {
 
 class FullDisk : public ::testing::Test {
  protected:
-  // Lets time pass, with one write from another server a second or with none. Returns the last decision.
+  // Advances the time, with one write per second from another server if `others_write`. Returns whether to evict
+  // clients.
   bool pass_seconds(int seconds, bool is_full, bool others_write) {
     bool evicts = false;
     for (; seconds > 0; --seconds) {

@@ -31,7 +31,8 @@ bool ReconfigDriver::needs_higher_level(const wire::Command& command) const {
   const Reconfiguration change = machine_.check_reconfig(command, AddressRule::machine_only);
   const auto supports_level = [&](const raft::Member& member) {
     const std::optional<std::uint32_t> heard = node_.levels().level_of(member);
-    // A member that has never run is checked when it connects. One that is gone must not prevent its own removal.
+    // Two kinds of member need not have reported a level. A member that has never run is checked when it connects. A
+    // member that this reconfig removes may be down, and must not block its own removal.
     return member.id == node_.core().self() || raft::is_awaited(member) ||
            (heard ? *heard >= formats::local_addresses_level : !node::has_line(change.servers, raw(member.id)));
   };
@@ -39,8 +40,8 @@ bool ReconfigDriver::needs_higher_level(const wire::Command& command) const {
 }
 
 bool ReconfigDriver::require_levels_for(const Submission& write) {
-  // The permit for any SASL user needs corrections_level, so try to raise it. If that fails, the write proceeds with
-  // the client's other credentials.
+  // The credential for letAnySaslUserDoX takes effect only from corrections_level on, so try to raise the feature
+  // level. If that fails, the write proceeds with the client's other credentials.
   if (node_.state().feature_level() < formats::corrections_level &&
       std::ranges::any_of(write.credentials, tree::is_any_sasl_user_permit) &&
       write.kind == wire::CommandKind::client_request && write.opcode != wire::Opcode::close_session &&

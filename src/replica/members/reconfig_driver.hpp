@@ -1,8 +1,8 @@
 #pragma once
 
-// ReconfigDriver is ZooKeeper's side of a reconfig (protocol 12), which node::ChangeDriver carries out. It queues the
-// request, and answers the client only when the change has ended. It also knows which feature levels a client's write
-// needs.
+// Handles a client's reconfig request (protocol 12). It queues the request, leaves the membership change to
+// node::ChangeDriver, and answers the client when the change has ended. It also raises the cluster's feature level when
+// a client's write needs that.
 
 #include <cstdint>
 #include <optional>
@@ -20,12 +20,13 @@ class ReconfigDriver {
                  const AuditSink& audit)
       : node_(node), machine_(machine), queue_(queue), router_(router), audit_(audit) {}
 
-  // Queues a client's reconfig, after a raise of the feature level if it needs one.
+  // Queues a client's reconfig. If the reconfig needs a higher feature level, first queues a command to raise the
+  // level.
   void submit(wire::Command command, Origin&& origin);
   // Queues a raise of the feature level if the client's write needs one or benefits from one. Returns false if the
   // write requires a level that some member is not known to support.
   [[nodiscard]] bool require_levels_for(const Submission& write);
-  // Call for each applied entry. Answers the waiting client if the entry ends its reconfig.
+  // Call for each applied entry. If the entry ends a pending reconfig, answers the client that requested it.
   void on_applied(const Outcome& outcome, const Origin& origin);
   void on_installed() { caller_.reset(); }
 

@@ -14,8 +14,8 @@
 
 namespace quorate::replica {
 
-// This credential marks a closeSession entry as issued by an operator. It does not affect the result, so every release
-// applies such an entry alike. No client can authenticate with this scheme.
+// This credential marks a closeSession entry as issued by an operator. The mark does not affect how the entry is
+// applied, so older releases get the same result. No client can authenticate with this scheme.
 inline constexpr tree::Identity operator_mark{.scheme = "quorate", .id = "operator"};
 
 struct EndedSession {
@@ -28,14 +28,16 @@ struct EndedSession {
   NodeId owner{};     // The server that its client was last connected to.
   NodeId ended_on{};  // The server that proposed the entry.
   std::int32_t timeout_ms = 0;
-  std::optional<WallTime> last_heard = {};  // Known only to the leader that expired it.
-  ClientNames closer = {};                  // The client or the operator that closed it.
+  // When the client was last active. Set only on the leader that expired the session.
+  std::optional<WallTime> last_heard = {};
+  ClientNames closer = {};  // The client or the operator that closed it.
   std::size_t ephemerals = 0;
   std::vector<std::string> ephemeral_paths = {};  // A few examples. Empty if the client closed the session itself.
 };
 
-// The sessions that ended most recently, and why. It is not replicated state: a server knows of the entries that it has
-// applied since it started. Orderly closes have a ring of their own, so that they cannot displace the other causes.
+// Records the sessions that ended most recently, and why. The records are not replicated, and cover only the entries
+// applied since this server started. Normal closes are kept in a separate ring buffer, so that they cannot displace the
+// rarer expiries and operator closes.
 class EndedSessions {
  public:
   static constexpr std::size_t records_max = 1024;  // The limit for each of the two rings.

@@ -17,8 +17,8 @@ namespace quorate::replica {
 
 class SessionExpiry {
  public:
-  // A longer stall of the event loop or the log does not count toward session timeouts. An idle loop always wakes up
-  // sooner than this.
+  // If the event loop or the log stalls for longer than this, the stall does not count toward session timeouts. An idle
+  // loop sleeps for less than this, so idleness is not mistaken for a stall.
   static constexpr std::int64_t pause_ms = 1000;
   // Fronts report session activity in batches. Expiry is delayed by this much, so that no report can still be in
   // transit.
@@ -31,20 +31,20 @@ class SessionExpiry {
   void remove(SessionId session);
   // Records activity in O(1). Ignores unknown sessions, and times before the last recorded activity.
   void touch(SessionId session, MonoTime at);
-  // Used on followers, which report activity to the leader. Marks the session as active at `now`, and returns true if
-  // it has not been marked since `last_report`.
+  // Used on followers, which report activity to the leader. Marks the session as active at `now`. Returns true if this
+  // is its first activity since `last_report`, in which case the caller adds it to the next report.
   [[nodiscard]] bool is_new_in_report(SessionId session, MonoTime last_report, MonoTime now);
   // Replaces `into` with the sessions that were reported within their timeout, sorted by id. Use it when reports may
   // have been lost. It visits all sessions.
   void list_again(MonoTime now, std::vector<SessionId>& into);
-  // Gives a session that take_expired() has returned its full timeout again.
+  // Cancels the expiry of a session that take_expired() returned, and restarts its timeout at `at`.
   void renew(SessionId session, MonoTime at);
-  // Every session gets its full timeout from `at` on (a new leader, R-716).
+  // Restarts the timeout of every session at `at`. A new leader calls this.
   void restart(MonoTime at);
 
-  // Excludes a period in which the server was stalled from all session timeouts. A session gets this extension only
-  // once until it is active again. Otherwise a dead client's session would never expire on a server that stalls
-  // repeatedly. It visits all sessions.
+  // Extends all session timeouts by a period in which the server was stalled. A session gets at most one extension
+  // between two signs of activity. Otherwise a dead client's session would never expire on a server that stalls
+  // repeatedly. The cost is linear in the number of sessions.
   void leave_out(MonoTime from, MonoTime until);
 
   // Appends the sessions that have timed out, and marks them as closing, so that they are not returned again. To keep
@@ -52,7 +52,8 @@ class SessionExpiry {
   void take_expired(MonoTime now, std::vector<SessionId>& into, std::size_t looks_max = SIZE_MAX);
   // Returns when take_expired() next has a session to examine, or nothing if there is none.
   [[nodiscard]] std::optional<MonoTime> next_due() const;
-  // Clears the closing mark, because the expiry was refused, or had no effect since the session had moved.
+  // Lets take_expired() return the session again. Call it if the expiry could not be proposed, or had no effect because
+  // the session had moved.
   void not_closing(SessionId session);
 
   // Returns the time from which the session's timeout runs. That is no earlier than its last activity.
@@ -79,10 +80,10 @@ class SessionExpiry {
   void schedule(SessionId session, Lease& lease, std::int64_t bucket);
 
   std::int64_t tick_us_;
-  // Looked up by id only; no decision depends on its order.
+  // The timeout state of each session. No decision may depend on this map's iteration order.
   std::unordered_map<SessionId, Lease> sessions_;
-  // touch() does not move a session to another bucket, so it costs one lookup. The session is moved when its old bucket
-  // is due.
+  // The sessions to check at each tick. To stay cheap, touch() does not update this map. An active session is moved to
+  // a later bucket only when its old bucket is due.
   std::map<std::int64_t, std::vector<SessionId>> buckets_;
 };
 

@@ -11,7 +11,7 @@ namespace quorate::replica {
 namespace {
 
 constexpr std::size_t sessions_per_tick_max = 4096;     // Checking more would hold up the loop.
-constexpr std::size_t unapplied_expiries_max = 256;     // See propose_expiries().
+constexpr std::size_t unapplied_expiries_max = 256;     // The limit on expiries that are proposed but not applied.
 constexpr std::size_t sessions_per_message_max = 4096;  // A larger report would delay the heartbeats behind it.
 constexpr std::int64_t report_interval_us_max = 250'000;
 
@@ -67,8 +67,8 @@ void SessionExpirer::on_new_leader() {
     return;
   }
   cleaner_ = ContainerCleaner(config_.container_check_ms, config_.containers_per_minute_max);
-  // Every timeout restarts, so the unreported activity is obsolete. Any activity after this term will be reported
-  // afresh.
+  // This server is now the leader and restarts every timeout, so drop the activity that it has not reported. Resetting
+  // `reported_at_` makes sure that these sessions are reported again if the server returns to being a follower.
   touched_.clear();
   reported_at_ = clock_.now();
 }
@@ -79,7 +79,7 @@ void SessionExpirer::queue_touch(SessionId session) {
   }
 }
 
-// The interval is at most a quarter of the shortest session timeout of two ticks.
+// Reports are sent at least every half tickTime, which is a quarter of the shortest session timeout.
 std::int64_t SessionExpirer::report_interval_us() const {
   return std::min(std::int64_t{config_.tick_ms} * 1000 / 2, report_interval_us_max);
 }
@@ -125,8 +125,8 @@ void SessionExpirer::tick_as_follower() {
   }
 }
 
-// Clients cannot be heard while the process is paused. They also seem silent while the log is stalled, because they
-// wait for a reply or for their session to be resumed.
+// Excludes two kinds of pause from the session timeouts. While this process is paused, it cannot hear any client. While
+// the log is stalled, clients seem silent because they wait for a reply or for their session to be resumed.
 void SessionExpirer::discount_pauses() {
   const MonoTime now = clock_.now();
   if (std::exchange(must_restart_, false)) {
@@ -160,7 +160,8 @@ std::int64_t SessionExpirer::report_delay_us() const {
 }
 
 MonoTime SessionExpirer::next_deadline(MonoTime latest) const {
-  // A commit wakes the loop anyway. While the log is stalled, due work may have to wait, and the loop must not spin.
+  // Set no deadline while entries are uncommitted, because their commit wakes the loop anyway. If the log is stalled, a
+  // deadline in the past would make the loop spin.
   if (is_held_ || has_uncommitted()) {
     return latest;
   }
@@ -192,15 +193,16 @@ void SessionExpirer::propose_expiries() {
     } else if (!forwarder_.has_room(term.size())) {
       expiry_.not_closing(id);
     } else {
-      // The term and the generation fence the expiry against a change of leader and against a resume.
+      // The entry carries the term and the session's generation, so that it has no effect if the leader changes or the
+      // client resumes the session first.
       queue_.decide(wire::CommandKind::expire_session, term, id, session->generation);
       after_last_expiry_ = forwarder_.first_unapplied() + forwarder_.unapplied();
     }
   }
 }
 
-// Whether an entry from before the last jump of the log time may be unapplied. It could renew a TTL znode, and a
-// deletion applied after it would count the jump toward the znode's age.
+// Whether an entry from before the last forward jump of the log time may still be unapplied. Deletions must wait for
+// such an entry. If it renews a TTL znode with its old timestamp, the jump would make that znode look expired.
 bool SessionExpirer::has_unapplied_before_skip() const {
   return !clock_.skips().empty() && tree_.last_time() < clock_.skips().back().to &&
          core_.applied_index() < core_.log().last().index;

@@ -39,21 +39,22 @@ class SessionExpirer {
   void touch(SessionId session, MonoTime at) { expiry_.touch(session, at); }
   // On other servers: the session's client was heard, and the next report will say so.
   void queue_touch(SessionId session);
-  // Sends the report if one is due.
+  // Appends a report of the active sessions for the leader to `out`, if a report is due.
   void report_touches(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out);
   // Reports may have been lost, so the next one repeats every session that was heard within its timeout (I-206).
   void repeat_touches() { expiry_.list_again(clock_.now(), touched_); }
 
-  // Call begin_tick() on every tick, with the microseconds since the previous one, and then the function for the role.
+  // Call this on every tick, followed by tick_as_leader() or tick_as_follower(). `interval_us` is the time since the
+  // last tick.
   void begin_tick(std::int64_t interval_us);
   // Nothing expires while `may_expire` is false. All timeouts restart when it becomes true again.
   void tick_as_leader(bool may_expire);
   void tick_as_follower();
-  // On the leader: when the next tick has something to expire or to check, or `latest` if that is earlier.
+  // On the leader, returns when a session or container next has to be checked, or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_deadline(MonoTime latest) const;
 
-  // Whether deletions of containers or TTL znodes are in flight. The log time must not jump meanwhile, because applying
-  // a deletion rechecks the TTL without subtracting such jumps.
+  // Whether deletions of containers or TTL znodes are in flight. The log time must not jump forward meanwhile. Applying
+  // a deletion checks the TTL again, and would count the jump toward the znode's age.
   [[nodiscard]] bool is_deleting() const { return cleaner_.in_flight() > 0; }
   [[nodiscard]] const SessionExpiry& expiry() const { return expiry_; }
   [[nodiscard]] const EndedSessions& ended_sessions() const { return ended_; }
@@ -79,13 +80,14 @@ class SessionExpirer {
   std::vector<SessionId> touched_;  // Active sessions that have not been reported to the leader yet.
   MonoTime reported_at_{};
   bool must_restart_ = false;
-  bool is_held_ = false;                 // `may_expire` was false in the previous tick_as_leader().
-  bool is_deferred_ = false;             // No session expires on this tick.
-  bool has_discounted_ = false;          // The previous tick excluded a pause from the timeouts.
-  MonoTime responsive_at_{};             // The last tick at which clients could be heard and answered.
-  Index previous_commit_{};              // The commit index at the previous tick.
-  std::uint64_t after_last_expiry_ = 0;  // One more than the write number of the last proposed expiry.
-  std::vector<SessionId> due_;           // Kept to reuse its memory.
+  bool is_held_ = false;         // `may_expire` was false in the previous tick_as_leader().
+  bool is_deferred_ = false;     // No session expires on this tick.
+  bool has_discounted_ = false;  // The previous tick excluded a pause from the timeouts.
+  MonoTime responsive_at_{};     // The last tick at which clients could be heard and answered.
+  Index previous_commit_{};      // The commit index at the previous tick.
+  // The last proposed expiry has been applied once the forwarder's first_unapplied() reaches this sequence number.
+  std::uint64_t after_last_expiry_ = 0;
+  std::vector<SessionId> due_;  // Scratch space for the sessions that have timed out.
 };
 
 }  // namespace quorate::replica

@@ -18,14 +18,16 @@ bool Completeness::has_caught_up(const node::Node& node) const {
   if (node.is_serving()) {
     return true;  // A serving node has applied everything that was committed before it started.
   }
-  // Damage may have destroyed the commit index too, so any entry of the repaired log may have been applied before.
+  // After damage, the stored commit index is unreliable, and this server may have served any entry of the log before.
+  // So the whole repaired log must be applied.
   const Index needed = had_loss_ ? node.core().log().last().index : committed_at_start_;
   const bool has_entries = !node.core().repair().is_active() && node.applied() >= needed;
   return has_entries && was_admitted(node.state().configuration());
 }
 
-// Whether the entry that admitted this data directory is applied. That entry is newer than the directory, so it follows
-// everything that this server had applied with an earlier one.
+// Whether the configuration entry that admitted this data directory has been applied. That entry was written after the
+// directory was created. So once it is applied, the tree includes everything that this server served from a previous
+// directory.
 bool Completeness::was_admitted(const raft::Configuration& applied) const {
   const auto is_self = [this](const raft::RemovedMember& removed) {
     return removed.id == self_.server && removed.incarnation_high == self_.incarnation;

@@ -18,7 +18,7 @@ class Completeness {
       : self_(self), committed_at_start_(log.commit_hint), had_loss_(log.loss.has_value()) {}
 
   [[nodiscard]] bool is_complete() const { return is_complete_; }
-  // Whether update() would return true.
+  // Whether the tree has become complete, and update() has not recorded that yet.
   [[nodiscard]] bool is_due(const node::Node& node) const { return !is_complete_ && has_caught_up(node); }
   // Returns whether the tree has become complete with this call.
   bool update(const node::Node& node);

@@ -20,7 +20,8 @@ namespace quorate::replica {
     const bool is_decoded = entries[at].kind == raft::EntryKind::command &&
                             wire::decode_command(bytes, prepared.identities, prepared.command).has_value();
     prepared.bytes = is_decoded ? bytes.data() : nullptr;
-    // Every write but a multi begins with its path. The tree prefetches for a multi.
+    // Every write request except a multi begins with its path. A multi is skipped, because the tree prefetches its
+    // paths itself.
     const bool has_path = is_decoded && prepared.command.kind == wire::CommandKind::client_request &&
                           prepared.command.opcode != wire::Opcode::multi;
     tree.prefetch(has_path ? wire::Reader(prepared.command.request).read_string() : std::string_view(), prepared.hint);

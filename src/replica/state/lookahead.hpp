@@ -12,8 +12,8 @@
 
 namespace quorate::replica {
 
-// Decodes the next committed commands and hashes their paths before they are applied, so that the cache misses of their
-// znodes overlap. Applying then reuses that work. No outcome depends on whether an entry was prepared.
+// Decodes the next committed commands and prefetches their znodes before they are applied, so that the cache misses
+// overlap. The state machine reuses the decoded commands and path hashes. This affects only speed.
 class Lookahead {
  public:
   static constexpr std::size_t entries_max = tree::PathPrefetch::paths_max;

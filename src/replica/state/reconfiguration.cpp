@@ -18,8 +18,8 @@ void remove_server(node::ServerList& servers, std::uint64_t id) {
   std::erase_if(servers, [id](const formats::ServerLine& line) { return line.id == id; });
 }
 
-// These functions determine the results of log entries. So they must not resolve names, and changing them needs a new
-// feature level.
+// The following functions affect the results of log entries, which must be equal on all replicas. So they must not use
+// DNS, and any change in their behaviour needs a new feature level.
 bool is_in_any(std::string_view host, std::initializer_list<std::string_view> networks) {
   const std::optional<tree::Address> address = tree::parse_address(host);
   return address && std::ranges::any_of(networks, [&address](std::string_view network) {
@@ -40,7 +40,8 @@ bool is_loopback_host(std::string_view host) {
          is_in_any(host, {"127.0.0.0/8", "::1", "::ffff:7f00:0/104"});
 }
 
-// A loopback peer address does identify a server, because peers that dial it are all on one machine.
+// Whether two servers have a conflicting address. Equal loopback peer addresses always conflict, unlike loopback client
+// addresses, because peers that connect over loopback all run on the same machine.
 bool shares_an_address(const formats::ServerLine& one, const formats::ServerLine& other, AddressRule rule) {
   const bool is_strict = rule == AddressRule::strict;
   const bool client = one.has_client && other.has_client && one.client_port == other.client_port &&

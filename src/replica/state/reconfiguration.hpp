@@ -25,7 +25,7 @@ struct VersionedServers {
 };
 [[nodiscard]] VersionedServers split_version(ByteView data);
 
-// Whether a cluster can have these members. Ids 0 and above 254 are possible only with `allows_extended`.
+// Whether the number of servers and their ids are within the limits. Id 0 and ids above 254 need `allows_extended`.
 [[nodiscard]] bool has_possible_ids(const node::ServerList& servers, bool allows_extended);
 
 // Selects which addresses two servers must not share in a reconfig. The rule depends on the cluster's feature level.
@@ -39,17 +39,17 @@ enum class AddressRule : std::uint8_t {
 struct Reconfiguration {
   tree::Status status = tree::Status::ok;
   node::ServerList servers;
-  // The ids that the request removes, members or not. For a non-incremental request, all ids up to short_id_max that it
-  // omits.
+  // The server ids to remove, which need not be current members. If the request gives a complete member list, these are
+  // all ids up to short_id_max that are not in that list.
   std::vector<std::uint64_t> leaving;
   bool is_whole = false;
 };
 [[nodiscard]] Reconfiguration reconfigure(const node::ServerList& current, const wire::ReconfigRequest& request,
                                           std::size_t voters_min = 2, AddressRule rule = AddressRule::strict);
 
-// A server with standaloneEnabled=false adds this to the credentials in the log entry of a reconfig, which may then
-// leave one voter. The permission is part of the entry so that every replica, and every replay of an older log, decides
-// alike whatever its own settings are. No client can authenticate with this scheme, and no ACL can name it.
+// A special credential that allows a reconfig to leave only one voter. A server with standaloneEnabled=false adds it to
+// the reconfig's log entry. Because the permission is in the entry, every replica and every replay gets the same
+// result, regardless of local settings. No client can authenticate with this scheme, and no ACL can contain it.
 inline constexpr tree::Identity single_voter_permit{.scheme = "quorate", .id = "single-voter"};
 [[nodiscard]] bool permits_single_voter(tree::CredentialsView credentials);
 

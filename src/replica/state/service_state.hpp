@@ -1,8 +1,8 @@
 #pragma once
 
-// ServiceState says what this server may do now. It is the one place that combines the node's state with that of a live
-// migration, so that the parts which admit writes, expire sessions or open ports need to know neither. It is a view,
-// made by Replica::service() for one use.
+// ServiceState says what this server may do now. It combines the state of the node and of a live migration, so that the
+// code that admits writes, expires sessions or opens ports need not check both. It is a temporary view, returned by
+// Replica::service().
 
 #include "node/node.hpp"
 #include "wire/migration/state.hpp"

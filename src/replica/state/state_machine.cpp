@@ -27,8 +27,8 @@ std::int64_t removal_work_of(const tree::Tree& tree, const tree::Delete& operati
              : 0;
 }
 
-// Older releases ignore this permit. To get the same results, all replicas drop it until the feature level excludes
-// those releases.
+// Removes the credential for letAnySaslUserDoX. Older releases ignore that credential, and all replicas must get
+// the same result, so it is removed until the feature level rules out those releases.
 void drop_any_sasl_user_permit(wire::Command& command, std::vector<tree::Identity>& storage) {
   if (std::ranges::any_of(command.credentials, tree::is_any_sasl_user_permit)) [[unlikely]] {
     std::vector<tree::Identity> others(command.credentials.begin(), command.credentials.end());
@@ -62,7 +62,7 @@ void StateMachine::attach(tree::WatchTable& watches) {
 
 tree::Tree StateMachine::install(const formats::SnapshotHeader& header, tree::Tree tree) {
   ensure(!tree_.snapshot_running(), "no snapshot is running when the tree is replaced");
-  reclaim_all();  // The history must record the deferred deletions of ephemerals.
+  reclaim_all();  // Finish deleting the ephemerals of closed sessions, so that the history records those deletions.
   load(header);
   if (context_.changes != nullptr) {
     context_.changes->skip_to(zxid_of(state_.applied()), tree.last_time());
@@ -178,7 +178,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   if (step->term != state_.applied_term() || state_.feature_level() < formats::migration_level) {
     return skip();
   }
-  reclaim_all();  // The step may replace the tree.
+  reclaim_all();  // Finish the cleanup of closed sessions first, because the step may replace the tree.
   ZooKeeperCopy::Effect effect = copy_.apply(*step, command.stream.server, context_.time);
   outcome_.removal_work = effect.work;
   if (effect.new_tree) {
@@ -205,15 +205,16 @@ void StateMachine::end_mirroring(Zxid zxid) {
   const Result<wire::TermStart> start = wire::decode_term_start(entry.command.view());
   ensure(start.has_value(), "a no-op in the log is well-formed (R-121)");
   outcome_.kind = Outcome::Kind::feature_level;
-  // A cluster's first entry carries the key of the path hash. The tree is still empty then.
+  // The cluster's first entry carries the secret key for hashing paths. The tree is still empty, so recreate it with
+  // that key.
   if (entry.index == Index{1}) {
     replace_tree(tree::Tree(start->hash_secret));
   }
   tree_.set_switches(start->switches);
 }
 
-// Raft uses a configuration as soon as it is appended. Clients see it only when it is applied and not joint,
-// with the zxid of its entry as the version.
+// Raft uses a configuration as soon as it is appended, but clients see it in /zookeeper/config only once it is
+// applied. Joint configurations are not shown. The version shown is the entry's zxid.
 [[gnu::noinline]] void StateMachine::apply_configuration() {
   outcome_.kind = Outcome::Kind::configuration;
   const raft::Configuration& configuration = state_.configuration();
@@ -243,8 +244,8 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
   if (committed.is_void) {
     return skip();
   }
-  // ZooKeeper and this cluster must never both accept writes. A client's command can get here if it was in flight when
-  // the migration began.
+  // Skip ordinary commands during a migration, because ZooKeeper and this cluster must never both accept writes. A
+  // client's command can get here if it was in flight when the migration began.
   if (migration().is_mirroring() && command.kind != wire::CommandKind::migration &&
       command.kind != wire::CommandKind::raise_level) [[unlikely]] {
     return skip();
@@ -297,7 +298,8 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
   if (state_.feature_level() < formats::corrections_level) {
     return skip();  // The preceding raise of the feature level was lost in a leader change.
   }
-  // A time in the future must not widen a later erasure.
+  // Clamp the time to the present. Erasures are merged, so a time in the future would make a later erasure remove too
+  // much.
   erasure_ = erasure_.joined_with(
       {.until = raw(context_.zxid), .before_ms = std::min(*before_ms, raw(tree_.last_time()) + 1)});
   if (context_.changes != nullptr) {
@@ -392,7 +394,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   ensure(wanted.has_value(), "a session request in the log is well-formed");
   const tree::Session* session = tree_.sessions().find(command.session);
   if (session != nullptr && command.generation != 0 && session->generation != command.generation) {
-    return skip();  // A later resume overtook this one, and its connection must keep the session.
+    return skip();  // The client has since resumed the session on a newer connection, which must keep it.
   }
   const tree::Status status =
       tree_.resume_session(context_, command.session, wanted->password, command.stream.server, wanted->timeout_ms);
@@ -400,7 +402,8 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   return status == tree::Status::ok ? Outcome::Kind::session_resumed : Outcome::Kind::resume_rejected;
 }
 
-// An expiry counts only in the term that decided it, and only if the session was not resumed since.
+// An expiry takes effect only if its entry has the term in which the leader decided it, and the session has not been
+// resumed since.
 [[gnu::noinline]] Outcome::Kind StateMachine::expire_session(const wire::Command& command) {
   const Result<Term> decided = wire::decode_term(command.request);
   ensure(decided.has_value(), "an expiry in the log is well-formed");
@@ -426,7 +429,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   tree_.close_session(context_, command.session, ephemerals_a_slice_);
 }
 
-// The checks of protocol 12.2, in its order. Whether enough of the new members are up is left to the leader.
+// Runs the checks of protocol 12.2 in the order given there. The leader checks later whether enough new members are up.
 [[gnu::noinline]] Reconfiguration StateMachine::check_reconfig(const wire::Command& command, AddressRule rule) const {
   const auto rejected = [](tree::Status why) { return Reconfiguration{.status = why, .servers = {}, .leaving = {}}; };
   wire::DecodeScratch scratch;
@@ -438,8 +441,9 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (!tree_.switches().reconfig_enabled) {
     return rejected(tree::Status::reconfig_disabled);
   }
-  // A standalone server's address comes from its configuration file, and must not affect the result of a replay. So a
-  // single server counts as standalone until a configuration entry is applied.
+  // A standalone server rejects reconfigs. Its address comes from the configuration file, which must not affect a
+  // replay of the log. So "standalone" is defined without the address: one member, and no configuration entry applied
+  // yet.
   const bool is_standalone = raw(state_.configuration_entry().index) == 0 && state_.configuration().members.size() == 1;
   const node::ServerList current = is_standalone ? node::ServerList{} : node::servers_of(state_.configuration());
   if (current.empty()) {
@@ -453,14 +457,16 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (wanted.current_config != -1 && Zxid{wanted.current_config} != split_version(znode->data).version) {
     return rejected(tree::Status::bad_version);
   }
-  // Parsing a long request takes seconds on every server, so for those the ACL is checked first.
+  // The ACL is normally checked after parsing. But parsing a long request takes seconds on every server, so reject an
+  // unauthorized long request first.
   constexpr std::size_t long_bytes = 4096;
   const bool may_change = tree_.allows(znode->acl, tree::permission::write, command.credentials);
   if (!may_change && command.request.size() > long_bytes) {
     return rejected(tree::Status::no_auth);
   }
   Reconfiguration change = reconfigure(current, wanted, permits_single_voter(command.credentials) ? 1 : 2, rule);
-  // ZooKeeper accepts any id, so ids are checked last. Feature level 1 rejects extended ids, in every replay too.
+  // ZooKeeper has no limits on ids, so this extra check comes after all of ZooKeeper's checks. Extended ids (0, or
+  // above 254) are rejected at feature level 1, also when such an entry is replayed later.
   const bool allows_extended =
       state_.feature_level() >= formats::extended_ids_level || formats::has_extended_ids(state_.configuration());
   if (change.status == tree::Status::ok && !may_change) {

@@ -26,34 +26,40 @@
 
 namespace quorate::replica {
 
-// The result of applying one entry. The comment on each kind names the fields that it sets. Views are valid until the
-// next entry is applied.
+// The result of applying one entry. `kind` determines which other fields are valid, as noted below. Views are valid
+// until the next entry is applied.
 struct Outcome {
   enum class Kind : std::uint8_t {
-    none,             // The caller has nothing to do, as for a placeholder command or a time correction.
-    skipped,          // The entry was a duplicate, followed a gap, or came from a former member, connection or leader.
-    write,            // Sets `status`. If the session exists, also sets `request`, and `result` or a multi's `results`.
-    session_created,  // Sets `session`.
+    none,  // The caller has nothing to do, as for a placeholder command or a time correction.
+    // The entry had no effect. It was a duplicate, was out of sequence, or came from a former member, connection or
+    // leader.
+    skipped,
+    // A client's write succeeded or failed, as `status` says. Unless the session had ended, `request` is the decoded
+    // write, and its result is in `result` (`results` for a multi).
+    write,
+    session_created,    // A session was created, and `session` points to it.
     session_id_taken,   // An imported session has the id that this entry would have assigned.
-    session_resumed,    // Sets `session`.
+    session_resumed,    // A client reconnected to `session`.
     resume_rejected,    // The session is unknown, or the password is wrong.
     session_closed,     // The client or an operator closed the session, which may already have been closed.
     session_expired,    // The leader expired the session.
     expiry_skipped,     // The session was resumed or closed first, or the expiry was decided in an earlier term.
     container_checked,  // A container or TTL node was deleted if it was still due.
-    feature_level,      // A term started or a raise was applied, so the level may be higher.
-    reconfig_rejected,  // Sets `status`.
-    reconfig_accepted,  // Sets `change`, which is now pending.
-    change_refused,     // The leader gave up the pending change. Sets `status`.
-    configuration,      // Sets `status` and `result.stat` if the entry ended the pending change.
-    state_replaced,     // A migration has emptied the tree, or has ended. All clients must be disconnected.
+    feature_level,      // The cluster's feature level may have risen, by a term's no-op or by a raise_level command.
+    reconfig_rejected,  // A reconfig request failed with the error in `status`.
+    reconfig_accepted,  // A reconfig request has started the membership change in `change`.
+    change_refused,     // The leader gave up the pending membership change. `status` is the error for the client.
+    // A configuration entry was applied. If it ended a pending reconfig, `status` and `result.stat` hold the reply.
+    configuration,
+    state_replaced,  // A migration has emptied the tree, or has ended. All clients must be disconnected.
   };
 
   Kind kind = Kind::none;
   Zxid zxid{};
   wire::Command command;  // Set for every entry that carries a command.
   tree::Status status = tree::Status::ok;
-  std::int64_t removal_work = 0;  // How many znodes its recursive deletes, or a migration's step, may have visited.
+  // An upper bound on the znodes visited by the entry's recursive deletes or migration step.
+  std::int64_t removal_work = 0;
   wire::Request request;
   tree::OperationResult result;
   std::vector<tree::OperationResult> results;
@@ -89,8 +95,8 @@ class StateMachine {
   [[nodiscard]] tree::Tree install(const formats::SnapshotHeader& header, tree::Tree tree);
   // Adds ZooKeeper's fields to the header of a snapshot of the current state.
   void complete_header(formats::SnapshotHeader& header) const;
-  // These forward to tree::Tree. If a migration replaces the tree during a snapshot, the snapshot continues on the old
-  // tree.
+  // These call the tree::Tree functions of the same name. If a migration replaces the tree during a snapshot, the
+  // snapshot continues on the old tree.
   bool step_snapshot(std::size_t items);
   void abandon_snapshot();
   [[nodiscard]] bool is_intact() const { return tree_.is_intact() && (!snapshot_tree_ || snapshot_tree_->is_intact()); }

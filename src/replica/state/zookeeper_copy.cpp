@@ -174,7 +174,8 @@ void ZooKeeperCopy::load_items(ByteView items) {
     }
     const tree::StoredStat& stat = item.znode.stat;
     survey(item.path, item.znode.data, item.znode.acl, stat.owner);
-    // Skip /zookeeper/config, because ZooKeeper also writes it without a transaction.
+    // Remember the zxid and time of the snapshot's newest change. Skip /zookeeper/config, because ZooKeeper also writes
+    // that znode without a transaction.
     if (stat.mzxid > state_.anchor_zxid && item.path != tree::members_path) {
       state_.anchor_zxid = stat.mzxid;
       state_.anchor_time = stat.mtime;
@@ -200,7 +201,8 @@ void ZooKeeperCopy::apply_transaction(ByteView transaction) {
   }
   state_.zxid = state_.anchor_zxid = header->stamp.zxid;
   state_.anchor_time = header->stamp.time;
-  // The tree keeps the log time. If it adopted a ZooKeeper clock that is ahead, the log time could never go back.
+  // Advance the zxid, but do not adopt the transaction's time. ZooKeeper's clock may be ahead, and the log time can
+  // never be set back.
   tree_.advance(Zxid{state_.zxid}, tree_.last_time());
   for (const wire::TransactionChange& change : body->changes) {
     if (const tree::Status status = apply_change(*header, change); status != tree::Status::ok) {
@@ -224,7 +226,8 @@ tree::Status ZooKeeperCopy::apply_change(const wire::TransactionHeader& header, 
         return mirror.create(path, change.data, change.acl, change.owner, change.number, time);
       });
     case wire::TransactionType::remove: {
-      // ZooKeeper ignores a missing znode here, and does log such deletions, for example of a container.
+      // Deleting a missing znode is not an error. ZooKeeper logs such deletions, for example of containers, and ignores
+      // them too.
       const tree::Status status = with_digest(path, true, [&](tree::Mirror mirror) { return mirror.remove(path); });
       return status == tree::Status::no_node ? tree::Status::ok : status;
     }
@@ -272,7 +275,8 @@ void ZooKeeperCopy::close_session(std::int64_t id) {
   tree_.close_session({.zxid = tree_.last_zxid(), .credentials = {}}, SessionId{id});
 }
 
-// A new leader of ZooKeeper may use another charset, so each transaction only has to match one of the sums.
+// ZooKeeper's digest depends on its leader's charset, which may change with the leader. So one sum is kept per charset,
+// and `expected` has to match only one of them.
 void ZooKeeperCopy::compare_digest(std::uint64_t expected) {
   wire::MigrationState::Digest& digest = state_.digest;
   if (digest.differs()) {
@@ -286,8 +290,8 @@ void ZooKeeperCopy::compare_digest(std::uint64_t expected) {
   digest.charsets = static_cast<std::uint8_t>(matching);
 }
 
-// The tail is the last transactions, which are applied during a switchover. ZooKeeper may drop them when it restarts,
-// so a copy that includes them must start over.
+// Ends a failed switchover. If the attempt has already applied ZooKeeper's final transactions (the tail), copying must
+// start over, because ZooKeeper may discard those transactions when it restarts.
 void ZooKeeperCopy::abort(std::string_view reason) {
   state_.phase = state_.has_tail ? MigrationPhase::copying : MigrationPhase::following;
   state_.abort_reason = bounded_text(reason);

@@ -1,11 +1,12 @@
 #pragma once
 
-// ZooKeeperCopy applies the steps of a live migration for the StateMachine: it builds the tree from ZooKeeper's
-// snapshot, applies ZooKeeper's transactions, keeps ZooKeeper's digest, and decides whether a take-over counts.
+// ZooKeeperCopy applies the steps of a live migration for the StateMachine. It builds the tree from ZooKeeper's
+// snapshot, applies ZooKeeper's transactions, maintains ZooKeeper's digest, and decides whether this cluster may take
+// over from ZooKeeper.
 //
-// The payloads come from ZooKeeper and are not trusted. A payload that cannot be decoded or applied stops the copy, and
-// is recorded as its fault. Every replica reaches the same state either way. A switchover attempt ends exactly once,
-// with either an abort or a take-over (M-306, M-307).
+// The payloads come from ZooKeeper and are not trusted. If a payload cannot be decoded or applied, copying stops and
+// the error is stored in state().fault, identically on every replica. A switchover attempt ends exactly once, with
+// either an abort or a take-over (M-306, M-307).
 
 #include <cstdint>
 #include <optional>
@@ -56,7 +57,7 @@ class ZooKeeperCopy {
 
   tree::Tree& tree_;
   wire::MigrationState state_;
-  NodeId leader_{};  // This and `work_` describe the step that is being applied.
+  NodeId leader_{};  // The leader that proposed the step that is being applied.
   std::int64_t work_ = 0;
 };
 

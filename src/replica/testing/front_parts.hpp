@@ -1,6 +1,6 @@
 #pragma once
 
-// The parts of a front over an empty tree, without Front and without a replica, for the tests of single parts.
+// A test fixture with the helper classes of a Front, wired to an empty tree, so that each can be tested on its own.
 
 #include <cstdint>
 #include <string>
@@ -39,7 +39,7 @@ struct FrontParts {
     return headers;
   }
 
-  FrontConfig config;  // The parts read most settings when they need them, so a test can change these.
+  FrontConfig config;  // Tests may change this after construction, because most settings are read on each use.
   FrontStats stats;
   FrontClock clock;
   tree::Tree znodes{1};

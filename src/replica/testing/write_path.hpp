@@ -1,7 +1,6 @@
 #pragma once
 
-// A node with the state machine as its only application, for tests of the parts that take a write from its submission
-// to the tree.
+// A test fixture with a node and a state machine, for testing the classes between a write's submission and the tree.
 
 #include <cstdint>
 #include <functional>
@@ -13,7 +12,8 @@
 
 namespace quorate::replica::testing {
 
-// Server 1 in a cluster of `servers`. As the only server it leads at once. Otherwise it is a follower without a leader.
+// The node is server 1 in a cluster of `servers`. If alone, it leads at once. Otherwise it is a follower without a
+// leader.
 struct WritePath final : node::Application {
   explicit WritePath(std::uint64_t servers = 1)
       : node(*this, wire::content_format, {.raft = {.self = NodeId{1}}, .stream = first_stream},

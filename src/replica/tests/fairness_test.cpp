@@ -109,7 +109,8 @@ TEST(Fairness, a_stream_of_new_connections_does_not_starve_a_busy_one) {  // S-2
   EXPECT_EQ(clients[0].take_all().size(), 5U);
 }
 
-// A server whose WriterCensus has found a light writer. That finding lasts for at least a quarter of a second.
+// A server that has detected a session with few writes (see WriterCensus), and so keeps its write window small for at
+// least the next quarter of a second.
 struct BesideALightWriter {
   BesideALightWriter() {
     polite.create("/a");

@@ -13,8 +13,8 @@
 namespace quorate::replica::testing {
 namespace {
 
-// Five listed voters. Server 1 is the only voter so far, and has a session with a 4 s timeout whose client is
-// disconnected.
+// The configuration file lists five voters, but only server 1 votes so far. Its tree has one session, with a 4 s
+// timeout and no connected client.
 class FormingCluster : public ::testing::Test {
  protected:
   FormingCluster() : cluster_(5, options()) {
@@ -38,7 +38,7 @@ class FormingCluster : public ::testing::Test {
   }
   Replica& origin() { return cluster_.replica(1); }
 
-  // Starts the server, and makes the membership change with which the leader would answer its join request.
+  // Starts server `id`, and adds it to the cluster as the leader would on receiving its join request.
   void join(unsigned id) {
     cluster_.run_until([this] { return origin().core().takes_changes(); });
     node::Joiners joiners(listed_, 1000);

@@ -9,7 +9,8 @@
 namespace quorate::replica::testing {
 namespace {
 
-// Five servers have applied /a and are down. Two of them can repair each other, but elect no leader.
+// Five servers have applied the creation of /a and are stopped. If two are restarted, they can repair each other's
+// logs, but cannot elect a leader.
 class IncompleteTree : public ::testing::Test {
  protected:
   IncompleteTree() : cluster_(5, options()) {
@@ -86,7 +87,8 @@ TEST_F(IncompleteTree, is_not_shown_on_the_trial_port_of_a_migration) {  // M-20
 
 TEST_F(IncompleteTree, is_not_shown_after_a_restart_in_the_middle_of_a_resync) {
   ServerOptions& stored = cluster_.machine(1).options;
-  ++stored.members.front().incarnation_high;  // The log so far names the server's former directory.
+  // Make the stored configuration refer to a different data directory, as if this server's disk had been replaced.
+  ++stored.members.front().incarnation_high;
   stored.log.resize(1);
   stored.commit_hint = Index{1};
   cluster_.restart(1);

@@ -180,7 +180,8 @@ class ManagerWithReconfig : public LeadersManager {
  protected:
   ManagerWithReconfig() : LeadersManager(true) {}
 
-  // The file lists the members at these hosts, and they announce them.
+  // Starts the manager with the members at `hosts`, both in the configuration file and in the addresses that they
+  // announce.
   void run_at(const std::vector<std::string>& hosts) {
     for (unsigned id = 1; id <= 3; ++id) {
       listed_[id - 1].addresses[0].host = hosts[id - 1];
@@ -330,7 +331,8 @@ TEST_F(LeadersManager, does_not_raise_the_level_while_it_replaces_an_older_membe
       << "that was the level of its predecessor";
 }
 
-// R-808, F-706. The leader is listed by its IP address, and its logged name is looked up slowly.
+// The configuration file has the leader's IP address, the log has its host name, and the DNS lookup of that name is
+// slow (R-808, F-706).
 TEST_F(LeadersManager, counts_as_relocated_until_a_lookup_shows_that_only_the_spelling_differs) {
   std::optional<std::vector<std::string>> answer;
   settings_.lookup = [&](const std::string& host) {

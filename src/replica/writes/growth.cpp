@@ -30,7 +30,7 @@ std::size_t growth(const tree::Create& create, const tree::Tree& tree) {
 
 std::size_t growth(const tree::SetData& set, const tree::Tree& tree) {
   const auto found = tree.find(set.path);
-  // A missing znode may be created by an earlier write in flight.
+  // If the znode is missing, count the whole value, because an earlier write in flight may create the znode.
   const std::size_t before = found ? found->data.size() : 0;
   return set.data.size() > before ? set.data.size() - before : 0;
 }

@@ -11,8 +11,8 @@
 
 namespace quorate::replica {
 
-// Returns how much of the memory limit `limit` the tree uses. Fragmented free memory counts where it exceeds an eighth
-// of the limit, because only znodes of the same size can reuse it.
+// Returns the bytes that count against the tree's memory limit. Fragmented free memory can be reused only by znodes of
+// the same size, so it counts too, apart from an allowance of an eighth of `limit` (at least 16 MiB).
 [[nodiscard]] std::size_t used_budget(const tree::Tree& tree, std::size_t limit);
 
 // Returns a generous estimate of the bytes that the write adds if it succeeds. Returns 0 if it does not grow the tree,

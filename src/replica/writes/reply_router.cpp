@@ -157,8 +157,9 @@ void ReplyRouter::post_reads(ByteView frames, tree::CredentialsView credentials,
   if (front.mailbox->is_gone(origin.connection)) {
     return;
   }
-  // The replies fitted the budget when the reads arrived, but other writes may have enlarged them since (S-203). Only
-  // then can they exceed this bound, because no entry is applied while a mailbox is full.
+  // The replies were small enough when the reads arrived, but other writes may have enlarged the znodes since (S-203).
+  // So reads fail once the mailbox exceeds `mail_bytes_max`. Without such growth that cannot happen, because no entry
+  // is applied while a mailbox is full.
   const std::size_t reply_bytes_max = std::max(front.mailbox->reply_bytes_max, Mailbox::bytes_max);
   const std::size_t mail_bytes_max = 2 * reply_bytes_max;
   const Zxid zxid = machine_.tree().last_zxid();

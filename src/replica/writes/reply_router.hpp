@@ -44,7 +44,8 @@ class ReplyRouter {
   // Tells the fronts whether they may show the tree without a leader.
   void publish_completeness(bool is_complete);
 
-  // Tells the fronts whether there is a light writer (see WriterCensus), and their shares of the write window.
+  // Tells each front its share of the write window, and whether some session writes far less than the others (see
+  // WriterCensus).
   void publish_demand(std::uint64_t first_unapplied, MonoTime now);
   [[nodiscard]] WindowBudget& window() { return window_; }
 

@@ -11,8 +11,8 @@
 
 namespace quorate::replica {
 
-// Divides a server's write window among its fronts (S-210). A front may always use an equal share, plus whatever the
-// others leave unused. The fronts report their writes in flight through their mailboxes.
+// Divides a server's write window (its limit on writes in flight) among its fronts (S-210). A front may always use an
+// equal share, plus whatever the others leave unused. The fronts report their writes in flight through their mailboxes.
 class WindowBudget {
  public:
   void attach(Mailbox& mailbox) { fronts_.push_back(&mailbox); }
@@ -23,7 +23,8 @@ class WindowBudget {
       timed_ = Timed{.number = number, .since = now};
     }
   }
-  // Sets each mailbox's share. All writes before `first_unapplied` have been applied. It needs the tree's write lock.
+  // Updates Mailbox::window_share for each front. `first_unapplied` is the number of this server's oldest unapplied
+  // write. The caller must hold the tree's write lock.
   void publish(std::uint64_t first_unapplied, MonoTime now);
 
  private:
@@ -34,7 +35,7 @@ class WindowBudget {
 
   std::vector<Mailbox*> fronts_;
   std::optional<Timed> timed_;
-  double peak_load_ = 0;  // The highest load since the last timed write was applied.
+  double peak_load_ = 0;  // The highest sum of the fronts' window_load since the last latency measurement.
   WindowSizer sizer_;
 };
 

@@ -7,8 +7,8 @@
 namespace quorate::replica {
 namespace {
 
-// Returns the highest scale within `seconds` of a full window. A commit takes `link_us`, plus `work_us` per unit of
-// scale.
+// Simulates a window that stays full for `seconds`, and returns the highest scale that it reaches. Each commit takes
+// `link_us` plus `work_us` times the current scale.
 double settled_scale(std::int64_t link_us, double work_us, std::int64_t seconds) {
   WindowSizer sizer;
   double highest = 1;

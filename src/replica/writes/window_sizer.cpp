@@ -5,14 +5,15 @@
 namespace quorate::replica {
 
 void WindowSizer::on_commit(std::int64_t latency_us, double load, MonoTime now) {
-  // A write that arrives during a flush waits for two flushes, however small the window is.
+  // Latency up to this far above the minimum does not count as queueing. Even with a small window, a write that arrives
+  // during a flush has to wait for two flushes.
   constexpr std::int64_t tolerance_us = 2000;
   // Commits that are faster than this are CPU-bound, and the minimum window is enough for them.
   constexpr std::int64_t waiting_us_min = 1000;
   constexpr int probes = 3;
   if (now >= period_end_) {
-    // Measure a few commits with the minimum window. Otherwise the delay of a standing queue would become the new
-    // minimum latency.
+    // Start each period by measuring a few commits with the minimum window. With a window that is always full, queueing
+    // delay would otherwise be mistaken for the minimum latency.
     period_end_ = after_ms(now, period_ms);
     least_us_ = {INT64_MAX, least_us_[0]};
     probes_left_ = scale_ > 1 ? probes : 0;

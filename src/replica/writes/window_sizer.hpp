@@ -20,7 +20,7 @@ class WindowSizer {
   // A write has taken `latency_us` from its submission until it was applied. `load` is the amount in flight meanwhile,
   // as a multiple of the minimum window. Call it for one write in each round trip.
   void on_commit(std::int64_t latency_us, double load, MonoTime now);
-  // From 1 to scale_max.
+  // The window's size as a multiple of its minimum size, from 1 to scale_max.
   [[nodiscard]] double scale() const { return scale_; }
 
  private:

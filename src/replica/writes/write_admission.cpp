@@ -12,8 +12,8 @@ bool WriteAdmission::admit(const Submission& write, bool takes_writes, std::size
   const bool has_disk = space == node::DiskSpace::enough || (space == node::DiskSpace::low && is_exempt);
   const bool can_queue =
       takes_writes && !is_halted && has_disk && node_.writes().has_room(write.request.size() + write.credentials_bytes);
-  // A standalone server must not let its log grow beyond what a restart can load. A cluster member could resync from
-  // the leader instead.
+  // When snapshots keep failing, a standalone server refuses writes, or its log would grow beyond what a restart can
+  // load. A cluster member needs no such limit, because it can resync from the leader.
   const bool is_log_full =
       node_.snapshots().is_stuck() && node_.core().configuration().members.size() <= 1 && !is_exempt;
   if (can_queue && !is_log_full && has_memory(write, growth)) {
@@ -21,16 +21,18 @@ bool WriteAdmission::admit(const Submission& write, bool takes_writes, std::size
   }
   ++stats_.refused;
   stats_.refused_for_log += is_log_full ? 1U : 0U;
-  // If `can_queue` is true, the write was refused because of a memory limit.
+  // Decide whether the cause is long-lasting. If `can_queue` is true, the cause was the tree's or the log's size limit.
   const bool lasts = can_queue || is_log_full || is_halted || space == node::DiskSpace::none;
   last_refusal_ = space == node::DiskSpace::low ? Refusal::disk_low : (lasts ? Refusal::lasting : Refusal::busy);
   return false;
 }
 
-// A client needs a session to clean up a full tree, so new sessions have their own share of the limit (S-202).
+// Whether the write fits within the tree's memory limit. A client needs a session to clean up a full tree, so new
+// sessions are still admitted while all sessions together use at most an eighth of the limit (S-202).
 bool WriteAdmission::has_memory(const Submission& write, std::size_t& growth) {
-  constexpr std::size_t margin_bytes = 512U << 20;  // Far more than the writes in flight can add.
-  constexpr std::size_t bytes_per_session = 256;    // Roughly, with its index entries.
+  // With this much memory left, a write's growth is not estimated. All writes in flight together add far less.
+  constexpr std::size_t margin_bytes = 512U << 20;
+  constexpr std::size_t bytes_per_session = 256;  // The approximate memory of a session, including its index entries.
   constexpr std::size_t sessions_divisor = 8;
   const std::size_t limit = config_.tree_bytes_max;
   if (limit == 0) {

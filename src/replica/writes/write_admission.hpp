@@ -25,7 +25,8 @@ class WriteAdmission {
   // Whether a client's write may be queued. If the tree is near its memory limit, sets `growth` to the bytes that the
   // write may add.
   [[nodiscard]] bool admit(const Submission& write, bool takes_writes, std::size_t& growth);
-  // Counts a write that was admitted, and that another part has refused.
+  // Records a refusal that the caller decided after admit() returned true, for example because the write needs an
+  // unsupported feature level.
   void refuse(Refusal refusal) {
     ++stats_.refused;
     last_refusal_ = refusal;

@@ -17,7 +17,8 @@ namespace quorate::replica {
 
 // The client connection that gets the reply to a write submitted on this server.
 struct Origin {
-  static constexpr std::uint32_t nobody = UINT32_MAX;  // No client waits, as for session expiry and container cleanup.
+  // The value of `front` if no client waits for a reply, as for session expiry and container cleanup.
+  static constexpr std::uint32_t nobody = UINT32_MAX;
 
   std::uint32_t front = nobody;
   ConnectionRef connection;
@@ -37,7 +38,7 @@ class WriteQueue {
   void decide(wire::CommandKind kind, ByteView request, SessionId session = {}, std::uint32_t generation = 0);
   // The connection has closed, so its writes need not be sent again.
   void withdraw(std::uint32_t front, ConnectionRef connection);
-  // Drops this server's write `number`, which has been applied, and returns its origin.
+  // Call when this server's write with sequence number `number` is applied. Removes and returns the write's origin.
   [[nodiscard]] Origin resolve(std::uint64_t number);
   // Forgets the writes that an installed snapshot includes.
   void on_installed();

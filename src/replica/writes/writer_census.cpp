@@ -7,7 +7,9 @@ namespace quorate::replica {
 
 bool WriterCensus::tick(MonoTime now) {
   constexpr int periods_held = 4;
-  constexpr int periods_held_after_low = 2;  // A burst may begin just before the first of these periods ends.
+  // After a period with few writes, keep the result true for two periods. One would not be enough, because a burst may
+  // begin just before that period ends.
+  constexpr int periods_held_after_low = 2;
   if (now < period_end_) {
     return has_light_writer();
   }
@@ -26,7 +28,8 @@ bool WriterCensus::tick(MonoTime now) {
   return has_light_writer();
 }
 
-// A light writer has at most a third of the mean write count per session, where each session is weighted by its writes.
+// Classifies the period's writes. The load is uneven if the least active session wrote at most a third as much as a
+// typical busy session. "Typical" is the mean count weighted by the counts themselves (squares / writes).
 WriterCensus::Load WriterCensus::load() const {
   constexpr std::uint64_t light_share = 3;
   constexpr std::uint64_t low_writes = 256;

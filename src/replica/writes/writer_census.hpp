@@ -10,9 +10,10 @@ namespace quorate::replica {
 
 // Detects a light writer, which is a session anywhere in the cluster that writes far less than the busy ones (S-210).
 //
-// Long write queues give the highest throughput, and do no harm while all writers are equally busy. To a light writer
-// they only add latency. Every server applies every write, so all servers detect it and shorten their queues together.
-// Sessions share counters by hash, which may hide a light writer for one period. The result affects only performance.
+// Long write queues give the highest throughput, and do no harm while all writers are equally busy. For a light writer
+// they only add latency. Every server applies every write, so all servers detect a light writer and shorten their
+// queues together. Writes are counted by a hash of the session id, so a collision may hide a light writer for one
+// period. The result affects only performance.
 class WriterCensus {
  public:
   static constexpr std::int64_t period_ms = 250;

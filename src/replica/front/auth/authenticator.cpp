@@ -12,12 +12,13 @@
 namespace quorate::replica {
 namespace {
 
-// This is below the entry decoder's limit, because existing logs may hold larger credentials.
+// The size limit for one connection's credentials. The log decoder accepts more, because existing logs may hold larger
+// credentials.
 constexpr std::size_t connection_credentials_bytes_max = 8U << 10;
 static_assert(connection_credentials_bytes_max <= limits::credentials_bytes_max);
 
-// The limit per connection. An exchange takes at most four requests, but a client that misses its end (kazoo) would
-// continue forever.
+// The limit on SASL requests per connection. An exchange takes at most four, but a client that does not notice that the
+// exchange has ended (kazoo) would keep sending forever.
 constexpr std::uint32_t sasl_requests_max = 10;
 
 template <class Packet>
@@ -44,7 +45,7 @@ void Authenticator::handle_auth(Connection& connection, std::int32_t xid, ByteVi
     const std::optional<ReadLevel> level = parse_read_level(packet->auth);
     if (level && *level != connection.barrier.level) {
       connection.barrier.level = *level;
-      // The last barrier may be too weak for the new level.
+      // Earlier read barriers may not give the guarantee of the new read level, so forget them.
       connection.barrier.covered_until = connection.barrier.requested_until = 0;
     }
     reply_to_auth(connection, xid, level.has_value(), CloseReason::auth_failed);
@@ -55,8 +56,8 @@ void Authenticator::handle_auth(Connection& connection, std::int32_t xid, ByteVi
   }
 }
 
-// Clients treat AuthFailed as final (gotcha 33). That is also right for credentials over the limits, since a retry
-// would fail too.
+// Sends ok, or sends AuthFailed and closes the connection. Clients do not retry after AuthFailed (gotcha 33), which
+// also suits credentials that exceed the limits, because a retry would fail too.
 void Authenticator::reply_to_auth(Connection& connection, std::int32_t xid, bool is_accepted, CloseReason otherwise) {
   replies_.send_header(connection, {.xid = xid, .status = is_accepted ? tree::Status::ok : tree::Status::auth_failed});
   if (!is_accepted) {
@@ -84,7 +85,8 @@ void Authenticator::request_leader(Connection& connection, std::int32_t xid, Byt
   replies_.send_header(connection, {.xid = xid, .status = status});
 }
 
-// With this scheme a client checks that it has reached the intended cluster. It adds no credential (protocol 6.6).
+// Handles the auth scheme "ensemble", with which a client checks that it has reached the intended cluster. No
+// credential is added (protocol 6.6).
 void Authenticator::check_ensemble_name(Connection& connection, std::int32_t xid, ByteView name) {
   const std::vector<std::string>& names = *config_.ensemble_names;
   if (name.empty() || names.empty()) {
@@ -224,7 +226,7 @@ void Authenticator::tick() {
       fail(*connection, CloseReason::auth_limit);
     }
   }
-  // Most clients send no pings until their login is answered.
+  // Keep alive the sessions whose login is delayed, because most clients send no pings until their login is answered.
   for (const auto& [slot, login] : held_logins_.by_slot()) {
     if (Connection* connection = table_.find(login.connection); connection != nullptr && connection->is_serving()) {
       table_.keep_alive(*connection);

@@ -12,8 +12,8 @@
 
 namespace quorate::replica {
 
-// Decides which credentials a connection has (protocol 6.5 to 6.7). It answers auth packets, and passes SASL tokens to
-// the shell, which runs the mechanism.
+// Decides which credentials a connection has (protocol 6.5 to 6.7). It answers auth packets itself, and passes SASL
+// tokens to the server's I/O code, which runs the SASL mechanism.
 //
 // Credentials only grow, and stay small enough to be copied into every log entry of the connection. They take effect in
 // request order, unlike in ZooKeeper (protocol 2.4 rule 8): no later request runs while a login is pending.
@@ -36,8 +36,8 @@ class Authenticator {
   [[nodiscard]] std::vector<SaslToken> take_sasl_tokens() { return std::exchange(sasl_tokens_, {}); }
   // Ignored unless the connection waits for an answer.
   void answer_sasl(Connection& connection, const SaslAnswer& answer);
-  // Adds an identity that the shell has verified. If that exceeds the limits on credentials, closes the connection and
-  // returns false.
+  // Adds an identity that has already been verified. If that exceeds the limits on credentials, closes the connection
+  // and returns false.
   bool add_identity(Connection& connection, const VerifiedIdentity& identity);
   // Passes the connection's credentials to the watch table, and checks them against the enforced schemes. Call it when
   // the session begins.

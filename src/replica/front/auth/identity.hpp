@@ -1,8 +1,7 @@
 #pragma once
 
-// The authentication data that a Front exchanges with the I/O code that drives it (its shell). The front decides what
-// an identity may do. The shell verifies it, because certificates and SASL mechanisms need files, clocks and
-// randomness.
+// The authentication data that a Front exchanges with the server's I/O code. The front decides what an identity may do.
+// The I/O code verifies identities, because certificates and SASL mechanisms need files, clocks and randomness.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,16 +21,16 @@ struct VerifiedIdentity {
   std::string permit = {};  // If not empty, the client also gets a credential with the scheme "quorate" and this id.
 };
 
-// Active Directory's tickets take up to 48 KB.
+// The size limit for a SASL token. It allows for Active Directory's Kerberos tickets, which take up to 48 KB.
 inline constexpr std::size_t sasl_token_bytes_max = 64U << 10;
 
-// A client's step of a SASL exchange (protocol 6.7). Its connection is served no further until the shell answers.
+// One client message of a SASL exchange (protocol 6.7). The connection is paused until Front::answer_sasl() is called.
 struct SaslToken {
   ConnectionRef connection;
   std::string peer_ip;
   SessionId session{};
   std::string bytes;
-  bool is_first = false;  // It begins an exchange.
+  bool is_first = false;  // Whether this token begins a new exchange.
 };
 
 struct SaslAnswer {

@@ -43,7 +43,8 @@ struct Cap {
 // These fail with ErrorCode::invalid and a message for the operator. check_cap() checks the target too.
 [[nodiscard]] Result<void> check_cap_target(const Cap& cap);
 [[nodiscard]] Result<void> check_cap(const Cap& cap);
-// Whether both are for the same clients or znodes. An address range can be written in several ways.
+// Whether two caps apply to the same clients or znodes. Address ranges are compared by value, because one range can be
+// written in several ways.
 [[nodiscard]] bool has_same_target(const Cap& one, const Cap& other);
 
 // The name and data of the cap's znode, for example "limit:subtree:%2Fapp" and "requests=100 bytes=4096".

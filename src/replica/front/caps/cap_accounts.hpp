@@ -12,8 +12,9 @@ namespace quorate::replica {
 
 // One connection's token balance with each of its caps: tokens drawn but not spent yet, or tokens owed (S-216).
 //
-// A request is paid for before it runs. The size of a reply is known only afterwards, so it becomes a debt, which the
-// connection pays off in portions like any other cost. Other clients of the cap therefore keep their share meanwhile.
+// A request is paid for before it runs. The size of its reply is known only afterwards, so the reply is recorded as a
+// debt. The connection pays off a debt in small portions, so that other clients under the same cap still get their
+// share of tokens.
 class CapAccounts {
  public:
   // Charges one request of `bytes` to all of `caps`, or to none. If tokens are missing, it reserves them and returns
@@ -25,14 +26,14 @@ class CapAccounts {
   void owe(std::size_t bytes);
   // Draws tokens to pay off the debts.
   void repay(CapBudgets& budgets, MonoTime now);
-  // When the next reserved portion can be used, if there is one after `now`.
+  // Returns the earliest time after `now` at which reserved tokens become usable, if there is such a time.
   [[nodiscard]] std::optional<MonoTime> next_due(MonoTime now) const;
   // Records `hold` in `budgets` for each cap whose tokens the connection is still waiting for.
   void note_holds(const CapTable& table, CapHold hold, CapBudgets& budgets) const;
   // Drops the accounts of caps that have been removed or replaced.
   void keep_only(const CapTable& table);
-  // Returns unspent tokens and debts to the buckets, so that a client cannot evade a cap by reconnecting. Clears the
-  // accounts.
+  // Closes all accounts. Unspent tokens go back to the buckets, and debts are charged to the buckets, so that a client
+  // cannot evade a cap by reconnecting.
   void close(CapBudgets& budgets, MonoTime now);
 
  private:

@@ -26,7 +26,8 @@ void CapEnforcer::advance() {
   if (connection.phase != Phase::handshake) {
     return requests_.admit(connection, frame, *budgets_);
   }
-  // Only a client certificate can identify an administrator this early.
+  // Administrators are exempt from caps on new sessions. During the handshake no login has happened yet, so only a
+  // client certificate can identify an administrator.
   const bool is_exempt =
       connection.auth.credentials.has_scheme("x509") && caps_.is_administrator(connection.credentials());
   return is_exempt || sessions_.admit(connection, frame, *budgets_);

@@ -10,8 +10,8 @@
 
 namespace quorate::replica {
 
-// Enforces the operator's caps on one front (S-215 to S-218). It follows the caps that the tree stores, and passes each
-// frame to RequestCaps or SessionCaps. While there is no cap, a request costs one test of a flag.
+// Enforces the operator's rate limits (caps) on one front (S-215 to S-218). It reloads the caps from the tree when they
+// change, and passes each frame to RequestCaps or SessionCaps. Without caps, a request costs only one flag check.
 class CapEnforcer {
  public:
   // A change of the caps takes effect within this time.
@@ -26,7 +26,8 @@ class CapEnforcer {
         sessions_(stats, clock, table, closer, caps_) {}
 
   void share_budgets(CapBudgets& budgets) { budgets_ = &budgets; }
-  // Call it before the ready connections are served, and after the mailbox is drained. It reads the tree.
+  // Reloads changed caps from the tree, and wakes the connections whose tokens are due. Call it after draining the
+  // mailbox, and before serving the ready connections.
   void begin_round() {
     if (is_active_ || clock_.now() >= next_refresh_) {
       advance();

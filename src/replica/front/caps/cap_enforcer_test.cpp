@@ -183,7 +183,8 @@ TEST(Caps, count_the_bytes_of_requests_and_replies) {  // S-216
       }
     }
     at.wait_ms(4200);
-    EXPECT_EQ(client.take_all().size(), writes ? 10U : 11U);  // A reply is paid for afterwards.
+    // One more read gets through, because a reply is charged only after it is produced.
+    EXPECT_EQ(client.take_all().size(), writes ? 10U : 11U);
   }
 }
 
@@ -234,7 +235,7 @@ TEST(Caps, are_shared_equally_whatever_the_size_and_depth_of_requests) {  // S-2
 TEST(Caps, of_two_fronts_draw_on_one_budget) {  // S-216
   CapBudgets budgets;
   CappedServer one;
-  CappedServer two;  // It gets the same writes, so its cap has the same bucket key.
+  CappedServer two;  // Both servers apply the same writes, so their caps get the same bucket key.
   std::vector<Client> clients;
   for (CappedServer* at : {&one, &two}) {
     at->server.front.share_cap_budgets(budgets);

@@ -27,7 +27,7 @@ class CapHolds {
  public:
   static constexpr std::int64_t kept_ms = 10'000;
   static constexpr std::size_t holds_max = 50;
-  // Many clients under one cap must not displace those of other caps.
+  // The limit on records per cap, so that one cap with many clients cannot fill the whole list.
   static constexpr std::size_t holds_of_a_cap_max = 16;
 
   // Records a delay. It replaces any earlier record for the same client and cap.

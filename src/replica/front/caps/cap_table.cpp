@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t cap_znodes_visited_max = 4 * caps_max;
 constexpr std::size_t cap_data_bytes_max = 256;
 
-// A digest id is the user's name and the hash of a password. A cap names only the user.
+// Whether `credential` matches the cap's `target`. A digest id has the form "user:hash", and only the user is compared.
 bool is_capped_identity(std::string_view target, const tree::Identity& credential) {
   const std::string_view scheme = take_field(target, ':');
   const std::string_view id = scheme == "digest" ? credential.id.substr(0, credential.id.find(':')) : credential.id;
@@ -64,7 +64,7 @@ void CapTable::load() {
     if (!cap) {
       continue;
     }
-    // A cap that is set again gets new buckets, and so starts without debts.
+    // The bucket key includes the znode's mzxid, so a cap that is set again starts with new buckets and no debts.
     const std::uint64_t key = checksum(name, static_cast<std::uint64_t>(raw(changed.at(name))));
     caps_.push_back({.cap = *cap,
                      .range = tree::parse_address_prefix(cap->target).value_or(tree::AddressPrefix{}),
@@ -116,7 +116,8 @@ void CapTable::add_of_path(std::string_view path, bool is_recursive, Positions& 
   }
   if (is_recursive && path.size() < cap_target_bytes_max) {
     const std::string top(path == "/" ? "" : path);
-    add(subtrees_.lower_bound(top + '/'), subtrees_.lower_bound(top + '0'));  // '0' follows '/'.
+    // This range holds all paths below `top`, because '0' follows '/' in ASCII.
+    add(subtrees_.lower_bound(top + '/'), subtrees_.lower_bound(top + '0'));
   }
 }
 

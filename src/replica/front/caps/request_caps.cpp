@@ -16,7 +16,8 @@ namespace {
 constexpr std::size_t capped_reply_header_bytes = 20;
 constexpr std::size_t capped_reply_stat_bytes = 68;
 
-// Logins have limits of their own, and an operator has to log in to remove a cap.
+// Whether the operation is exempt from all caps. Logins are exempt because they have their own limits, and because an
+// operator must log in to remove a cap.
 bool is_never_capped(const wire::OpcodeInfo& info) {
   return info.op_class == wire::OpClass::session || info.op_class == wire::OpClass::connection ||
          info.opcode == wire::Opcode::close_session;
@@ -94,9 +95,10 @@ void RequestCaps::note_held(const Connection& connection, Client& client, CapBud
   }
 }
 
-// Whether replies must pause until the client pings. kazoo pings only after a third of its timeout without any traffic,
-// so a steady trickle of replies would let its session expire. Other clients have pinged by this time. Replies cannot
-// count as session activity, because a frozen client would then keep its locks.
+// Whether the client has sent nothing for so long that replies must pause until it pings. kazoo pings only after a
+// third of its timeout without any traffic, so a slow trickle of replies would suppress its pings and let its session
+// expire. Other clients ping before the limit of 3/8 of the timeout. Counting replies as session activity is no
+// alternative, because a frozen client would then keep its locks.
 bool RequestCaps::is_ping_overdue(const Connection& connection) const {
   return connection.flow.is_reading && elapsed_us(connection.receiving.received, clock_.now()) >
                                            std::int64_t{connection.session.timeout_ms} * 1000 * 3 / 8;
@@ -164,7 +166,8 @@ bool RequestCaps::has_capped_requests(ByteView following) {
   return !charged_.empty();
 }
 
-// Nothing is sent during a slice, so the output has grown by the reply alone.
+// Charges the last reply to the client's caps. No output is sent while requests are being served, so the reply's size
+// is the growth of the output queue.
 void RequestCaps::charge_reply(const Connection& connection, Client& client) {
   if (const std::optional<std::size_t> before = std::exchange(client.output_before, std::nullopt)) {
     client.accounts.owe(connection.output.size() - std::min(*before, connection.output.size()));
@@ -221,7 +224,8 @@ void RequestCaps::watch_held(CapBudgets& budgets) {
     const std::int64_t timeout_us = std::int64_t{connection.session.timeout_ms} * 1000;
     const MonoTime heard = std::max(connection.receiving.received, clock_.awake_since());
     if (!connection.flow.is_reading && elapsed_us(heard, clock_.now()) > timeout_us) {
-      // FlowControl keeps a session alive while its pings are not read. A dead client must not keep its locks that way.
+      // The socket has not been read for a whole session timeout, and FlowControl keeps such a session alive.
+      // Disconnect, because a dead client would otherwise keep its locks.
       closer_.close(connection, CloseReason::capped_backlog);
     } else if (connection.output.empty() && !connection.reads.is_sliced() &&
                elapsed_us(connection.sending.progressed, clock_.now()) > timeout_us * 2 / 5) {
@@ -243,7 +247,7 @@ void RequestCaps::on_caps_changed() {
     client.credentials_seen = 0;
     client.accounts.keep_only(caps_);
   }
-  if (caps_.caps().empty()) {  // This class is not called again until there is a cap.
+  if (caps_.caps().empty()) {  // Without caps this object gets no further calls, so drop its state now.
     clients_.clear();
     timers_.clear();
   }

@@ -16,8 +16,8 @@ namespace quorate::replica {
 
 // Holds back the requests of a front's sessions while a cap on requests or bytes is used up (S-216, S-217).
 //
-// Only the first request of a connection is ever held, and it stays in the input, so a session's order cannot change.
-// Each request is paid for once. A held connection is made ready when its tokens are due, and has its pings answered.
+// A delayed request stays at the start of its connection's input and blocks the later requests, so a session's order
+// cannot change. Each request is charged only once. While a connection waits for tokens, its pings are still answered.
 class RequestCaps {
  public:
   RequestCaps(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, ConnectionTable& table,
@@ -25,7 +25,7 @@ class RequestCaps {
 
   // Whether `frame`, the first in the connection's input, may run now.
   [[nodiscard]] bool admit(Connection& connection, ByteView frame, CapBudgets& budgets);
-  // Charges the replies of the slice that has just been served.
+  // Charges the reply bytes to the connection's caps. Call it after serving a run of the connection's requests.
   void end_slice(const Connection& connection, CapBudgets& budgets);
   void on_closed(const Connection& connection, CapBudgets& budgets);
   // Makes ready the connections whose tokens are due.
@@ -41,10 +41,12 @@ class RequestCaps {
   struct Client {
     CapAccounts accounts;
     CapTable::Positions own_caps;  // The caps on the client's identities and address.
-    // The number of credentials when `own_caps` was computed. Credentials are never removed.
+    // The number of credentials when `own_caps` was computed. Credentials are only added, so a different number means
+    // that `own_caps` is stale.
     std::size_t credentials_seen = 0;
-    std::uint64_t paid_until = 0;              // Requests that begin before this input offset are paid for.
-    std::optional<std::size_t> output_before;  // The size of the output before the reply that has not been charged yet.
+    std::uint64_t paid_until = 0;  // Requests that begin before this input offset are paid for.
+    // The output size before the current read was answered, for measuring its reply. Unset once the reply is charged.
+    std::optional<std::size_t> output_before;
     std::optional<MonoTime> timer;
     MonoTime next_note{};  // No further CapHold is recorded before this time.
     bool is_held = false;
@@ -74,7 +76,7 @@ class RequestCaps {
   const CapTable& caps_;
   RequestPaths paths_;
   CapTable::Positions charged_;  // Scratch.
-  std::vector<Client> clients_;  // By slot.
+  std::vector<Client> clients_;  // Indexed by connection slot.
   std::set<std::pair<MonoTime, std::uint32_t>> timers_;
 };
 

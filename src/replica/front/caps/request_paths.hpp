@@ -10,7 +10,7 @@
 
 namespace quorate::replica {
 
-// Finds the paths that a request names, so that it can be charged to the caps of their subtrees (S-216).
+// Extracts the znode paths from a request, so that the request can be charged to the caps on their subtrees (S-216).
 class RequestPaths {
  public:
   struct Named {

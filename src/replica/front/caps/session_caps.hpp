@@ -22,7 +22,7 @@ class SessionCaps {
               const CapTable& caps)
       : stats_(stats), clock_(clock), table_(table), closer_(closer), caps_(caps) {}
 
-  // Whether the handshake in `frame` may be handled now. If not, the connection is made ready when it may.
+  // Whether the handshake in `frame` may be handled now. If not, the connection is woken when it gets a token.
   [[nodiscard]] bool admit(Connection& connection, ByteView frame, CapBudgets& budgets);
   void on_closed(const Connection& connection);
   void release_due(CapBudgets& budgets);
@@ -51,8 +51,8 @@ class SessionCaps {
   ConnectionTable& table_;
   ConnectionCloser& closer_;
   const CapTable& caps_;
-  std::map<std::size_t, Line> lines_;  // By the position of the cap.
-  std::vector<Applicant> applicants_;  // By slot.
+  std::map<std::size_t, Line> lines_;  // The queue of each cap, keyed by the cap's index in CapTable::caps().
+  std::vector<Applicant> applicants_;  // Indexed by connection slot.
 };
 
 }  // namespace quorate::replica

@@ -68,7 +68,7 @@ class Scales {
   std::size_t expanded_bytes_ = 0;
 };
 
-// `create` is null for any other operation.
+// Returns the path length of the ephemeral znode that `create` makes, or 0 if `create` is null or not ephemeral.
 std::size_t ephemeral_bytes_of_create(const tree::Create* create) {
   constexpr std::size_t sequence_bytes = 10;
   if (create == nullptr || !tree::is_ephemeral(create->mode)) {

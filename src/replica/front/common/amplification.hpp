@@ -1,8 +1,7 @@
 #pragma once
 
 // Limits the work and memory that a small request can cause (S-204). The client's server checks these limits before the
-// request enters the log. They are not checked when it is applied, because every replica must accept what is in the
-// log.
+// request enters the log. Applying an entry does not check them, because every replica must accept what is in the log.
 
 #include <cstddef>
 #include <optional>
@@ -12,16 +11,16 @@
 
 namespace quorate::replica {
 
-// Paths are rebuilt for each event, reply and session close, and one long path can be the prefix of any number of
-// znodes.
+// The limit on a path's length. Full paths are rebuilt for each event, reply and session close, so one long path would
+// add work for every znode below it.
 inline constexpr std::size_t path_bytes_max = 16U << 10;
-// A quota's text is parsed and written at each change below it (protocol 11).
+// The limit on a quota znode's data, which is parsed and rewritten at each change in the quota's subtree (protocol 11).
 inline constexpr std::size_t quota_text_bytes_max = 512;
-// An ACL is searched for each request and each watcher.
+// The limit on the entries of an ACL, which is searched for each request and for each watcher.
 inline constexpr std::size_t acl_entries_max = 256;
-// The limit per connection. An ACL is searched once for each credential.
+// The limit on a connection's credentials. Each permission check searches the ACL once per credential.
 inline constexpr std::size_t credentials_max = 32;
-// The limit on a multi's operations times the connection's credentials, which is its number of ACL searches.
+// The limit on the ACL searches of one multi: the number of operations times the number of credentials.
 inline constexpr std::size_t searches_max = 1U << 19;
 // A multiRead is exempt from searches_max with up to this many credentials: an address, a certificate and two logins.
 inline constexpr std::size_t usual_credentials_max = 4;

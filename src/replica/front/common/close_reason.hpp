@@ -17,18 +17,18 @@ enum class CloseReason : std::uint8_t {
   four_letter_word,      // A four-letter word has been answered.
   client_is_ahead,       // The client has seen a zxid that this server has not (gotcha 4).
   late_handshake,        // No session within nio.sessionlessCnxnTimeout (protocol 1.8).
-  connection_throttled,  // Protocol 14.5.
+  connection_throttled,  // The rate limit on handshakes dropped the connection (protocol 14.5).
   frame_too_large,       // Beyond jute.maxbuffer, or a negative length (protocol 1.1).
   malformed_handshake,   // The first frame is not a ConnectRequest.
   malformed_request,     // A frame too short for its header, or an auth packet that does not decode.
   unknown_operation,     // The opcode is unknown, or is not available to clients (protocol 2.5).
-  auth_failed,           // Protocol 6.5.
+  auth_failed,           // The client's login was rejected (protocol 6.5).
   too_many_credentials,  // The credentials exceed what a log entry may carry.
-  not_authenticated,     // enforce.auth.enabled (protocol 2.5 step 4).
+  not_authenticated,     // The client lacks a login that enforce.auth.enabled requires (protocol 2.5 step 4).
   auth_limit,            // A SASL exchange was too large or too slow, or too many logins from this address are waiting.
   too_many_watches,      // A setWatches exceeds the watch limits (S-202).
   slow_reader,           // The client does not read its replies and events (S-203).
-  large_requests,        // largeRequestMaxBytes (protocol 14.4).
+  large_requests,        // The large requests in flight would exceed largeRequestMaxBytes (protocol 14.4).
   stale_request,         // A request waited longer than its session's timeout (protocol 14.2).
   // No session can be created or resumed, because the server is not serving, has a full disk, or is overloaded.
   writes_are_refused,

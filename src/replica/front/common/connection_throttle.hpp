@@ -1,8 +1,9 @@
 #pragma once
 
-// Limits the rate of handshakes with a token bucket (protocol 14.5, operations 1.4). Before the bucket, handshakes are
-// dropped at random. The drop probability rises while the bucket is empty, and falls while it is full enough (the BLUE
-// algorithm of Feng, Shin, Kandlur and Saha). A storm of reconnects is thus throttled gradually.
+// Limits the rate of handshakes with a token bucket (protocol 14.5, operations 1.4). In addition, some handshakes are
+// dropped at random before they take a token. The drop probability rises while the bucket is empty, and falls while the
+// bucket is full enough (the BLUE algorithm of Feng, Shin, Kandlur and Saha). This throttles a storm of reconnects
+// gradually.
 
 #include <cstdint>
 

@@ -8,8 +8,8 @@
 
 namespace quorate::replica {
 
-// The newest time that the shell has reported to a front. It never goes back. It also notices when the client loop was
-// stalled, so that clients are not blamed for time in which the server did not run.
+// The current time as last reported to a front. The clock never goes back. It also detects stalls of the event loop, so
+// that clients do not time out because of a period in which the server did not run.
 class FrontClock {
  public:
   [[nodiscard]] MonoTime now() const { return now_; }

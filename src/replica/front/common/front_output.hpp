@@ -10,7 +10,8 @@
 
 namespace quorate::replica {
 
-// Tells the shell to look at a connection: to send its output, to close it, or to stop or resume reading.
+// Tells the I/O code that a connection needs attention: it has output to send, must be closed, or must stop or resume
+// reading.
 struct ConnectionAction {
   ConnectionRef connection;
   bool close = false;  // Close once the output is sent, or at once if `abort` is set.
@@ -30,7 +31,7 @@ struct SessionTouch {
 struct FourLetterWord {
   ConnectionRef connection;
   std::array<char, 4> word{};
-  std::string rest;  // stmk's mask, if that word is allowed.
+  std::string rest;  // The trace mask that follows "stmk", if stmk is allowed. Empty for other words.
 };
 
 }  // namespace quorate::replica

@@ -39,15 +39,15 @@ struct SinceReset {
   LatencySpan latency;
 };
 
-// The numbers that add up over the fronts of a server. Every member is a std::uint64_t, so that a new one is summed
-// without further code.
+// The counters that are summed over the fronts of a server. Every member must be a std::uint64_t, because the struct is
+// summed as an array.
 struct FrontCounters {
   std::uint64_t outstanding = 0;  // Writes in flight.
   std::uint64_t connections = 0;  // Open connections, including those without a session.
   std::uint64_t connections_opened = 0;
   std::uint64_t sessions_connected = 0;  // Created or resumed here.
   std::uint64_t clients_vanished = 0;    // Connections that dropped without a closeSession or a close by the server.
-  std::uint64_t resumes_asked = 0;       // Handshakes that named a session.
+  std::uint64_t resumes_asked = 0;       // Handshakes that asked to resume a session.
   std::uint64_t events_sent = 0;
   std::uint64_t event_bytes = 0;  // The total size of the events sent.
   std::uint64_t bytes_received = 0;
@@ -55,10 +55,10 @@ struct FrontCounters {
   std::uint64_t auth_failed = 0;
   std::uint64_t ensemble_names_accepted = 0;
   std::uint64_t ensemble_names_refused = 0;
-  std::uint64_t ensemble_names_skipped = 0;    // The client or the server has no name.
+  std::uint64_t ensemble_names_skipped = 0;    // Checks skipped because the client or the server gave no name.
   std::uint64_t writes_refused = 0;            // Writes answered with SystemError or OperationTimeout.
-  std::uint64_t operations_throttled = 0;      // -127 (protocol 14.3)
-  std::uint64_t late_requests_dropped = 0;     // Protocol 14.2.
+  std::uint64_t operations_throttled = 0;      // Requests that waited too long and got -127 (protocol 14.3).
+  std::uint64_t late_requests_dropped = 0;     // Requests that waited a whole session timeout (protocol 14.2).
   std::uint64_t slow_readers_closed = 0;       // S-203
   std::uint64_t malformed_closed = 0;          // Bad lengths, undecodable handshakes, unknown operations.
   std::uint64_t handshakes_timed_out = 0;      // Protocol 1.8.
@@ -76,7 +76,7 @@ struct FrontStats : FrontCounters {
   SinceReset since_reset;
   // The time from arrival until the reply is queued, for reads, pings and other local requests.
   Histogram read_latency_us;
-  Histogram write_latency_us;      // The same time for requests that go through the log.
+  Histogram write_latency_us;      // The same latency for requests that go through the log.
   std::uint64_t caps = 0;          // The number of caps in force, which is the same on all fronts.
   std::uint64_t caps_ignored = 0;  // Caps that are malformed or exceed the maximum number (S-215).
   std::int64_t reply_bytes_last = -1;
@@ -86,7 +86,7 @@ struct FrontStats : FrontCounters {
   void add(const FrontStats& other);  // Merges in another front of the same server.
 };
 
-// One line of `cons`. Views are valid during the visit.
+// One connection as the `cons` command shows it. The views are valid only inside Front::for_each_connection().
 struct ConnectionInfo {
   std::string_view ip;
   std::uint16_t port = 0;

@@ -9,7 +9,7 @@ namespace quorate::replica {
 SizeLimits size_limits(std::uint64_t memory_bytes, std::size_t fronts, std::size_t frame_bytes_max) {
   SizeLimits made;
   if (memory_bytes > 0) {
-    // All fronts may build a reply at the same time.
+    // Divide the memory among the fronts, because all of them may build a reply at the same time.
     const std::size_t share = memory_bytes / std::max<std::size_t>(fronts, 1);
     made.list_bytes_max = std::min<std::size_t>(made.list_bytes_max, memory_bytes / 4);
     made.multi_read_bytes_max = std::min(made.multi_read_bytes_max, share / 8);

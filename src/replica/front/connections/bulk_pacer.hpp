@@ -9,9 +9,9 @@ namespace quorate::replica {
 
 // Spaces out large writes, so that they do not keep the disks and links full (S-210).
 //
-// A write is answered once it is in the log, but the history, the next segment and snapshots are written later. A short
-// window alone therefore leaves the disks saturated. Large writes go in bursts instead. The next burst begins when the
-// last one has been answered, and after a pause that grows with the time that the answer took.
+// Limiting the writes in flight is not enough, because a write causes more disk work after it is answered: the history,
+// the next log segment and snapshots. So large writes are sent in bursts. After a burst is answered, the next burst
+// waits for a pause that is proportional to the answer's latency.
 class BulkPacer {
  public:
   explicit BulkPacer(std::size_t burst_bytes) : burst_bytes_(burst_bytes) {}

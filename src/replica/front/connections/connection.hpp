@@ -111,18 +111,20 @@ struct Unanswered {
   std::uint32_t large_bytes = 0;       // Counted against largeRequestMaxBytes (protocol 14.4); 0 unless it is large.
   std::uint32_t multi_operations = 0;  // 0 unless it is a multi.
   std::uint32_t ephemeral_bytes = 0;   // The total path length of the ephemerals that it creates.
-  std::uint32_t reply_bytes = 0;       // The expected size of the replies to its attached reads.
+  std::uint32_t reply_bytes = 0;       // The size of the attached reads plus their expected replies.
   bool is_refused = false;             // Set on a refused write, and on the first read attached to it.
   Refusal refusal = Refusal::busy;
   bool is_reconfig = false;
   bool is_read = false;
-  bool needs_barrier = false;  // Set on the first attached read if the reads would need a barrier without their write.
+  // Set on the first read attached to a write, if the attached reads must wait for a read barrier when that write is
+  // refused.
+  bool needs_barrier = false;
 };
 
 // The reads that were attached to a refused write.
 struct RefusedReads {
   std::string frames;
-  std::uint64_t arrived_by = 0;  // An input offset at or after the start of these reads.
+  std::uint64_t arrived_by = 0;  // An input offset by which the reads had arrived. Their read barrier must cover it.
 };
 
 enum class Phase : std::uint8_t {
@@ -132,10 +134,11 @@ enum class Phase : std::uint8_t {
   serving,
   admin,    // A four-letter word waits for its answer.
   closing,  // What is queued is sent, then the connection closes.
-  dead,     // The socket is gone; the slot becomes free when no event for it can be on its way.
+  dead,     // The socket is gone. The slot is freed once no watch event for this connection can still be queued.
 };
 
-// A setWatches that is executed in slices. It has a copy of its bytes, because the connection's input moves.
+// The progress of a setWatches that is executed in several steps. The request is copied, because the connection's input
+// buffer may move between steps.
 struct WatchesBeingSet {
   std::string body;
   wire::DecodeScratch scratch;
@@ -150,10 +153,10 @@ struct ConnectionDeadline {
   MonoTime at{};
 };
 
-// Each nested struct belongs to the part of the front that its comment names. An input offset counts bytes from the
-// start of the connection.
+// The state of one client connection. The fields are grouped into nested structs, each labelled with the class that
+// manages it. An "input offset" is a byte position in everything that the client has sent on this connection.
 struct Connection {
-  struct Queued {  // ConnectionTable: the queues that hold the connection.
+  struct Queued {  // Managed by ConnectionTable. The flags say which of its queues contain the connection.
     bool is_ready = false;
     bool has_action = false;
     bool has_events = false;
@@ -161,22 +164,26 @@ struct Connection {
     MonoTime touched{};  // When the session was last active.
   };
   struct Flow {                // FlowControl
-    bool is_paused = false;    // It waits for writes in flight to be answered.
-    bool awaits_room = false;  // It waits for other clients to read their replies.
-    // It has already waited for other clients' output to drain, so it may submit one slice of writes.
+    bool is_paused = false;    // The connection waits because too many writes are in flight.
+    bool awaits_room = false;  // The connection waits for other clients to free buffer space.
+    // The connection has just finished waiting for buffer space, so its next few writes need not wait again.
     bool has_waited = false;
-    bool is_reading = true;  // The value of wants_input() that the shell was last told.
+    bool is_reading = true;  // The value of wants_input() that was last reported to the I/O code.
     bool is_listed_unread = false;
-    std::size_t counted_input = 0;  // Its share of the front's totals.
+    std::size_t counted_input = 0;  // The connection's input bytes as last added to FlowControl's total.
     std::size_t counted_output = 0;
-    std::size_t large_read_bytes = 0;   // Reserved for an oversized first frame.
+    std::size_t large_read_bytes = 0;   // The memory reserved for an incoming request that exceeds jute.maxbuffer.
     std::uint64_t packets_checked = 0;  // Packets sent as of the last check for idle buffers.
   };
-  struct Share {                 // WriteWindow and LoopShares
-    std::uint64_t tag = 0;       // The cost of its writes, in virtual time.
-    MonoTime ordinary_from{};    // Until then, its writes do not delay other connections' expensive work.
-    bool awaits_window = false;  // Its first request is a write that waits for its turn.
-    bool is_costly = false;      // Its last slice of requests was expensive.
+  struct Share {  // WriteWindow and LoopShares
+    // The accumulated cost of the connection's writes, for fair queueing. The connection with the lowest tag writes
+    // first.
+    std::uint64_t tag = 0;
+    // The time from which the connection no longer counts as recently expensive. Only then do its writes get priority
+    // over the expensive work of other connections.
+    MonoTime ordinary_from{};
+    bool awaits_window = false;  // The next request is a write that waits for space in the write window.
+    bool is_costly = false;      // The requests that were served last were expensive.
     bool is_in_line = false;
   };
   struct Closing {  // ConnectionCloser
@@ -191,16 +198,18 @@ struct Connection {
     std::size_t large_reply_bytes = 0;
   };
   struct Arrival {
-    std::uint64_t end = 0;  // An input offset.
+    std::uint64_t end = 0;  // The input offset just after the bytes that arrived at `at`.
     MonoTime at{};
   };
-  struct Receiving {                   // RequestReader
-    bool is_closed = false;            // A closeSession was submitted; further input is dropped.
-    bool is_half_closed = false;       // The client has shut down its sending side, and may still read.
-    MonoTime received{};               // When the newest bytes arrived.
-    Ring<Arrival> arrivals;            // Kept only if the waiting time of requests is limited (protocol 14.2, 14.3).
+  struct Receiving {              // RequestReader
+    bool is_closed = false;       // A closeSession was submitted; further input is dropped.
+    bool is_half_closed = false;  // The client has shut down its sending side, and may still read.
+    MonoTime received{};          // When the newest bytes arrived.
+    // When each piece of input arrived. Recorded only if a setting limits how long requests may wait (protocol 14.2,
+    // 14.3).
+    Ring<Arrival> arrivals;
     std::uint64_t consumed = 0;        // The input offset of the first request that has not been executed.
-    std::uint64_t pings_answered = 0;  // Pings before this input offset were answered out of turn.
+    std::uint64_t pings_answered = 0;  // Pings before this input offset were answered ahead of earlier requests.
   };
   struct Session {  // SessionHandshake
     SessionId id{};
@@ -212,10 +221,11 @@ struct Connection {
   };
   struct Auth {  // Authenticator
     Credentials credentials;
-    std::size_t credentials_bytes = 0;  // Their size in each log entry.
-    bool is_authenticated = true;       // False while it lacks an enforced scheme (protocol 2.5 step 4).
-    bool awaits_login = false;          // Its login is delayed; only pings are answered meanwhile.
-    bool awaits_sasl = false;           // Its SASL token is being verified; nothing is answered meanwhile.
+    std::size_t credentials_bytes = 0;  // The encoded size of `credentials` in each log entry.
+    // False until the client logs in with a scheme that the server requires (protocol 2.5 step 4).
+    bool is_authenticated = true;
+    bool awaits_login = false;  // Its login is delayed; only pings are answered meanwhile.
+    bool awaits_sasl = false;   // Its SASL token is being verified; nothing is answered meanwhile.
     std::uint32_t sasl_requests = 0;
     std::int32_t sasl_xid = 0;              // The xid of the newest SASL request.
     std::optional<MonoTime> sasl_deadline;  // Set during an exchange.
@@ -224,20 +234,27 @@ struct Connection {
     ReadLevel level = ReadLevel::session;
     bool is_waiting = false;
     MonoTime waiting_since{};
-    std::uint64_t covered_until = 0;        // A passed barrier covers requests that begin before this input offset.
-    std::uint64_t requested_until = 0;      // The value of `covered_until` once the pending barrier passes.
-    std::optional<MonoTime> refused_since;  // Since when all its writes have been refused for lack of disk space.
+    std::uint64_t covered_until = 0;    // Requests that begin before this input offset need no further read barrier.
+    std::uint64_t requested_until = 0;  // The value of `covered_until` once the pending barrier passes.
+    // When the connection's writes began to be refused for low disk space. Unset again when a write gets through.
+    std::optional<MonoTime> refused_since;
   };
-  struct Writes {  // WriteSubmitter appends, ReplyDelivery removes.
+  struct Writes {  // The requests in flight. WriteSubmitter adds them, and ReplyDelivery removes them.
     Ring<Unanswered> unanswered;
     std::uint64_t first_ordinal = 0;  // The sequence number of unanswered[0].
-    std::size_t ephemeral_bytes = 0;  // The sum over `unanswered`.
-    std::size_t reply_bytes = 0;      // The sum over `unanswered`.
-    // How many further frames were submitted together with the first frame of the input.
+    std::size_t ephemeral_bytes = 0;  // The sum of Unanswered::ephemeral_bytes over `unanswered`.
+    std::size_t reply_bytes = 0;      // The sum of Unanswered::reply_bytes over `unanswered`.
+    // The number of reads attached to the write that was just submitted. That many extra frames must be removed from
+    // the input.
     std::size_t reads_attached = 0;
-    bool attaches_reads = true;       // False while a cap may apply to the frames that would be attached (RequestCaps).
-    std::size_t value_bytes_max = 0;  // No unanswered write has a longer value.
-    std::uint64_t value_bytes_end = 0;        // The ordinal after the newest write with a long value.
+    // Whether reads may be attached to writes. RequestCaps clears this when attached reads could bypass a rate limit.
+    bool attaches_reads = true;
+    // The size of the largest znode value in recent writes, used to estimate the replies to the reads that follow.
+    // Values of up to 8 KiB are ignored.
+    std::size_t value_bytes_max = 0;
+    // One more than the sequence number of the newest write with a value above 8 KiB. `value_bytes_max` is used only
+    // until that write is answered.
+    std::uint64_t value_bytes_end = 0;
     std::vector<RefusedReads> refused_reads;  // In request order.
   };
   struct Reads {                         // ReadExecutor
@@ -247,7 +264,7 @@ struct Connection {
     std::unique_ptr<WatchesBeingSet> watches_being_set;
     std::shared_ptr<SlicedListing> listing;
 
-    // Whether the first request is partly executed, and needs further slices.
+    // Whether the current request is a long one that runs in several steps, and has not finished yet.
     [[nodiscard]] bool is_sliced() const { return watches_being_set || listing; }
   };
   struct History {            // HistoryReads
@@ -294,7 +311,8 @@ struct Connection {
   MonoTime opened{};
   Zxid last_zxid{};                     // The newest zxid sent to the client. It never decreases (I-201).
   std::unique_ptr<WideXids> wide_xids;  // Null unless its handshake asked for 64-bit xids.
-  ByteQueue input;                      // Always in ZooKeeper's framing.
+  // The received requests that have not run yet. 64-bit xids are already converted to ZooKeeper's 32-bit format.
+  ByteQueue input;
   OutputQueue output;
 
   Queued queued;

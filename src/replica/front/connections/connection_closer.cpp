@@ -16,7 +16,8 @@ void ConnectionCloser::close(Connection& connection, CloseReason reason) {
   }
   const bool has_submitted = !connection.writes.unanswered.empty() || connection.phase == Phase::connecting;
   if (reason == CloseReason::no_leader && has_submitted) {
-    // Its writes must not be resent when a leader is back, because the client may have written newer data elsewhere.
+    // Withdraw the connection's pending writes. If they were resent when a leader is back, they could overwrite newer
+    // data that the client has since written through another server.
     farewells_.push_back({.kind = wire::CommandKind::abandoned, .connection = connection.self, .request = {}});
   }
   release(connection, reason);
@@ -42,7 +43,8 @@ void ConnectionCloser::close_all_clients(CloseReason reason) {
 void ConnectionCloser::on_socket_closed(Connection& connection) {
   --stats_.connections;
   stats_.clients_vanished += connection.is_serving() ? 1U : 0U;
-  // Without this, the ephemerals of a client that did not wait for its closeSession would live for a whole timeout.
+  // A client may send closeSession and disconnect at once. Submit that request anyway, or the session's ephemerals
+  // would remain for a whole timeout.
   if (const std::optional<std::int32_t> xid = find_close_session(connection)) {
     farewells_.push_back({.kind = wire::CommandKind::client_request,
                           .connection = departed_client,

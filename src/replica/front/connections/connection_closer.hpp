@@ -10,17 +10,17 @@
 
 namespace quorate::replica {
 
-// Ends connections, and decides what is still submitted on behalf of their clients.
+// Closes connections, and decides which of a closed connection's requests still go to the replica.
 //
-// A connection that is closing or dead holds no session and counts no request in flight. Submissions point into the
-// input of their connection, so that input is freed only when there are no submissions.
+// Closing detaches a connection from its session, and removes its requests from the in-flight counts. Its input buffer
+// is freed only when no submissions are pending, because they may point into that buffer.
 class ConnectionCloser {
  public:
   ConnectionCloser(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, ConnectionTable& table,
                    FlowControl& flow, std::vector<Submission>& submissions)
       : config_(config), stats_(stats), clock_(clock), table_(table), flow_(flow), submissions_(submissions) {}
 
-  // Stops serving the connection and tells the shell to close it. The first reason is the one that is reported.
+  // Stops serving the connection, and asks the I/O code to close the socket. If called twice, the first reason is kept.
   void close(Connection& connection, CloseReason reason);
   void close_malformed(Connection& connection, CloseReason reason);
   // Closes every connection that has a session or has asked for one.

@@ -13,11 +13,11 @@
 
 namespace quorate::replica {
 
-// Owns the connections of one front, and decides when a slot may be used again. It also keeps queues of them:
-// those with requests to serve, those that the shell has to look at, and those whose session was active.
+// Owns the connections of one front, and decides when a slot may be reused. It also keeps queues of the connections
+// that have requests to serve, that need a socket action, and whose session was recently active.
 //
-// Watch events address a connection by its slot alone. So a slot is reused only after the watches of its last
-// connection were dropped and the mailbox was drained after that; a client never gets its predecessor's event.
+// Watch events address a connection only by its slot, so a new connection could get the events of the slot's previous
+// user. To prevent that, a slot is reused only after the old watches were dropped and the mailbox was then drained.
 class ConnectionTable {
  public:
   explicit ConnectionTable(const FrontClock& clock) : clock_(clock) {}
@@ -99,9 +99,10 @@ class ConnectionTable {
   std::vector<std::uint32_t> dead_;       // Slots of closed connections that may still have watches.
   std::vector<std::uint32_t> unwatched_;  // Slots without watches, whose events may still be in the mailbox.
   std::vector<std::uint32_t> free_;
-  std::unordered_map<SessionId, std::uint32_t> holders_;  // Never iterated, so its order cannot affect determinism.
-  // A slot can be reused while it is in one of these queues. The flags in Connection::Queued identify such stale
-  // elements.
+  // The connection slot of each session. The map is never iterated, so its order cannot affect determinism.
+  std::unordered_map<SessionId, std::uint32_t> holders_;
+  // Queues of connection slots. A slot may be reused while it is queued, so an element counts only if the connection's
+  // matching flag in Connection::Queued is set.
   Ring<std::uint32_t> ready_;
   std::vector<std::uint32_t> actions_;
   Ring<std::uint32_t> with_events_;

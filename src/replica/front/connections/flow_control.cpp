@@ -21,7 +21,8 @@ bool FlowControl::admit_request(Connection& connection) {
   return true;
 }
 
-// Protocol 14.2. ZooKeeper polls after each stall time; here a connection resumes as soon as there is room.
+// Whether the request throttle's limit on requests in flight is reached (protocol 14.2). Unlike ZooKeeper, which polls
+// at intervals, this server resumes a connection as soon as the count drops.
 bool FlowControl::is_throttled() const {
   return config_.request_throttle_max > 0 && stats_.outstanding >= config_.request_throttle_max;
 }
@@ -105,7 +106,8 @@ void FlowControl::resume_waiting() {
   if (output_bytes_ / 2 <= limit || (output_bytes_ / 4 <= limit && output_bytes_at_wait_ / 4 > limit)) {
     resume_awaiting_room();
   }
-  // Half of the bytes must be free, so that paused connections are not retried after every reply.
+  // Resume the paused connections only when half of the byte limit is free, so that they are not retried after every
+  // reply.
   if (stats_.outstanding >= config_.outstanding_max || is_throttled() ||
       write_bytes_ > config_.outstanding_bytes_max / 2) {
     return;
@@ -125,15 +127,16 @@ bool FlowControl::wants_input(const Connection& connection) const {
          !connection.flow.is_paused && !is_over_outstanding_limit(connection) && has_room_for_input(connection);
 }
 
-// The connection's own output is ignored here, because a client that sends everything before it reads must not
-// deadlock, and its pings must be seen (protocol 8.2). One complete request always fits, since none could be served
-// otherwise.
+// Whether more input may be buffered. The connection's own unsent output is no reason to stop reading: a client that
+// sends everything before it reads would deadlock, and its pings would be missed (protocol 8.2). There is always space
+// for one complete request, so that the connection can make progress.
 bool FlowControl::has_room_for_input(const Connection& connection) const {
   const std::size_t size = connection.input.size();
   const std::size_t frame_bytes =
       std::max(config_.frame_bytes_max, connection.flow.large_read_bytes) + sizeof(std::int32_t);
   if (is_crowded()) {
-    // A frame beyond the maximum length is malformed, and no further input is needed to detect that.
+    // Memory is short, so buffer only one request. Also stop at the maximum frame length, because a longer frame is
+    // rejected anyway.
     return size < frame_bytes && !has_whole_frame(connection.input.view(), config_);
   }
   return size < std::max(std::min(config_.pipeline_bytes_max, config_.queued_bytes_max / 4), frame_bytes);
@@ -145,7 +148,8 @@ void FlowControl::update_reading(Connection& connection) {
     return;
   }
   if (connection.is_serving()) {
-    table_.keep_alive(connection);  // The client's silence counts only while its socket is read.
+    // Restart the session timeout, because pings cannot be seen while the socket is not read.
+    table_.keep_alive(connection);
     if (!wants && !std::exchange(connection.flow.is_listed_unread, true)) {
       unread_.push_back(connection.self.slot);
     }
@@ -175,8 +179,8 @@ void FlowControl::tick() {
   resume_awaiting_room();
 }
 
-// Thousands of sessions may have had one long reply and now only ping. Each call checks a sixteenth of the slots. A
-// connection that gets more than one reply a second keeps its buffers.
+// Thousands of idle sessions could each keep a large buffer from one long reply, so such buffers are freed here. Each
+// call checks a sixteenth of the slots. A connection counts as idle if it gets at most one reply a second.
 std::size_t FlowControl::free_idle_buffers() {
   constexpr std::size_t calls_a_round = 16;
   std::size_t freed = 0;

@@ -14,8 +14,9 @@ namespace quorate::replica {
 // Back-pressure (S-203, protocol 14). It counts the unserved input, the writes in flight and the unsent output of all
 // connections, and decides whose requests have to wait and whose socket is not read.
 //
-// The totals always equal the sum of the connections' shares. A connection that is told to wait is made ready again
-// when there is room, and its session does not expire because the server would not read its pings (protocol 8.2).
+// Each total always equals the sum of the amounts recorded in the connections. A connection that has to wait is woken
+// when there is space again. While the server does not read a socket, it cannot see the pings, so it keeps that session
+// alive (protocol 8.2).
 class FlowControl {
  public:
   FlowControl(const FrontConfig& config, FrontStats& stats, ConnectionTable& table)
@@ -67,13 +68,14 @@ class FlowControl {
   // The next three return false if the connection has to wait. It is made ready when it can try again.
   [[nodiscard]] bool admit_request(Connection& connection);
   [[nodiscard]] bool admit_write(Connection& connection, std::size_t bytes);
-  // Reserves memory for the rest of an oversized first frame (KE-404), until release_oversized().
+  // Reserves memory for receiving a request that exceeds jute.maxbuffer (KE-404). release_oversized() ends the
+  // reservation.
   [[nodiscard]] bool admit_oversized(Connection& connection, std::size_t bytes);
   void release_oversized(Connection& connection);
   // Makes ready the waiting connections for which there is room now.
   void resume_waiting();
 
-  // Whether the shell should read from the socket. update_reading() notifies the shell if that has changed.
+  // Whether the socket should be read. update_reading() notifies the I/O code when the answer has changed.
   [[nodiscard]] bool wants_input(const Connection& connection) const;
   void update_reading(Connection& connection);
   // Call once a second. Keeps alive the sessions whose sockets are not being read, and retries the connections that
@@ -101,11 +103,12 @@ class FlowControl {
   std::size_t write_bytes_ = 0;      // The size of the writes in flight, including credentials.
   std::size_t large_bytes_ = 0;      // The size of the large writes in flight.
   std::size_t oversized_bytes_ = 0;  // Reserved by admit_oversized().
-  bool is_write_waiting_ = false;    // A write did not fit, so smaller ones wait too and cannot starve it.
+  // A write is waiting for space. Smaller writes then wait too, so that they cannot starve the waiting write.
+  bool is_write_waiting_ = false;
   std::vector<std::uint32_t> paused_;
   std::vector<std::uint32_t> awaiting_room_;
   std::size_t output_bytes_at_wait_ = 0;  // `output_bytes_` when `awaiting_room_` last grew.
-  std::vector<std::uint32_t> unread_;     // Connections that are not read from, or were not at the last tick.
+  std::vector<std::uint32_t> unread_;     // The slots whose sockets are not being read. tick() removes outdated ones.
   std::size_t idle_checks_ = 0;
 };
 

@@ -14,7 +14,7 @@ constexpr std::size_t costly_bytes_a_round = 256U << 10;
 constexpr std::size_t handshakes_a_round = 64;
 constexpr std::size_t new_sessions_a_round_min = 4;  // Guaranteed even during a storm of resuming sessions.
 constexpr std::int64_t hold_us_max = 4000;
-// A connection counts as ordinary this long after its last expensive slice.
+// After doing expensive work, a connection must wait this long before its writes get priority again.
 constexpr std::int64_t ordinary_after_ms = 1000;
 
 }  // namespace
@@ -69,7 +69,7 @@ bool LoopShares::has_budget(std::size_t line) const {
 
 Connection* LoopShares::next() {
   if (writer_ && !held_since_ && spent_[costly] == 0) {
-    update_hold();  // An ordinary write may have arrived during this round.
+    update_hold();  // A write that arrived during this round may require pausing the expensive work.
   }
   for (std::size_t line = 0; line < lines; ++line) {
     while (!lines_[line].empty() && has_budget(line)) {
@@ -83,8 +83,8 @@ Connection* LoopShares::next() {
   return nullptr;
 }
 
-// A slice that did no work, for example because the output was full, does not change whether the connection counts as
-// expensive.
+// A cost of 0 means that no request ran, for example because the output was full. In that case the connection keeps its
+// classification as expensive or not.
 void LoopShares::charge(Connection& connection, std::size_t cost_bytes) {
   if (cost_bytes > 0) {
     connection.share.is_costly = cost_bytes >= costly_slice_bytes;

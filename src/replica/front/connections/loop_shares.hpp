@@ -15,8 +15,9 @@ namespace quorate::replica {
 // storms, and connections with expensive work wait in queues (lines). Each round of the loop serves only a few from
 // each queue.
 //
-// A write needs several rounds and several threads, and would wait for expensive work each time. So the expensive work
-// is held back while a write of an ordinary connection is in flight, but only briefly and for at most half of the time.
+// A write takes several loop iterations on several threads, and expensive work would delay it in each. So expensive
+// work is paused while an inexpensive connection has a write in flight. Each pause is short, and the pauses take at
+// most half of the time.
 class LoopShares {
  public:
   LoopShares(const FrontConfig& config, const FrontClock& clock, ConnectionTable& table)
@@ -31,7 +32,7 @@ class LoopShares {
   void begin_round();
   // Removes and returns the next connection that this round has a budget for, or null.
   [[nodiscard]] Connection* next();
-  // Records the cost of a slice of the connection's requests, in reply bytes or the equivalent work.
+  // Records the cost of the requests just served for the connection, in reply bytes or the equivalent work.
   void charge(Connection& connection, std::size_t cost_bytes);
   // Whether the next round has a connection to serve.
   [[nodiscard]] bool has_waiting() const;
@@ -51,7 +52,7 @@ class LoopShares {
   std::array<Ring<ConnectionRef>, lines> lines_;
   // The budget used in this round: bytes for `costly`, and handshakes for the other queues.
   std::array<std::size_t, lines> spent_{};
-  std::optional<ConnectionRef> writer_;  // The ordinary connection that has written last.
+  std::optional<ConnectionRef> writer_;  // The latest inexpensive connection with a write in flight.
   std::optional<MonoTime> held_since_;
   MonoTime next_hold_{};
 };

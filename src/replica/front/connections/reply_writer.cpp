@@ -27,7 +27,8 @@ void ReplyWriter::send_event(Connection& connection, Zxid zxid, ByteView event) 
   if (!connection.is_serving()) {
     return;
   }
-  // One entry can fire megabytes of events for each of many watchers, faster than any of them is found to be slow.
+  // One entry can fire megabytes of events for each of many watchers, and exhaust the memory before the slow-reader
+  // timeouts apply. So when the total output is too large, a client with a backlog is disconnected at once.
   if (flow_.output_bytes() > config_.sizes.backlog_bytes_max &&
       connection.output.size() > config_.outgoing_bytes_pause + connection.sending.large_reply_bytes) [[unlikely]] {
     cut_off(connection);

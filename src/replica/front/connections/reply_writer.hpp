@@ -31,8 +31,8 @@ class ReplyWriter {
   void send_header(Connection& connection, const wire::ReplyHeader& header);
   // Drops the event unless the connection is serving.
   void send_event(Connection& connection, Zxid zxid, ByteView event);
-  // Call one of these after appending to the output directly. `before` is its previous size. finish_part() is for an
-  // unfinished reply, and counts no packet.
+  // Call one of these after appending to the output directly. `before` is the size of output.bytes() before the append.
+  // Use finish_part() if the reply is not complete yet, so that no packet is counted.
   void finish_reply(Connection& connection, std::size_t before);
   void finish_part(Connection& connection, std::size_t before);
 
@@ -41,7 +41,7 @@ class ReplyWriter {
   // Once a second: while the total output exceeds its limit, disconnects stalled readers, then slow ones.
   void close_slow_readers();
 
-  // The sample lives here because every part that adds to it already has the ReplyWriter.
+  // The traffic sample. ReplyWriter owns it because every class that records traffic already has a ReplyWriter.
   [[nodiscard]] TrafficSample& sample() { return sample_; }
 
  private:

@@ -29,7 +29,7 @@ void SamplingGap::adapt(std::uint64_t period_ms, Prng& prng) {
   draw(prng);  // Draw again, so that the next event does not get the large weight left over from a burst.
 }
 
-// A fixed gap would always hit the same request of a client that repeats a sequence.
+// Draws a random gap. With a fixed gap, a client that repeats a sequence could have the same request sampled each time.
 void SamplingGap::draw(Prng& prng) {
   gap_ = 1 + static_cast<std::uint32_t>(prng.below((2 * std::uint64_t{mean_gap_}) - 1));
   countdown_ = gap_;

@@ -19,7 +19,7 @@ struct Connection;
 // The connection that a session has to a front, or the last one that it had.
 struct SessionClient {
   SessionId session{};
-  std::uint32_t generation = 0;  // A session's latest connection has the highest generation.
+  std::uint32_t generation = 0;  // The session's generation on this connection. It rises with each reconnect.
   ClientNames names = {};
   std::uint16_t port = 0;
   MonoTime opened{};
@@ -33,8 +33,8 @@ struct SessionClient {
 
 [[nodiscard]] SessionClient client_of(const Connection& connection);
 
-// The latest connections that ended without a closeSession. When such a session expires, they say where its client was
-// and when it fell silent.
+// Records the latest connections that ended without a closeSession. When such a session expires, the record shows the
+// client's address and when it was last heard from.
 class Disconnects {
  public:
   static constexpr std::size_t records_max = 2048;

@@ -14,7 +14,7 @@ constexpr std::int32_t watch_event_xid = -1;
 
 std::string_view sampled_path(wire::Reader& reader) {
   const std::string_view path = reader.read_string();
-  // The path with which a client asks for Quorate's extensions names no znode.
+  // Leave out extensions_path, which clients read to discover Quorate's extensions. It is not a real znode.
   return path.starts_with('/') && path != wire::extensions_path ? path.substr(0, TrafficSample::path_bytes_max) : "";
 }
 
@@ -55,7 +55,8 @@ void TrafficSample::take_request(Connection& connection, ByteView frame, std::si
   if (!is_answered) {
     connection.sampled.unanswered.push_back({.number = number, .xid = xid});
   }
-  // A client that repeats xids or uses the reserved ones must not make the list grow.
+  // If a client repeats xids or uses reserved ones, some samples are never matched with a reply. Drop the oldest, so
+  // that the list stays bounded.
   while (connection.sampled.unanswered.size() > connection.writes.unanswered.size()) {
     connection.sampled.unanswered.pop_front();
   }
@@ -82,8 +83,8 @@ void TrafficSample::take_reply(Connection& connection, ByteView frame, MonoTime 
     return;
   }
   TrafficEvent event{.at = now, .weight = gap.pick(prng_), .reply_bytes = bytes, .operation = "other"};
-  // A request that is answered locally is still at the start of the input. One that went through the log has been
-  // consumed.
+  // Find the operation and path for this reply. Use the request's sample if there is one. Otherwise look at the start
+  // of the input, which still holds the request unless it went through the log.
   wire::Reader input(connection.input.view());
   if (request != nullptr) {
     event.operation = request->operation;

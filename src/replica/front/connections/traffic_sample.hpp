@@ -27,7 +27,7 @@ struct TrafficEvent {
   std::string_view operation = {};  // Static text, such as "getData".
   SessionId session{};
   ClientNames client = {};
-  std::string path = {};  // Empty if the operation has none. A multi counts for its first path.
+  std::string path = {};  // The znode path, or empty if there is none. For a multi, the first operation's path.
 };
 
 // A random sample of a front's recent requests, replies, watch events and handshakes (S-227). Nothing of an auth or
@@ -69,8 +69,8 @@ class TrafficSample {
 
   // Call when the connection's session has been created or resumed.
   void count_handshake(Connection& connection, bool is_new, MonoTime now);
-  // Call when the connection's identities have changed. Adds them to the sample of its handshake, which preceded the
-  // login.
+  // Call when the connection's identities have changed. The handshake was sampled before the client logged in, so this
+  // adds the identities to that sample.
   void note_login(const Connection& connection);
 
   // Call about once a second. Adapts the sampling rates, and drops the samples older than window_ms.

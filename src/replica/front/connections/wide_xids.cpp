@@ -25,7 +25,8 @@ std::int32_t low_bits_of(std::int64_t xid) {
 
 }  // namespace
 
-// ClickHouse's length leaves out the byte that the dialect inserts (KE-101). The true length is accepted too.
+// This dialect's handshake has one extra byte, which ClickHouse does not count in the length prefix (KE-101). So both
+// lengths are accepted.
 bool WideXids::is_requested(ByteView input) {
   wire::Reader reader(input);
   const std::int32_t length = reader.read_int();

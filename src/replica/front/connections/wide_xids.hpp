@@ -10,9 +10,9 @@
 namespace quorate::replica {
 
 // Translates one connection between ClickHouse's dialect with 64-bit xids (KE-102) and ZooKeeper's framing, so that the
-// front and the log only ever see 32-bit xids. A request keeps the low 31 bits of its xid, and the whole xid is queued
-// here. Replies leave in the order of the requests, so each takes the oldest queued one. Pings and the negative xids
-// of events and auth packets are not queued. The queue is never larger than the requests that are unanswered.
+// front and the log see only 32-bit xids. Each request's xid is cut to its low 31 bits, and the full xid is queued
+// here. Replies are sent in request order, so each reply gets the oldest queued xid. The queue holds at most one xid
+// per unanswered request. Pings, and the negative xids of events and auth packets, are not queued.
 class WideXids {
  public:
   // Whether a connection whose first bytes are `input` asks for this dialect. False until 8 bytes have arrived.
@@ -28,11 +28,11 @@ class WideXids {
   // connect reply.
   void widen(std::string& output, std::size_t begin);
 
-  // Known once the handshake has been translated.
+  // Whether the client asked for compression. Valid once the handshake has been translated.
   [[nodiscard]] bool wants_compression() const { return wants_compression_; }
 
  private:
-  // Moves bytes into `head_` until it has `size`; false if they do not suffice.
+  // Moves data from `bytes` to `head_` until `head_` is `size` bytes long. Returns false if `bytes` runs out first.
   bool gather(ByteView& bytes, std::size_t size);
   void translate_handshake(std::string& input);
   void translate_header(std::string& input);

@@ -8,11 +8,12 @@ namespace {
 
 // The fixed cost of replicating and applying a write, expressed as the equivalent number of data bytes.
 constexpr std::size_t write_work_bytes = 1024;
-// During its turn, a connection's tag may get this far ahead of the next connection's. That keeps pipelined writes
-// together.
+// How much write cost a connection may use beyond the next waiting connection before its turn ends. This allowance
+// keeps pipelined writes together.
 constexpr std::uint64_t turn_bytes = 64U << 10;
-// The credit that an idle connection can accumulate. Virtual time advances by whole turns of the busy connections.
-// Without credit, a light writer's second write within one such step would wait for all of them.
+// The credit that an idle connection can accumulate, in bytes of write cost. Without credit, a connection that rarely
+// writes would lose its priority after one write, because virtual time advances only once per round of the busy
+// connections. Its second write would then wait for that whole round.
 constexpr std::uint64_t savings_bytes = 16U << 10;
 constexpr std::size_t reserve_writes_a_connection = 4;
 constexpr std::size_t bulk_writes_a_burst = 12;
@@ -72,8 +73,8 @@ bool WriteWindow::fits(std::size_t bytes) const {
          flow_.bytes_in_flight() + std::min(bytes, bytes_max_ / 2) <= bytes_max_;
 }
 
-// Whether a small write may exceed a full window. This spares a connection that has used less than its share the wait
-// for a whole batch.
+// Whether a small write may be admitted although the window is full. This is allowed for a connection that has used
+// less than its share, so that it need not wait for a whole batch to commit.
 bool WriteWindow::fits_reserve(const Connection& connection, std::size_t bytes) const {
   return connection.writes.unanswered.size() < reserve_writes_a_connection && connection.share.tag < virtual_time_ &&
          bytes < write_work_bytes && flow_.requests_in_flight() / 2 < requests_max_ &&
@@ -125,8 +126,8 @@ void WriteWindow::wait(Connection& connection, std::size_t bytes, bool was_idle)
   }
 }
 
-// Advances the virtual time for the write of an idle connection. Such connections start just behind the virtual time,
-// so a steady stream of them would otherwise starve the busy ones.
+// Advances the virtual time when a previously idle connection writes. Idle connections get a tag just below the virtual
+// time, and so go first. If the virtual time stood still, a steady stream of them would starve the busy connections.
 void WriteWindow::pass_time(std::size_t bytes) {
   virtual_time_ += 1 + (bytes + write_work_bytes) / (waiting_.size() + 1);
 }

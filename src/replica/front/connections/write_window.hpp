@@ -11,8 +11,9 @@
 
 namespace quorate::replica {
 
-// Shares the capacity for writes in flight (the window) among connections (S-210). A new write waits behind all writes
-// in flight, so the window is kept small. Connections that find it full take turns by start-time fair queueing.
+// Limits the writes in flight (the window), and shares that capacity among connections (S-210). A new write waits
+// behind all writes in flight, so the window is kept small. When the window is full, connections take turns by
+// start-time fair queueing.
 //
 // Each connection has a tag, which grows by the cost of its writes, and the lowest tag goes first. That favours a
 // connection that has used less than its share. A waiting connection eventually goes first, because the others' tags
@@ -21,7 +22,7 @@ class WriteWindow {
  public:
   WriteWindow(const FrontConfig& config, const FrontClock& clock, const FlowControl& flow, ConnectionTable& table);
 
-  // Updates the limits. `sessions` is the number of sessions in the cluster. With only one, the window is unlimited.
+  // Updates the limits. `sessions` is the number of sessions in the cluster. A single session gets an unlimited window.
   void begin_round(std::size_t sessions, const Mailbox& mail);
   // Returns the writes in flight as a multiple of the minimum window, or 0 while the window is unlimited.
   [[nodiscard]] double load() const;
@@ -30,11 +31,12 @@ class WriteWindow {
   [[nodiscard]] bool admit(Connection& connection, std::size_t bytes);
   // Whether the write of the first waiting connection fits into the window.
   [[nodiscard]] bool has_turn() const { return !waiting_.empty() && fits(waiting_.top().bytes); }
-  // Returns the first waiting connection if its write fits, or else null. Until end_turn(), it may submit several
-  // writes ahead of the others.
+  // Returns the first waiting connection if its write fits, or else null. Until end_turn(), that connection may submit
+  // several writes ahead of the other waiting connections.
   [[nodiscard]] Connection* next_turn();
   void end_turn() { in_turn_ = nullptr; }
-  // When the pause between large writes ends, or `latest` if that is earlier or no write waits for it.
+  // Returns when the pause between large writes ends, but at most `latest`. Returns `latest` if no write is waiting for
+  // the pause to end.
   [[nodiscard]] MonoTime pause_end(MonoTime latest) const;
 
  private:
@@ -64,15 +66,16 @@ class WriteWindow {
   ConnectionTable& table_;
   std::size_t bytes_max_ = SIZE_MAX;
   std::size_t requests_max_ = SIZE_MAX;
-  double share_ = 1;            // The current limits, as a multiple of the minimum window.
-  bool is_shortened_ = false;   // The window is reduced to protect a light writer (see WriterCensus).
+  double share_ = 1;  // The current limits, as a multiple of the minimum window.
+  // The window is reduced, to keep the latency low for a session that writes little (see WriterCensus).
+  bool is_shortened_ = false;
   std::uint64_t virtual_time_;  // The tag of a connection that has used exactly its share.
   std::uint64_t arrivals_ = 0;
   const Connection* in_turn_ = nullptr;
   std::priority_queue<Waiter, std::vector<Waiter>, std::greater<>> waiting_;
   BulkPacer pacer_;
   ConnectionRef burst_connection_;   // The connection that sent the last write of the pacer's burst.
-  std::uint64_t burst_ordinal_ = 0;  // The ordinal of that write.
+  std::uint64_t burst_ordinal_ = 0;  // The sequence number of that write within its connection.
   // Large writes that wait for the pacer. They have their own queue, so that they delay no smaller write.
   std::vector<Waiter> paced_;
 };

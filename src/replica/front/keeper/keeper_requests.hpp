@@ -13,13 +13,14 @@
 
 namespace quorate::replica {
 
-// Whether a write that was decoded in Keeper's dialect may become a log entry. It may not if it needs a feature level
-// that the cluster has not reached (KE-601), or names a discovery znode (KE-204). KeeperRequest answers those.
+// Whether a write in ClickHouse Keeper's dialect may enter the log. Returns false if the write needs a feature level
+// that the cluster has not reached (KE-601), or targets the virtual /keeper subtree (KE-204). KeeperRequest then sends
+// the error.
 [[nodiscard]] bool is_admissible(const KeeperTree& view, wire::Opcode opcode, const wire::Request& request);
 
-// Answers one decoded request of a server with keeperExtensions=true, if the extensions affect it: Keeper's own reads
-// and checks, every multiRead, reads of the discovery znodes and the root's children, and writes that are not
-// admissible. It lives for that request, under the tree's lock.
+// With keeperExtensions=true, answers the requests that ClickHouse Keeper's extensions affect: Keeper's own reads and
+// checks, every multiRead, reads of /keeper and of the root's children, and writes that fail is_admissible(). Create
+// one object per request, while holding the tree's lock.
 class KeeperRequest {
  public:
   KeeperRequest(const KeeperTree& view, tree::WatchTable& watches, Connection& connection,

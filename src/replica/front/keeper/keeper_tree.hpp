@@ -12,15 +12,15 @@ namespace quorate::replica {
 
 inline constexpr std::string_view keeper_path = "/keeper";
 
-// The tree as the clients of one server see it: the replicated znodes and, with keeperExtensions=true, the discovery
-// znodes under /keeper (KE-201 to KE-205). These describe this server, so they are computed here and never stored. A
-// stored /keeper takes precedence: while it exists, this is just the replicated tree. Reads need the tree's lock.
+// The tree as the clients of one server see it. With keeperExtensions=true, this adds virtual "discovery" znodes under
+// /keeper (KE-201 to KE-205), which describe this server and are never stored. If the replicated tree has a real
+// /keeper, nothing is added. Reads need the tree's lock.
 class KeeperTree {
  public:
   struct Settings {
     bool is_enabled = false;
     std::size_t request_bytes_max = 0;
-    std::string_view zone;  // Empty: there is no /keeper/availability_zone.
+    std::string_view zone;  // The data of /keeper/availability_zone. If empty, that znode does not exist.
   };
 
   // `tree` must outlive this object.
@@ -36,7 +36,7 @@ class KeeperTree {
   [[nodiscard]] bool is_reserved(std::string_view path) const;
   // Whether `path` is the root, and its children include the virtual /keeper.
   [[nodiscard]] bool is_extended_root(std::string_view path) const;
-  // Whether a client that reads `path` learns from it which extensions it may use.
+  // Whether `path` is one of the znodes that tell a client which Keeper extensions are available.
   [[nodiscard]] bool announces_extensions(std::string_view path) const;
 
   // These work like the functions of tree::Tree, but include the discovery znodes.

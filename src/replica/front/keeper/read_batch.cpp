@@ -37,7 +37,8 @@ void ReadBatch::answer(const wire::ReplyHeader& header, std::span<const wire::Re
     }
   }
   reply.finish();
-  // Filtered and denied lists leave reserved memory unused, and back-pressure counts only the bytes to be sent.
+  // A filtered or denied list may use little of the reserved memory. Free a large excess, because back-pressure counts
+  // only the bytes to be sent and would not notice it.
   constexpr std::size_t unused_bytes_max = 1U << 20;
   if (cost > unused_bytes_max && out.capacity() - out.size() > std::max(out.size(), unused_bytes_max)) {
     out.shrink_to_fit();
@@ -87,7 +88,8 @@ tree::Status ReadBatch::list(wire::KeeperReadReply& reply, const wire::ReadOpera
   wire::Writer& body = reply.body();
   const bool needs_read = reveals_children(operation);
   bool is_denied = false;
-  // Writes one vector in a pass of its own over the children, so that no part of the reply is held twice.
+  // Writes one vector of the reply (names, stats or data). Each vector takes its own pass over the children, which
+  // avoids temporary copies.
   const auto write_vector = [&](bool is_wanted, const auto& write_element) {
     const std::size_t count_at = body.size();
     body.write_int(0);
@@ -107,7 +109,7 @@ tree::Status ReadBatch::list(wire::KeeperReadReply& reply, const wire::ReadOpera
   };
   if (needs_read || view_.is_extended_root(operation.path) || !view_.stored().find(operation.path)) {
     write_vector(true, [&body](std::string_view name, const tree::ZnodeView&) { body.write_string(name); });
-  } else {  // The names alone are several times faster to visit.
+  } else {  // Only the names are needed, so use for_each_child(), which is several times faster.
     body.write_int(stat.num_children);
     view_.stored().for_each_child(operation.path, [&body](std::string_view name) { body.write_string(name); });
   }

@@ -10,17 +10,17 @@
 
 namespace quorate::replica {
 
-// Writes the reply to a multiRead, or to a single read of any kind that a multiRead may hold, and sets the watches. It
-// lives for that request, under the tree's lock.
+// Writes the reply to a multiRead, or to a single read of any kind that a multiRead may hold, and sets the watches.
+// Create one object per request, while holding the tree's lock.
 class ReadBatch {
  public:
   using Form = wire::KeeperReadReply::Form;
 
   ReadBatch(const KeeperTree& view, const ReadingClient& client) : view_(view), client_(client) {}
 
-  // The form of the reply to a multiRead (KE-402).
+  // Returns whether a multiRead is answered in ZooKeeper's or in ClickHouse Keeper's format (KE-402).
   [[nodiscard]] static Form form_of(std::span<const wire::ReadOperation> operations, bool is_keeper_client);
-  // `cost` is what cost_of_reads() has measured.
+  // Appends the reply. `cost` is the result of cost_of_reads(), and is used to reserve the buffer.
   void answer(const wire::ReplyHeader& header, std::span<const wire::ReadOperation> operations, Form form,
               std::size_t cost);
 

@@ -9,11 +9,11 @@
 namespace quorate::replica {
 namespace {
 
-// The reply's header and the end of a multi.
+// The fixed cost of a reply: its header and the multi's end marker.
 constexpr std::size_t reply_cost_bytes = 64;
-// A multi header, a Stat and some counts.
+// The fixed cost of each result: its multi header, a Stat and some count fields.
 constexpr std::size_t result_cost_bytes = 96;
-// What examining a child costs besides its name. It covers the length fields of its name and data.
+// The fixed cost of examining a child. It includes the length fields of the child's name and data, but not their bytes.
 constexpr std::size_t child_cost_bytes = 16;
 constexpr std::size_t listed_stat_bytes = 68;
 

@@ -18,7 +18,7 @@ std::optional<ReadBarrier> Barriers::begin() {
 void Barriers::pass(std::uint64_t id, std::vector<ConnectionRef>& into) {
   const auto passed = std::ranges::lower_bound(begun_, id, {}, &Barrier::id);
   if (passed == begun_.end() || passed->id != id) {
-    return;  // A later barrier has already released its connections.
+    return;  // Barrier `id` was already released when a later barrier passed.
   }
   std::erase_if(begun_, [this, id, by_lease = passed->by_lease, &into](Barrier& barrier) {
     if (barrier.id > id || (by_lease && !barrier.by_lease)) {

@@ -1,8 +1,8 @@
 #pragma once
 
-// Tracks which connections wait for which read barrier. All connections that join in one loop iteration share a
-// barrier. A barrier that passes also releases the earlier barriers, because it covers everything that was
-// committed when they began.
+// Tracks which connections wait for which read barrier (Raft's ReadIndex, R-701). All connections that join in one loop
+// iteration share a barrier. When a barrier passes, the connections of earlier barriers are released too,
+// because the later read index is recent enough for them.
 
 #include <cstdint>
 #include <optional>
@@ -27,8 +27,8 @@ class Barriers {
   // Begins a barrier for the connections that have joined since the last call, or returns nothing if there are none.
   // Ids count up from 1.
   std::optional<ReadBarrier> begin();
-  // Moves the connections that wait for barrier `id`, or for an earlier one, to `into`. A barrier that relied on a
-  // lease does not release those that need a quorum round trip.
+  // Moves the connections that wait for barrier `id`, or for an earlier barrier, to `into`. If barrier `id` relied on a
+  // lease, earlier barriers that need a quorum round trip keep waiting.
   void pass(std::uint64_t id, std::vector<ConnectionRef>& into);
   // Barrier `id` was refused. Moves the connections that waited for exactly that barrier to `into`.
   void refuse(std::uint64_t id, std::vector<ConnectionRef>& into);

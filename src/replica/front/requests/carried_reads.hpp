@@ -13,12 +13,12 @@
 
 namespace quorate::replica {
 
-// Measures and answers carried reads, which are reads that are attached to the next write of their session. The replica
-// answers them just before it applies that write. So the write can be submitted at once, without waiting for the
-// earlier writes to commit.
+// A read between two writes of a session would normally hold up the second write until the first has committed. To
+// avoid that, the read is attached to ("carried" by) the second write, and the replica answers the read just before
+// applying that write. This class measures and answers such reads.
 //
-// The state just before the write is also recent enough for a sync or a linearizable read. The write is submitted after
-// the reads have arrived, so it commits after everything that was acknowledged before them.
+// A carried sync or linearizable read needs no read barrier. The write is submitted after the read has arrived, so the
+// state just before the write includes everything that was acknowledged before the read.
 //
 // A read is carried if its reply fits the connection's budget, and does not depend on the server that answers it.
 class CarriedReads {
@@ -30,12 +30,12 @@ class CarriedReads {
     std::size_t count = 0;
     ByteView frames;
     std::size_t bytes = 0;  // The size of the frames and of their expected replies.
-    std::size_t cost = 0;   // The bytes of the large replies among them, which count as expensive work.
+    std::size_t cost = 0;   // The total size of the replies above small_reply_bytes, which count as expensive work.
     bool has_sync = false;
   };
   struct Budget {
     std::size_t bytes = 0;  // The limit on Run::bytes.
-    // Each reply counts as at least this large, because a write in flight may store such a value.
+    // The minimum size to assume for each reply. A write in flight may store a value this large before the read runs.
     std::size_t reply_bytes_min = 0;
   };
 
@@ -45,8 +45,8 @@ class CarriedReads {
   [[nodiscard]] std::optional<Run> measure(ByteView frames, const FrontConfig& config,
                                            tree::CredentialsView credentials, Budget budget);
 
-  // Removes the first frame from `frames` and appends its reply. If `refusal` is an error, that is the reply. Other
-  // writes may have enlarged a list since it was measured. If it now exceeds `bytes_max`, the client gets an error and
+  // Removes the first frame from `frames` and appends its reply. If `refusal` is not ok, the read fails with that
+  // error. A list may have grown since measure(). If its reply now exceeds `bytes_max`, the client gets an error and
   // must retry.
   void answer_next(const ReadingClient& client, ReadDialect dialect, Zxid zxid, ByteView& frames, tree::Status refusal,
                    std::size_t bytes_max);

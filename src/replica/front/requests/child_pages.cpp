@@ -83,8 +83,8 @@ wire::ChildrenPageReply page_of_children(const KeeperTree& view, const Connectio
     }
   }
   page.is_last = gather_page(tree, request, after, page.names);
-  // Leave out the children created after the listing began, so that it ends even if the directory grows faster than it
-  // is read.
+  // Leave out the children created after the listing began. Otherwise the listing would never end if children are added
+  // faster than the client reads them.
   if (continues && !page.names.empty() && !was_there_at_start(page.names.back())) {
     page.names.erase(std::ranges::partition_point(page.names, was_there_at_start), page.names.end());
     page.is_last = true;

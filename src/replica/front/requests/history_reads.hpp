@@ -9,10 +9,11 @@
 
 namespace quorate::replica {
 
-// Passes getChanges requests to the shell, and their answers to the clients (H-401).
+// Passes getChanges requests to the I/O code, which reads the journal, and sends the answers to the clients (H-401).
 //
-// A request stays first in its connection's input until its answer has come, so the session's order holds and each
-// connection has at most one. The reply is written in a later serve(), after the events of the changes that it shows.
+// A request stays at the start of its connection's input until the answer arrives. This keeps the session's requests in
+// order, and allows only one pending getChanges per connection. The reply is written in a later serve(), so that it
+// follows the watch events for the changes that it contains.
 class HistoryReads {
  public:
   HistoryReads(const FrontConfig& config, ConnectionTable& table) : config_(config), table_(table) {}

@@ -7,7 +7,7 @@ namespace quorate::replica {
 
 bool ReadBarriers::is_needed(const Connection& connection, const wire::OpcodeInfo* info) {
   if (info == nullptr || !connection.auth.is_authenticated) {
-    return false;  // The reply is an error, whatever the state is.
+    return false;  // The request will fail regardless of the tree's state, so it needs no barrier.
   }
   return info->op_class == wire::OpClass::barrier ||
          (connection.barrier.level != ReadLevel::session && info->op_class == wire::OpClass::read);
@@ -70,8 +70,8 @@ bool ReadBarriers::is_cut_off(const Connection& connection) const {
   if (!leader_contact_) {
     return false;
   }
-  // A slow flush on this server does not disconnect idle clients. For a client with a write in flight, the timeout runs
-  // from that write.
+  // A slow log flush on this server should not disconnect idle clients, so they get the more lenient contact time. For
+  // a client with writes in flight, that time is capped at the arrival of its oldest write.
   MonoTime excused = connection.is_serving() ? flushing_contact_ : MonoTime{};
   if (!connection.writes.unanswered.empty()) {
     excused = std::min(excused, connection.writes.unanswered[0].received);
@@ -79,7 +79,8 @@ bool ReadBarriers::is_cut_off(const Connection& connection) const {
   return deadline(std::max(*leader_contact_, excused), connection.session.timeout_ms) <= clock_.now();
 }
 
-// A server that has just started, or was stalled, first gets time to find a leader.
+// The time without a leader is counted from awake_since() at the earliest, so that a server that has just started or
+// was stalled can look for a leader before it turns read-only.
 bool ReadBarriers::is_read_only() const {
   return config_.serves_read_only && is_tree_complete_ && leader_contact_ &&
          read_only_from(std::max(*leader_contact_, clock_.awake_since())) <= clock_.now();
@@ -108,7 +109,8 @@ MonoTime ReadBarriers::next_check(MonoTime latest) const {
 
 void ReadBarriers::tick() {
   const MonoTime now = clock_.now();
-  // Even a reachable leader may fail to confirm a barrier, if it has lost its disk or its majority.
+  // Disconnect the clients whose barrier is overdue. That can happen even with a reachable leader, if the leader has
+  // lost its disk or its majority.
   barriers_.for_each([this, now](ConnectionRef ref) {
     Connection* waiter = table_.find(ref);
     if (waiter != nullptr && waiter->barrier.is_waiting &&
@@ -119,7 +121,7 @@ void ReadBarriers::tick() {
   if (!config_.serves_read_only && !is_read_only_forced_) {
     return;
   }
-  // Unlike is_read_only(), this ignores stalls: a stall is no sign that a leader is back.
+  // is_read_only() is not used here, because it turns false after a stall of this server even if no leader is back.
   const bool has_leader = !is_read_only_forced_ && (!leader_contact_ || now < read_only_from(*leader_contact_));
   for (const auto& connection : table_.slots()) {
     if (connection->session.is_read_only && connection->is_serving() &&
@@ -129,8 +131,9 @@ void ReadBarriers::tick() {
   }
 }
 
-// A client that keeps writing is disconnected, so that it tries another server, which may have space. A client that
-// only reads stays. All disks may be full, so the wait grows the longer the shortage lasts.
+// A client whose writes keep being refused is disconnected, so that it tries another server, which may have disk space.
+// Clients that only read stay connected. Moving does not help if all disks are full, so the delay before a disconnect
+// grows the longer the shortage lasts.
 void ReadBarriers::on_write_refused(Connection& connection, Refusal refusal) {
   constexpr std::int64_t wait_us_min = 5'000'000;
   constexpr std::int64_t wait_us_max = 60'000'000;

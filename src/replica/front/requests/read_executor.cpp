@@ -90,7 +90,7 @@ bool ReadExecutor::fail_batch(Connection& connection, const wire::ReplyHeader& h
     return true;
   }
   if (connection.is_keeper_client()) {
-    return false;  // ClickHouse would give up its session together with the connection.
+    return false;  // Send an error instead of closing, because ClickHouse abandons its session after a disconnect.
   }
   closer_.close(connection, CloseReason::batch_too_large);
   return true;
@@ -115,7 +115,8 @@ tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeade
     case wire::Opcode::get_znode:
       return get_znode(connection, header);
     case wire::Opcode::multi:
-      // The multi has a checkStat, which the feature level does not allow yet (U-203).
+      // A valid multi gets here only if it contains a checkStat that the cluster's feature level does not allow yet
+      // (U-203).
       return tree::Status::unimplemented;
     case wire::Opcode::get_ephemerals:
       return get_ephemerals(connection, header);
@@ -170,11 +171,14 @@ tree::Status ReadExecutor::get_children(Connection& connection, const wire::Repl
   return tree::Status::ok;
 }
 
-// When it returns true, the connection's listing is either complete or absent.
+// On a result of true, `connection.reads.listing` either holds all names, or is null and the caller must list the
+// children in one step.
 bool ReadExecutor::advance_listing(Connection& connection, std::string_view path, const tree::ZnodeView& directory) {
-  // While unfinished listings use this much memory, new ones are not sliced.
+  // Once unfinished listings use this much memory, new listings are done in one step instead of in slices.
   constexpr std::size_t listing_bytes_max = 64U << 20;
-  constexpr std::size_t slice_cost_min = 256U << 10;  // Walking the sibling list costs more than copying short names.
+  // The minimum cost of a slice. With short names, the reply bytes would understate the work of walking the sibling
+  // list.
+  constexpr std::size_t slice_cost_min = 256U << 10;
   const auto children = static_cast<std::size_t>(directory.stat.num_children);
   std::shared_ptr<SlicedListing>& listing = connection.reads.listing;
   if (!listing && children > SlicedListing::slice_names && *listing_bytes_ < listing_bytes_max) {
@@ -190,7 +194,8 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
 
 [[gnu::noinline]] tree::Status ReadExecutor::get_children_page(Connection& connection, const wire::ReplyHeader& header,
                                                                ByteView body) {
-  constexpr std::size_t link_cost_bytes = 32;  // Walking the sibling list costs more than copying short names.
+  // The cost of stepping to the next sibling, which is charged in addition to the reply bytes.
+  constexpr std::size_t link_cost_bytes = 32;
   std::optional<wire::ChildrenPageRequest> wanted = wire::decode_page_request(body);
   if (!wanted) {
     return tree::Status::marshalling_error;
@@ -271,7 +276,8 @@ tree::Status ReadExecutor::multi_read(Connection& connection, const wire::ReplyH
   const std::size_t bytes = cost_of_reads(view_, connection.credentials(), operations, limit);
   cost_ += bytes;
   if (bytes > limit && operations.size() == 1) {
-    // A single read cannot be split, so the client would retry it forever after a disconnect.
+    // Reply with an error. A disconnect tells a client to split its batch, but a single read cannot be split, so the
+    // client would retry forever.
     return tree::Status::marshalling_error;
   }
   if (bytes > limit) {
@@ -297,8 +303,9 @@ tree::Status ReadExecutor::multi_read(Connection& connection, const wire::ReplyH
   return tree::Status::ok;
 }
 
-// The events that the client missed come before the reply, in the order of its lists, and without ACL checks (protocol
-// 7.6). The tree may change between slices: a change to a path that is not registered yet counts as a missed one.
+// Restores a client's watches after a reconnect. Missed events are sent before the reply, in the order of the request's
+// lists, and without ACL checks (protocol 7.6). A long request runs in several steps. If a znode changes before its
+// watch is restored, the change is reported as a missed event.
 bool ReadExecutor::set_watches(Connection& connection, wire::ReplyHeader header, wire::Opcode opcode, ByteView body) {
   std::unique_ptr<WatchesBeingSet>& progress = connection.reads.watches_being_set;
   if (!progress) {
@@ -309,7 +316,8 @@ bool ReadExecutor::set_watches(Connection& connection, wire::ReplyHeader header,
   if (header.status == tree::Status::ok) {
     if (!restore_slice(connection, *progress)) {
       progress.reset();
-      closer_.close(connection, CloseReason::too_many_watches);  // Clients ignore an error in this reply.
+      // Close the connection, because clients would ignore an error reply to setWatches.
+      closer_.close(connection, CloseReason::too_many_watches);
       return true;
     }
     const auto& wanted = std::get<wire::SetWatchesRequest>(progress->request);

@@ -20,12 +20,12 @@ namespace quorate::replica {
 // the two (protocol 2.4 rule 5).
 class ReadExecutor {
  public:
-  // `hash_secret` keys the watch table's hash.
+  // `hash_secret` is the key for the watch table's hash function.
   ReadExecutor(const FrontConfig& config, FrontStats& stats, const tree::Tree& tree, RequestDecoder& decoder,
                ConnectionCloser& closer, std::uint64_t hash_secret);
 
-  // Appends the reply to the connection's output. Returns false if only a slice of the request is done; the caller
-  // then passes the same request again.
+  // Appends the reply to the connection's output. Returns false if a long request is only partly done. The caller must
+  // then pass the same request again later.
   [[nodiscard]] bool execute(Connection& connection, std::int32_t xid, wire::Opcode opcode, ByteView body);
   // The work of expensive requests since the last take_cost(), in bytes written or examined.
   [[nodiscard]] std::size_t cost() const { return cost_; }
@@ -36,8 +36,8 @@ class ReadExecutor {
   [[nodiscard]] KeeperTree& view() { return view_; }
 
  private:
-  // These append the reply to the decoded request and return ok, or append nothing and return the error. A listing
-  // that needs more slices also returns ok, and stays in the connection.
+  // These append the reply to the decoded request and return ok, or append nothing and return the error. An unfinished
+  // large listing also returns ok, and keeps its progress in `connection.reads.listing`.
   tree::Status answer(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
   tree::Status get_children(Connection& connection, const wire::ReplyHeader& header, bool with_stat);
   tree::Status get_children_page(Connection& connection, const wire::ReplyHeader& header, ByteView body);
@@ -49,7 +49,7 @@ class ReadExecutor {
   // Fails a multi or multiRead that exceeds one of the decoder's limits. Returns false if the caller should send a
   // plain error reply instead.
   bool fail_batch(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
-  // Returns false while slices of a large listing remain.
+  // Collects the next names of a large child list. Returns false if more steps are needed.
   bool advance_listing(Connection& connection, std::string_view path, const tree::ZnodeView& directory);
   bool set_watches(Connection& connection, wire::ReplyHeader header, wire::Opcode opcode, ByteView body);
   // These return false if a watch exceeds the limits.

@@ -62,7 +62,8 @@ std::size_t ReplyDelivery::deliver_event(const MailItem& item, const Mailbox& ma
 void ReplyDelivery::deliver(const MailItem& item, ByteView bytes) {
   using Kind = MailItem::Kind;
   if (item.kind == Kind::state_replaced) {
-    // Watched znodes may have changed without an event, and writes in flight will get no reply.
+    // Disconnect all clients, because watched znodes may have changed without an event, and writes in flight will get
+    // no reply.
     closer_.close_all_clients(CloseReason::state_replaced);
     return;
   }
@@ -95,7 +96,9 @@ void ReplyDelivery::deliver(const MailItem& item, ByteView bytes) {
 
 void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, ByteView bytes) {
   if (has_refused_write(connection)) {
-    answer_refused_writes(connection, true);  // All events before this reply have been delivered.
+    // Earlier refused writes must be answered first. That is safe, because all events before this reply have been
+    // delivered.
+    answer_refused_writes(connection, true);
   }
   if (connection.phase == Phase::closing) {
     return;
@@ -104,14 +107,16 @@ void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, 
   const Unanswered request = flow_.pop_unanswered(connection);
   ensure(!request.is_refused, "the replica sends no reply to a refused write");
   connection.last_zxid = item.zxid;
-  // A closeSession does not count, because it succeeds even when disk space is low.
+  // An applied write shows that the disk has space again. A closeSession (reply_then_close) does not show that, because
+  // it succeeds even when disk space is low.
   if (item.kind == MailItem::Kind::reply) {
     barriers_.on_write_applied(connection);
   }
   delivered_up_to_ = std::max(delivered_up_to_, item.zxid);
   replies_.record_latency(connection, request.received, !request.is_read);
   if (!connection.flow.is_reading && connection.is_serving()) {
-    table_.keep_alive(connection);  // The client's pings are not being read (protocol 8.2).
+    // Count the reply as activity, because the socket is not being read and pings go unseen (protocol 8.2).
+    table_.keep_alive(connection);
   }
   replies_.send_encoded(connection, [bytes](std::string& out) { out.append(bytes); });
   connection.output.end_reply();
@@ -142,8 +147,8 @@ void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refu
   if (write.opcode == wire::Opcode::close_session) {
     connection.receiving.is_closed = false;
   }
-  // Undelivered mailbox items must go first. There can be some if another thread reports the refusal between two calls
-  // of serve().
+  // If the mailbox has undelivered items, defer the error until they are sent. This can happen when another thread
+  // reports the refusal between two calls of serve().
   if (next_item_ + event_deliveries_ > 0 || tree_.last_zxid() > delivered_up_to_) {
     deferred_refusals_.push_back(connection.self);
   } else {
@@ -151,7 +156,8 @@ void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refu
   }
 }
 
-// The error repeats the connection's last zxid, because later replies in the mailbox may be older than the tree.
+// An error reply carries the last zxid sent on the connection, not the tree's zxid. Replies that are still in the
+// mailbox may be older than the tree, and the zxids that a client sees must not go back.
 void ReplyDelivery::answer_refused_writes(Connection& connection, bool is_forced) {
   while (has_refused_write(connection)) {
     if (const Unanswered& first = connection.writes.unanswered[0]; first.is_read) {
@@ -164,7 +170,8 @@ void ReplyDelivery::answer_refused_writes(Connection& connection, bool is_forced
     }
     const Unanswered write = flow_.pop_unanswered(connection);
     const wire::ReplyHeader header{.xid = write.xid, .zxid = connection.last_zxid, .status = status_of(write.refusal)};
-    // ClickHouse ends its session if an error has a body (KE-501).
+    // A refused multi normally gets a result per operation. ClickHouse gets only the header, because it ends its
+    // session if an error reply has a body (KE-501).
     if (write.multi_operations > 0 && !connection.reads.has_discovered_keeper) {
       replies_.send_encoded(connection,
                             [&](std::string& out) { wire::encode_refused_multi(out, header, write.multi_operations); });
@@ -190,7 +197,7 @@ bool ReplyDelivery::may_answer_refused_reads(Connection& connection) {
   return true;
 }
 
-// If `status` is an error, each of the reads is answered with it.
+// Answers the reads attached to the oldest refused write. If `status` is not ok, they all fail with that error.
 void ReplyDelivery::answer_refused_reads(Connection& connection, tree::Status status) {
   std::vector<RefusedReads>& pending = connection.writes.refused_reads;
   ensure(!pending.empty(), "the reads of a refused write have been saved");

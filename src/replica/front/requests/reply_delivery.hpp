@@ -34,15 +34,16 @@ class ReplyDelivery {
   [[nodiscard]] bool drain(Mailbox& mail);
   // The zxid of the first item that is not completely delivered, after drain() has returned false.
   [[nodiscard]] Zxid next_zxid(const Mailbox& mail) const { return mail.items[next_item_].zxid; }
-  // Answers a write of a serving connection with an error, as soon as everything before it has been delivered.
+  // Answers a refused write with an error, once all earlier replies and events have been delivered. The connection must
+  // be in Phase::serving.
   void refuse(Connection& connection, const Submission& write, Refusal refusal);
-  // Answers the refused writes at the head of the connection's queue. Reads attached to them wait until the mailbox is
-  // drained, and for a barrier if they need one. With `is_forced`, the reply to a later write has arrived, so those
-  // reads fail instead of waiting.
+  // Answers the refused writes at the head of the connection's queue. Their attached reads normally wait until the
+  // mailbox is drained and any read barrier has passed. Pass `is_forced` when the reply to a later write must be sent
+  // now. The attached reads then fail instead of waiting.
   void answer_refused_writes(Connection& connection, bool is_forced = false);
 
  private:
-  // Sends the event to at most `budget` more of its watchers, and returns their number.
+  // Sends the event to up to `budget` watchers that do not have it yet. Returns how many it was sent to.
   std::size_t deliver_event(const MailItem& item, const Mailbox& mail, std::size_t budget);
   void deliver(const MailItem& item, ByteView bytes);
   void deliver_reply(Connection& connection, const MailItem& item, ByteView bytes);
@@ -62,7 +63,7 @@ class ReplyDelivery {
   Zxid delivered_up_to_{};
   std::size_t next_item_ = 0;         // An index into Mailbox::items.
   std::size_t next_watcher_ = 0;      // An index into Mailbox::watchers.
-  std::size_t event_deliveries_ = 0;  // How many watchers of the next item already have it.
+  std::size_t event_deliveries_ = 0;  // How many watchers have already received the event at `next_item_`.
   // Connections whose refused writes are answered once the mailbox is empty.
   std::vector<ConnectionRef> deferred_refusals_;
 };

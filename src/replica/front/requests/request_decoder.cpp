@@ -37,8 +37,8 @@ std::size_t RequestDecoder::ephemeral_room(const Connection& connection) const {
 }
 
 tree::Status RequestDecoder::check_limits(const Connection& connection, ByteView body) const {
-  // The ephemerals of writes in flight count here too. So a write over the limit is checked again once those are
-  // answered, and is refused only then.
+  // The limit also counts the ephemerals of writes in flight, which may yet fail. The caller therefore repeats a failed
+  // check after those writes are answered, and only that result is final.
   if (const std::size_t bytes = ephemeral_bytes_of(request_); bytes > 0 && bytes > ephemeral_room(connection)) {
     return tree::Status::bad_arguments;
   }
@@ -57,7 +57,8 @@ tree::Status RequestDecoder::check_acls(const Connection& connection) {
     if (const auto znode = tree_.find(path); znode && !tree_.allows(znode->acl, permission, connection.credentials())) {
       return tree::Status::no_auth;
     }
-    // Only the replica knows whether a scheme that needs a permit may be used.
+    // Do not validate an ACL with an optional scheme such as sasl. Only the replica knows whether that scheme is
+    // allowed.
     const auto needs_permit = [](const tree::AclEntry& entry) { return tree::needs_permit(entry.identity.scheme); };
     const bool is_invalid =
         acl && std::ranges::none_of(*acl, needs_permit) &&

@@ -26,8 +26,8 @@ class RequestDecoder {
   [[nodiscard]] std::optional<ExcessiveOperation> excessive_operation(const Connection& connection) const;
   [[nodiscard]] const wire::Request& request() const { return request_; }
   [[nodiscard]] const wire::DecodeScratch& scratch() const { return scratch_; }
-  // enableEagerACLCheck (protocol 14.9): no_auth or invalid_acl if this server's tree refuses the decoded write. A
-  // write that passes is checked again when it is applied.
+  // Implements enableEagerACLCheck (protocol 14.9). Checks the decoded write against this server's current tree, and
+  // returns ok, no_auth or invalid_acl. A write that passes is checked again when it is applied.
   [[nodiscard]] tree::Status check_acls(const Connection& connection);
 
  private:

@@ -12,7 +12,8 @@ bool RequestDispatcher::may_serve(Connection& connection) {
     return false;
   }
   if (connection.auth.awaits_login || connection.history.is_waiting) {
-    // A setWatches may wait behind the request, so the client must not be shown a newer zxid.
+    // Answer pings with the zxid that the client already has. A setWatches may be queued behind the pending request,
+    // and the client must get its missed events before it sees a newer zxid.
     parts_.reader.answer_waiting_pings(connection, connection.last_zxid);
     return false;
   }
@@ -57,9 +58,9 @@ bool RequestDispatcher::handle_frame(Connection& connection, ByteView frame) {
   if (opcode == wire::Opcode::ping && RequestReader::is_answered_ping(connection)) {
     return true;
   }
-  // Requests wait behind a reconfig. It is answered only when the new servers have caught up, so later writes would
-  // overtake it. Whether it is allowed is not certain until it is applied. Only pings go ahead, because clients accept
-  // their replies in any order.
+  // Hold back all requests while a reconfig is in flight. A reconfig is answered only when the new servers have caught
+  // up, so later writes would be answered first. This applies to every reconfig, because a rejection is not certain
+  // until the entry is applied. Pings are still answered, because clients accept ping replies in any order.
   if (!connection.writes.unanswered.empty() && connection.writes.unanswered.back().is_reconfig) {
     parts_.reader.answer_waiting_pings(connection, parts_.tree.last_zxid());
     return false;
@@ -74,7 +75,7 @@ bool RequestDispatcher::handle_frame(Connection& connection, ByteView frame) {
   return handle_request(connection, header ? header->xid : 0, info, frame);
 }
 
-// `info` is null if the operation is unknown, or the frame is too short to name one.
+// `info` is null if the opcode is unknown, or if the frame is too short to contain an opcode.
 bool RequestDispatcher::handle_request(Connection& connection, std::int32_t xid, const wire::OpcodeInfo* info,
                                        ByteView frame) {
   const bool is_in_turn = connection.writes.unanswered.empty();

@@ -14,8 +14,9 @@
 
 namespace quorate::replica {
 
-// Decides whether a connection's first request may run now, and which part runs it. A write goes to the log. A read
-// that would have to wait, for earlier writes or for a barrier, is attached to the next write if there is one.
+// Decides whether a connection's next request may run now, and passes it to the class that handles it. A write goes to
+// the log. A read that would have to wait for earlier writes or for a read barrier is instead attached to the next
+// write, if there is one.
 class RequestDispatcher {
  public:
   struct Parts {
@@ -38,7 +39,7 @@ class RequestDispatcher {
   explicit RequestDispatcher(const Parts& parts) : parts_(parts) {}
 
   void set_degradation(Degradation level) { degradation_ = level; }
-  // These return false if the connection's first request is not done. It then stays in the input.
+  // These return false if the connection's next request cannot finish now. The request then stays in the input.
   bool may_serve(Connection& connection);
   bool admit_oversized(Connection& connection, std::int32_t length);
   bool handle_frame(Connection& connection, ByteView frame);

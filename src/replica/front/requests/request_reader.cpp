@@ -13,7 +13,7 @@
 namespace quorate::replica {
 namespace {
 
-constexpr std::size_t arrivals_max = 1024;  // The limit per connection.
+constexpr std::size_t arrivals_max = 1024;  // The limit on the arrival times recorded per connection.
 constexpr std::size_t word_bytes = 4;
 constexpr std::size_t trace_mask_bytes = 8;
 
@@ -106,7 +106,8 @@ void RequestReader::answer_waiting_pings(Connection& connection, Zxid zxid) {
   const std::uint64_t begin = connection.receiving.consumed;
   const std::uint64_t end = begin + connection.input.size();
   ByteView rest = connection.input.view().substr(std::max(connection.receiving.pings_answered, begin) - begin);
-  // Below this limit no reply closes the connection, which would free the input that `rest` points into.
+  // Stop when the output gets large. A further reply could close the connection as a slow reader, which would free the
+  // input that `rest` points into.
   while (connection.output.size() <= config_.outgoing_bytes_pause) {
     const std::optional<ByteView> frame = next_frame(rest, config_);
     if (!frame) {

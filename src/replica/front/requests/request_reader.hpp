@@ -11,11 +11,11 @@
 
 namespace quorate::replica {
 
-// Keeps the input of connections: it appends what arrives, knows how long a request has waited, and removes requests
-// that were executed. It also picks out the two things that do not wait for their turn, four-letter words and pings.
+// Manages the connections' input buffers. It appends received bytes, tracks how long each request has waited, and
+// removes executed requests. It also handles four-letter words and pings, which may bypass the request order.
 //
-// A request stays in the input until it is executed, and each ping is answered exactly once. A session is kept alive by
-// the arrival of a whole request, even one that has to wait, but not by a part of one (protocol 8.2).
+// A request stays in the input until it is executed, and each ping is answered exactly once. The arrival of a complete
+// request keeps the session alive, even if the request has to wait. A partial request does not (protocol 8.2).
 class RequestReader {
  public:
   RequestReader(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, ConnectionTable& table,
@@ -32,8 +32,8 @@ class RequestReader {
 
   // Answers the first request if it is a ping. The reply repeats the zxid that the client already has.
   void answer_first_ping(Connection& connection);
-  // Answers all pings in the input with `zxid`. They stay in the input, and is_answered_ping() identifies them when
-  // they reach its start.
+  // Answers all pings in the input with `zxid`, ahead of the other requests. The pings stay in the input, and the
+  // caller later skips them with is_answered_ping().
   void answer_waiting_pings(Connection& connection, Zxid zxid);
   [[nodiscard]] static bool is_answered_ping(const Connection& connection) {
     return connection.receiving.consumed < connection.receiving.pings_answered;

@@ -11,7 +11,8 @@
 namespace quorate::replica {
 namespace {
 
-// The top byte of a replicated session's id is never 0, so ids within this mask are free for local ones (protocol 1.6).
+// The mask for the ids of local read-only sessions. They cannot collide with replicated session ids, whose top byte is
+// never 0 (protocol 1.6).
 constexpr std::uint64_t local_session_bits = (std::uint64_t{1} << 56U) - 1;
 
 std::string draw_password_secret(Prng& prng) {
@@ -93,7 +94,7 @@ bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, De
     closer_.close(connection, CloseReason::degraded);
     return true;
   }
-  // A timeout of 0 would tell the client that its session is refused (protocol 1.5).
+  // Use at least 1 ms, because a timeout of 0 would tell the client that its session is refused (protocol 1.5).
   connection.session.timeout_ms = std::max(
       1, std::min(std::max(wanted->timeout_ms, config_.min_session_timeout_ms), config_.max_session_timeout_ms));
   connection.session.with_read_only_flag = wanted->read_only.has_value();
@@ -121,23 +122,24 @@ bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, De
   return true;
 }
 
-// Whether this server has the client's last zxid and its session. If not, it may lag behind the client's previous
-// server.
+// Whether this server has applied the client's last zxid and knows the client's session. If not, this server may be
+// lagging behind the client's previous server.
 bool SessionHandshake::knows_past_of(const wire::ConnectRequest& wanted) const {
   return wanted.last_zxid_seen <= tree_.last_zxid() &&
          (wanted.session == SessionId{} || tree_.sessions().find(wanted.session) != nullptr);
 }
 
-// A re-created cluster assigns the same session ids again, so only the password identifies a session.
+// Whether the tree has the client's session. The password is compared too, because a re-created cluster reuses session
+// ids.
 bool SessionHandshake::has_session_of(const wire::ConnectRequest& wanted) const {
   tree::Password password{};
   std::ranges::copy(wanted.password.substr(0, password.size()), password.begin());
   return wanted.password.size() == password.size() && tree_.sessions().password_matches(wanted.session, password);
 }
 
-// A barrier has passed, so the client is ahead of the whole cluster and not only of this server. If the
-// cluster runs on an older copy that still has the session, the client is refused only after that has expired. These
-// attempts do not keep it alive.
+// Rejects a client that has seen a newer zxid. A read barrier has passed, so the client is ahead of the whole cluster
+// . At first the client is only disconnected. It is told that its session has expired once it has tried
+// for a session timeout, and the tree no longer has the session. Rejected attempts do not keep a session alive.
 void SessionHandshake::turn_away_ahead(Connection& connection, const wire::ConnectRequest& wanted) {
   if (stranded_.is_overdue(wanted.session, wanted.last_zxid_seen, connection.session.timeout_ms, clock_.now()) &&
       !has_session_of(wanted)) {
@@ -180,7 +182,7 @@ void SessionHandshake::on_connected(Connection& connection, const MailItem& item
   connection.session.timeout_ms = item.timeout_ms;
   connection.last_zxid = item.zxid;
   connection.phase = Phase::serving;
-  std::string().swap(connection.session.request);  // Assigning would keep the memory.
+  std::string().swap(connection.session.request);  // Free the buffer. Assigning an empty string would keep it.
   table_.bind_session(connection);
   table_.keep_alive(connection);
   // Only a new session has generation 1.
@@ -188,7 +190,8 @@ void SessionHandshake::on_connected(Connection& connection, const MailItem& item
   begin_serving(connection);
 }
 
-// A read-only session is stored nowhere. Its password follows from its id, so it can be resumed until a restart.
+// A read-only session is not stored. Its password is derived from its id and a secret, so the session can be resumed
+// until this server restarts.
 void SessionHandshake::begin_read_only(Connection& connection, const wire::ConnectRequest& wanted) {
   if (!barriers_.is_tree_complete()) {
     closer_.close(connection, CloseReason::no_leader);
@@ -200,7 +203,8 @@ void SessionHandshake::begin_read_only(Connection& connection, const wire::Conne
   }
   const bool is_new = wanted.session == SessionId{};
   const SessionId id = is_new ? local_session_from(next_password()) : wanted.session;
-  // During a migration, the ids of sessions from ZooKeeper's server 0 look like local ones, so check the tree too.
+  // Only local sessions can be resumed here. The id normally shows whether a session is local. But during a migration,
+  // sessions created by ZooKeeper's server 0 have ids in the local range, so check the tree too.
   if (static_cast<std::uint64_t>(raw(id)) > local_session_bits ||
       (barriers_.is_read_only_forced() && tree_.sessions().find(id) != nullptr)) {
     closer_.close(connection, CloseReason::no_leader);  // A replicated session can continue on another server.
@@ -214,7 +218,7 @@ void SessionHandshake::begin_read_only(Connection& connection, const wire::Conne
   }
   connection.session.id = id;
   connection.session.is_read_only = true;
-  connection.barrier.level = ReadLevel::session;  // There is no leader to ask, whatever the server's default is.
+  connection.barrier.level = ReadLevel::session;  // Stronger read levels need a leader, so ignore the server's default.
   connection.last_zxid = tree_.last_zxid();
   connection.phase = Phase::serving;
   table_.touch(connection);

@@ -19,14 +19,15 @@ namespace quorate::replica {
 // barrier, and one that cannot serve disconnects without a reply, which makes the client try another server.
 class SessionHandshake {
  public:
-  // `prng` supplies first the password secret, unless the configuration has one, and then the throttle's seed.
+  // `prng` is used to generate the password secret, if the configuration has none, and to seed the connection throttle.
   SessionHandshake(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, const tree::Tree& tree,
                    ConnectionTable& table, ConnectionCloser& closer, ReplyWriter& replies, ReadBarriers& barriers,
                    Authenticator& authenticator, std::vector<Submission>& submissions, Prng& prng);
 
   // Opens a connection, which has handshake_timeout_ms from `now` to get a session.
   Connection& accept(std::string_view ip, std::uint16_t port, MonoTime now);
-  // Handles the connection's first frame. Returns false if it waits for a read barrier; pass it again after that.
+  // Handles the ConnectRequest in `frame`. Returns false if the handshake must wait for a read barrier. The caller then
+  // passes the same frame again when the barrier has passed.
   [[nodiscard]] bool handle_connect(Connection& connection, ByteView frame, Degradation degradation);
   // The replica has created or resumed the session that `item` describes.
   void on_connected(Connection& connection, const MailItem& item);

@@ -10,7 +10,7 @@
 
 namespace quorate::replica {
 
-// The names of a large directory, gathered in slices while the tree goes on changing (S-212).
+// The child names of a large znode, collected in several steps (slices) between which the tree may change (S-212).
 //
 // The result is the directory as of the last slice. New children come last, so they do not disturb the listing. A
 // deletion may invalidate the names collected so far. The listing is then redone without slicing, so that it always
@@ -26,7 +26,8 @@ class SlicedListing {
   SlicedListing(const SlicedListing&) = delete;
   SlicedListing& operator=(const SlicedListing&) = delete;
 
-  // Whether the names so far are still the first children of `directory`, which is the znode now at the path.
+  // Whether the names collected so far are still valid: the znode was not re-created, and no child was deleted.
+  // `directory` is the znode's current state.
   [[nodiscard]] bool is_valid(const tree::ZnodeView& directory) const;
   // Adds a slice to a valid listing, and returns its size in bytes.
   std::size_t advance(const tree::Tree& tree, std::string_view path);
@@ -37,7 +38,7 @@ class SlicedListing {
 
  private:
   Zxid czxid_;
-  std::uint32_t deletions_;  // Twice the number of children that had been deleted before the first slice.
+  std::uint32_t deletions_;  // cversion minus numChildren at the start. It changes only if a child is deleted.
   std::size_t count_ = 0;
   std::string encoded_;
   std::string last_name_;

@@ -18,8 +18,8 @@ class StrandedClients {
  public:
   // Clients beyond this number share one record.
   static constexpr std::size_t records_max = 16384;
-  // A record is kept for the session timeout plus this long after the last attempt. Clients back off for up to a
-  // minute.
+  // A record is kept for the session timeout plus this long after the client's last attempt. This must exceed the delay
+  // between a client's attempts, which can be a minute.
   static constexpr std::int64_t memory_ms = 600'000;
 
   // Records an attempt, and returns whether the client's first attempt was at least `timeout_ms` ago. If the client has

@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::size_t small_value_bytes = 8192;
 
-// By how much the connection's own unanswered writes may enlarge the reply to a read. Small values do not count.
+// Returns the size of the largest value in the connection's writes in flight, which a later read might return. Values
+// of up to small_value_bytes count as 0.
 std::size_t growth_in_flight(const Connection& connection) {
   return connection.writes.first_ordinal < connection.writes.value_bytes_end ? connection.writes.value_bytes_max : 0;
 }
@@ -34,8 +35,9 @@ std::size_t longest_value_in(const wire::MultiRequest& multi) {
   return longest;
 }
 
-// Tracks the longest value in flight, until all writes with long values are answered. That always happens eventually,
-// because a read that cannot be attached holds back further writes.
+// Records a write's value size for growth_in_flight(). The maximum is reset only when all writes with large values are
+// answered. A stale maximum cannot block reads forever: a read that is not attached holds back later writes, so the
+// writes in flight drain.
 void note_value(Connection& connection, std::uint64_t ordinal, std::size_t bytes) {
   if (bytes > small_value_bytes) {
     connection.writes.value_bytes_max = std::max(growth_in_flight(connection), bytes);
@@ -61,7 +63,8 @@ std::optional<WriteSubmitter::Carrier> WriteSubmitter::find_carrier(const Connec
     if (info->op_class != wire::OpClass::write) {
       continue;
     }
-    // A reconfig may be answered without an entry, and a closeSession may outlive its connection.
+    // Do not attach reads to a reconfig, which may be answered without a log entry, or to a closeSession, which may be
+    // applied after its connection is gone.
     if (count == 0 || info->opcode == wire::Opcode::reconfig || info->opcode == wire::Opcode::close_session ||
         flow_.is_large(reads.size())) {
       break;

@@ -42,8 +42,8 @@ class WriteSubmitter {
   // instead.
   [[nodiscard]] bool submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame,
                             const CarriedReads::Run& before = {});
-  // The replica has refused a write. For one second no reads are attached, so that they cannot fail together with
-  // another refused write.
+  // Call when the replica has refused a write. More refusals are likely, and attached reads could fail with them, so no
+  // reads are attached to writes for the next second.
   void on_refused() { last_refusal_ = clock_.now(); }
   // Frees the buffers that the submissions pointed into.
   void on_submissions_cleared() { rewritten_bodies_.clear(); }
