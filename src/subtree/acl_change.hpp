@@ -29,8 +29,8 @@ class AclChange : Machine<zk::Stat> {
  public:
   AclChange(Context& context, AclChangeOptions options) : Machine(context), options_(std::move(options)) {}
 
-  // `done` gets the root's stat. Errors: no_node, no_auth, bad_version, invalid_acl, limit_reached, those of the
-  // client.
+  // Passes the root's stat to `done`. Fails with no_node, no_auth, bad_version, invalid_acl, limit_reached, or an error
+  // from the client library.
   void start(zk::Callback<zk::Stat> done);
 
   // The number of znodes that get the ACL.
@@ -45,7 +45,7 @@ class AclChange : Machine<zk::Stat> {
 
   const AclChangeOptions options_;
   std::optional<Walk> walk_;
-  std::vector<std::string> paths_;  // Parents come first.
+  std::vector<std::string> paths_;  // The paths of the znodes to change, parents first.
   std::set<std::size_t> unlisted_;  // The indexes in paths_ of the znodes whose children the session may not list.
   std::set<std::string> known_acls_;
   std::vector<std::size_t> tried_;  // For each distinct ACL, the index of one znode on which the permission is tested.

@@ -99,7 +99,7 @@ void AclTrials::choose_grant(bool may_log_in, zk::Callback<zk::AclEntry> done) {
   });
 }
 
-// Tries the candidates from last to first, and chooses the first that works.
+// Tries candidates.back(). If that entry does not work, drops it and tries the remaining candidates.
 void AclTrials::try_grants(zk::Acl candidates, zk::Callback<zk::AclEntry> done) {
   const zk::CreateOptions how{.acl = {candidates.back()}};
   send(how, zk::permission::create,

@@ -14,28 +14,29 @@ namespace quorate::subtree {
 // Returns a map key that identifies the ACL uniquely.
 [[nodiscard]] std::string key_of(const zk::Acl& acl);
 
-// Finds out whether the server accepts certain ACLs, and what they allow this session to do (U-304). A trial is a multi
-// that creates a znode with the ACL and then uses one permission. Its last operation always fails, so it changes
-// nothing. An earlier failure shows what is denied.
+// Finds out whether the server accepts certain ACLs, and what they allow this session to do (U-304). Each test
+// ("trial") is a multi that creates a znode with the ACL and then uses one permission on it. The multi ends with an
+// operation that always fails, so nothing changes. If an earlier operation fails, the ACL or the permission was
+// refused.
 class AclTrials : Machine<void> {
  public:
-  // `place` is the path that the trials create. It must not exist, and its parent must.
+  // `place` is the path of the test znode. That znode must not exist, but its parent must exist.
   AclTrials(Context& context, std::string place) : Machine(context), place_(std::move(place)) {}
 
   // Passes `done` the code that a create with these options would get. Only connection problems are reported as errors.
   void try_create(const zk::CreateOptions& how, zk::Callback<zk::Code> done);
 
-  // Queues trials of `acl`, which must outlive this object. `permissions` may include write, create and admin, and
-  // admin needs Context::has_counters(). `path` is used in messages.
+  // Queues tests of whether `acl` gives this session the `permissions`, which may include write, create and admin.
+  // Testing admin requires Context::has_counters(). `acl` must outlive this object. `path` is used only in messages.
   void ask(const zk::Acl& acl, std::int32_t permissions, std::string_view path);
   // Runs the trials that ask() has queued. Fails with invalid_acl or an error of the client.
   void run(zk::Callback<void> done);
-  // Returns all permissions except those that a trial of this ACL found denied.
+  // Returns the permissions that `acl` gives this session. Permissions that were not tested count as given.
   [[nodiscard]] std::int32_t granted_by(const zk::Acl& acl) const;
 
-  // Chooses the grant, which is the temporary ACL entry for znodes whose own ACL would lock this session out. It is the
-  // first of the host's candidates that works, or else an entry for the session's own logins. Fails with no_auth if the
-  // session has no login, or with an error of the client.
+  // Chooses the temporary ACL entry (the "grant") for znodes whose own ACL would lock this session out. Takes the first
+  // working entry from Host::before_grants(), or else an entry for the session's own logins. Fails with no_auth if the
+  // session has no login, or with an error from the client library.
   void choose_grant(bool may_log_in, zk::Callback<zk::AclEntry> done);
 
  private:

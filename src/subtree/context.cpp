@@ -12,7 +12,7 @@
 namespace quorate::subtree {
 namespace {
 
-// One run of Context::each(). The callbacks of the calls in flight keep it alive.
+// The state of one Context::each() call. The callbacks of the requests in flight share ownership of this object.
 class Pipeline : public std::enable_shared_from_this<Pipeline> {
  public:
   Pipeline(std::size_t count, std::size_t depth, Context::CallAt<void> call, zk::Callback<void> done)
@@ -139,7 +139,8 @@ void Context::enable_counters(zk::Callback<void> done) {
   }
 }
 
-// Guards need only level 4, but this raises it to 6, because no request makes a 0.2.0 leader raise it to a lower level.
+// Stat checks in a multi (guards) need only feature level 4. But a client cannot ask a 0.2.0 leader for a level below
+// 6, so this raises the cluster to level 6.
 void Context::enable_guards(std::string_view purpose, zk::Callback<void> done) {
   if (has_guards() || !facts_.has_guards) {
     done({});
@@ -148,7 +149,8 @@ void Context::enable_guards(std::string_view purpose, zk::Callback<void> done) {
   }
 }
 
-// The first raiseCounter raises the feature level even if the request itself fails (H-506).
+// A cluster raises its feature level when it first receives a raiseCounter, even one that fails (H-506). So this sends
+// a raiseCounter that changes nothing.
 void Context::raise_level(std::string_view purpose, zk::Callback<void> done) {
   if (!facts_.has_counters || !std::exchange(may_raise_level_, false)) {
     done({});
@@ -169,7 +171,8 @@ void Context::raise_level(std::string_view purpose, zk::Callback<void> done) {
              });
 }
 
-// The first importZnode raises the level, even in a multi that fails (U-205).
+// A cluster raises its feature level when it first receives an importZnode, even in a multi that fails (U-205). So this
+// sends an importZnode in a multi that is certain to fail, which raises the level without writing any znode.
 void Context::require_imports(zk::Callback<void> done) {
   const auto unsupported = [] {
     return zk::error(zk::Code::unimplemented,

@@ -15,19 +15,20 @@ namespace quorate::subtree {
 
 // How many small requests an operation keeps in flight.
 inline constexpr std::size_t pipeline_depth = 128;
-// A version that no znode has. A write with it shows whether the write is allowed, and changes nothing.
+// A version that no znode has. A write that expects this version changes nothing, but its error shows whether the write
+// would be allowed.
 inline constexpr std::int32_t no_version = -2;
 
 // The reason for a refusal, where the error code is not specific enough. Each Host turns it into advice for its users.
 enum class Cause : std::uint8_t {
   other,
-  recreated,           // A znode was deleted and created again.
-  ephemeral,           // An ephemeral znode cannot be copied or moved.
-  too_large,           // A value does not fit into a request, or the subtree exceeds the host's limits.
-  has_children,        // The source of a non-recursive copy has children.
-  hidden_acl,          // The password hashes of an ACL may not be read.
-  refused_acl,         // The server does not accept an ACL.
-  needs_login,         // An ACL shuts out an anonymous writer.
+  recreated,     // A znode was deleted and created again.
+  ephemeral,     // An ephemeral znode cannot be copied or moved.
+  too_large,     // A value does not fit into a request, or the subtree exceeds the host's limits.
+  has_children,  // The source of a non-recursive copy has children.
+  hidden_acl,    // The password hashes of an ACL may not be read.
+  refused_acl,   // The server does not accept an ACL.
+  needs_login,   // An ACL would block the remaining writes, and the session has no login to give temporary access to.
   destination_exists,  // The destination of a copy or a move already exists.
   differs,             // A znode exists with other data or another ACL.
   conflict,            // An undo would overwrite a later change.
@@ -44,8 +45,8 @@ template <class T>
   return result ? zk::Code::ok : result.error().code;
 }
 
-// The state that the parts of one operation share: the session, the host, and what is known about the server.
-// Destroying it cancels all callbacks of the operation.
+// The state that all stages of one subtree operation share: the session, the host, and what is known about the server.
+// Destroying the Context cancels all callbacks of the operation.
 class Context {
  public:
   template <class T>
@@ -102,27 +103,30 @@ class Context {
   }
 
   // Reads a znode's data, ACL and kind, without retries. If the server lacks getZnode, containers and TTL znodes appear
-  // as persistent, and knows_kinds() becomes false. The stat is never newer than the data or the ACL.
+  // as persistent, and knows_kinds() becomes false. The stat is read no later than the data and the ACL, so a later
+  // version check detects any change to them.
   void read_znode(const std::string& path, bool with_acl, zk::Callback<client::WholeZnode> done);
   [[nodiscard]] bool knows_kinds() const { return knows_kinds_; }
 
-  // Syncs, so that the server has all writes acknowledged so far, and fetches its facts().
+  // Sends a sync, so that later reads see all writes acknowledged so far. Also fetches the server's capabilities for
+  // facts().
   void prepare(zk::Callback<void> done);
   [[nodiscard]] const client::ServerFacts& facts() const { return facts_; }
   // The lower of the server's and the session's request size limits. If the server reports none, the default is
   // assumed.
   [[nodiscard]] std::size_t request_bytes_max() const;
-  // The size of the largest test request that the server has accepted. It is used if the server does not report its
-  // limit.
+  // The size of the largest test request that the server has accepted. This stands in for the request size limit if the
+  // server does not report that limit.
   [[nodiscard]] std::size_t proven_request_bytes() const { return proven_request_bytes_; }
   void set_proven_request_bytes(std::size_t bytes) { proven_request_bytes_ = bytes; }
 
-  // These two raise the cluster's feature level if that is needed and possible, and warn the host about it (U-204). In
-  // the warning, `purpose` follows the words "in order to".
+  // These enable two server features: raising sequence counters, and guards, which check a znode's stat inside a multi.
+  // If needed and possible, they raise the cluster's feature level and warn the host (U-204). `purpose` completes the
+  // warning's phrase "in order to ...".
   void enable_counters(zk::Callback<void> done);
   void enable_guards(std::string_view purpose, zk::Callback<void> done);
-  // Raises the feature level for importZnode, which also enables counters and guards. Fails with unimplemented if the
-  // level cannot be raised.
+  // Raises the cluster's feature level until importZnode is available. That level includes the two features above.
+  // Fails with unimplemented if the level cannot be raised.
   void require_imports(zk::Callback<void> done);
   [[nodiscard]] bool has_counters() const;
   [[nodiscard]] bool has_guards() const;
@@ -149,8 +153,8 @@ class Context {
   Cause cause_ = Cause::other;
 };
 
-// The base class of an operation or a part of one. It finishes once, with a T or an error, and its callback may destroy
-// it.
+// The base class of an asynchronous operation, or of one of its stages. The operation calls `done_` exactly once, with
+// a T or an error. That callback may destroy the object.
 template <class T>
 class Machine {
  public:

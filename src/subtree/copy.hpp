@@ -9,16 +9,17 @@
 
 namespace quorate::subtree {
 
-// Copies a subtree within one cluster, with its ACLs, kinds and counters, and without its ephemeral znodes (U-401).
+// Copies a subtree within one cluster, keeping its ACLs, znode types and sequence counters. Ephemeral znodes are left
+// out (U-401).
 class Copy : Machine<void> {
  public:
   Copy(Context& context, CopyOptions options)
       : Machine(context), options_(std::move(options)), source_(context, options_, /*is_move=*/false) {}
 
-  // Errors: those of Source and Import.
+  // Reads the source and writes the copy. Fails with any error of Source or Import.
   void start(zk::Callback<void> done);
 
-  // Empty until the source has been read.
+  // The Import that writes the copy. Empty until the source has been read.
   [[nodiscard]] const std::optional<Import>& import() const { return import_; }
   [[nodiscard]] std::size_t skipped_ephemerals() const { return source_.skipped_ephemerals(); }
 

@@ -58,7 +58,8 @@ void Destination::read_existing() {
       [this](std::size_t at, auto done) {
         const PlannedZnode& znode = plan_.writes[at];
         if (znode.path.size() >= context_.request_bytes_max()) {
-          // The path is too long for a request, and the server would close the connection.
+          // Treat the znode as missing. Its path is too long for a request, so asking would make the server close the
+          // connection.
           done(zk::error(zk::Code::no_node, ""));
           return;
         }
@@ -92,8 +93,9 @@ zk::Result<void> Destination::take_existing(std::size_t position, zk::Result<cli
                                                 "versions and times, so delete the earlier copy first");
   }
   zk::ZnodeImage& present = present_.emplace_back(history::image_of(found->data.stat, {}, {}));
-  // The permissions under the existing ACL are unknown. With granted = 0, the new ACL is set before the data. A
-  // world-readable ACL is set last instead, so that it does not expose the old data.
+  // The session's permissions under the existing ACL are unknown, so `granted` is chosen to control the order of the
+  // writes. Normally it is 0, which makes pack_steps() set the new ACL before the data. If the new ACL is
+  // world-readable, that order would expose the old data, so all permissions are assumed and the ACL is set last.
   present.granted = is_readable_by_all(target.acl) ? zk::permission::all : 0;
   znode.present = &present;
   return {};

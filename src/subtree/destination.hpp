@@ -19,25 +19,29 @@ enum class Existing : std::uint8_t {
   equal,           // A znode may exist if it already has the wanted data and ACL.
   equal_or_blank,  // Like `equal`, but the root may also exist with no data and an open ACL.
   overwritten,
-  only_root,  // Like equal_or_blank, but only the root may exist, and it must have the wanted data and version.
+  // Only the subtree's root may exist. It must have the wanted data and version, and also the wanted ACL unless it is
+  // empty with an open ACL.
+  only_root,
 };
 
 struct DestinationOptions {
   Existing existing = Existing::equal;
   bool creates_parents = false;  // Create missing parents, with no data and an open ACL.
-  // Returns an existing znode's ACL including the password hashes, which the session may not be allowed to read. If
-  // this is set, a new znode without an ACL inherits its parent's. Otherwise it gets an open ACL.
+  // An optional callback that returns an existing znode's ACL, including password hashes that the session may be unable
+  // to read. With the callback, a new znode without an ACL inherits its parent's ACL. Without the callback, such a
+  // znode gets an open ACL.
   std::function<zk::Result<zk::Acl>(const std::string& path)> whole_acl_of{};
 };
 
 // Compares znodes that are to be written with those that exist, and plans the writes. It changes no znode.
 class Destination : Machine<void> {
  public:
-  // `znodes` is keyed by full path and must not be empty. If an image has no ACL, an existing znode keeps its own.
+  // `znodes` holds the wanted znodes by full path, and must not be empty. Where a wanted znode has no ACL, an existing
+  // znode keeps its current ACL.
   Destination(Context& context, history::Subtree znodes, DestinationOptions options);
 
-  // Errors: no_node for a missing parent; node_exists; no_auth for a znode that cannot be compared; those of the
-  // client.
+  // Reads the existing znodes and builds plan(). Fails with no_node for a missing parent, node_exists for a conflict,
+  // no_auth for a znode that cannot be compared, or an error from the client library.
   void compare(zk::Callback<void> done);
 
   // The following methods are valid after compare().
@@ -46,7 +50,8 @@ class Destination : Machine<void> {
   [[nodiscard]] const Plan& plan() const { return plan_; }
   [[nodiscard]] history::Subtree& znodes() { return znodes_; }
   [[nodiscard]] std::size_t missing_parents() const { return missing_parents_; }
-  // Whether the write at this position inherits its parent's ACL. The caller must not add to such an ACL.
+  // Whether the znode at this index of the plan inherits its parent's ACL. No temporary entry may be added to such an
+  // ACL.
   [[nodiscard]] bool inherits_acl(std::size_t position) const { return inherits_acl_[position]; }
 
  private:

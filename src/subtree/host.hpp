@@ -36,17 +36,20 @@ class Host {
   // Reports that the result will fall short of what the user may expect. The operation continues. `message` may contain
   // unescaped paths.
   virtual void warn(const std::string& message) = 0;
-  // Begins a step such as "deleting", of `total` znodes or requests. A total of 0 is unknown.
+  // Reports the start of a phase, for a progress display. `step` is its name, such as "deleting". `total` is the amount
+  // of work in `unit` ("znodes" or "requests"), or 0 if the amount is unknown.
   virtual void begin_step(std::string_view /*step*/, std::string_view /*unit*/, std::size_t /*total*/) {}
   virtual void advance() {}
-  // Reports a move's new state, before the first request that invalidates the previous state is sent.
+  // Reports that a move enters a new stage. It is called before that stage's first write is sent, so the host always
+  // knows what an interruption could leave behind.
   virtual void on_move(const MoveState& /*state*/) {}
 
-  // Called before some znodes get a temporary ACL entry, which lets this session finish writing them (U-304). If
-  // `may_log_in`, the host may add a login to the session and pass `done` candidate entries for that login. Without
-  // candidates, the entry refers to the session's existing logins.
+  // Called when some znodes need a temporary ACL entry so that this session can finish writing them (U-304). If
+  // `may_log_in` is true, the host may add a login to the session, and pass ACL entries that match the login to `done`.
+  // If the host passes no entries, the session's existing logins are used.
   virtual void before_grants(bool /*may_log_in*/, zk::Callback<zk::Acl> done) { done(zk::Acl()); }
-  // Once it is true, no further multi is sent, and the operation cleans up and fails with `cancelled`.
+  // Whether the user has asked to stop. If so, the operation sends no further multi, cleans up, and fails with
+  // `cancelled`.
   [[nodiscard]] virtual bool is_interrupted() const { return false; }
 };
 

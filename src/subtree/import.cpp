@@ -20,7 +20,8 @@ Import::Import(Context& context, history::Subtree znodes, ImportOptions options)
       keeps_stats_(options.keeps_stats),
       destination_(context, std::move(znodes), std::move(options.destination)) {}
 
-// Packs the writes before the ACL trials, so that an oversized value is refused first.
+// The writes are packed into requests before the ACLs are tested, so that an oversized value is the first error
+// reported.
 void Import::prepare(zk::Callback<void> done) {
   done_ = std::move(done);
   destination_.compare(then([this] {
@@ -35,7 +36,7 @@ void Import::prepare(zk::Callback<void> done) {
 }
 
 void Import::adjust_stats() {
-  constexpr std::int64_t now = INT64_MAX;  // The server lowers it to its own time.
+  constexpr std::int64_t now = INT64_MAX;  // The server replaces a time in the future by its current time.
   history::Subtree& znodes = destination_.znodes();
   std::size_t position = 0;
   for (auto& [path, image] : znodes) {
@@ -45,7 +46,9 @@ void Import::adjust_stats() {
     if (image.kind == zk::ZnodeKind::ttl) {
       image.mtime = now;  // With its old mtime, the znode could expire before its children are created.
     }
-    if (position++ > 0) {  // An edited dump may make a child older than its parent.
+    // Znodes are created in czxid order, so a child's czxid must not be below its parent's. An edited dump may violate
+    // that.
+    if (position++ > 0) {
       image.czxid = std::max(image.czxid, znodes.find(tree::parent_of(path))->second.czxid);
     }
   }
@@ -59,7 +62,8 @@ void Import::pack(PackOptions options, client::Task next) {
   writer_->pack(then(std::move(next)));
 }
 
-// Returns an unused path for the ACL trials: the first znode to be created, or else a random child of the root.
+// Returns an unused path on which ACLs can be tested: that of the first znode to be created, or else a random name
+// below the subtree's root.
 std::string Import::trial_place() {
   const std::vector<PlannedZnode>& writes = destination_.plan().writes;
   const auto missing = std::ranges::find(writes, nullptr, &PlannedZnode::present);
@@ -135,8 +139,9 @@ void Import::ask_for_counters() {
   context_.enable_counters(then([this] { try_counters(); }));
 }
 
-// Tests for the admin permission, which raising a counter needs. It can be granted temporarily only on a znode whose
-// ACL the import supplies.
+// Raising a sequence counter needs the admin permission, so this tests that permission on each affected znode. If it is
+// missing under an ACL that the import sets, a temporary ACL entry can supply it. If it is missing under an existing
+// ACL, the counter is not restored.
 void Import::try_counters() {
   for (PlannedZnode& znode : destination_.plan().writes) {
     if (!znode.raises_counter()) {
@@ -183,7 +188,8 @@ void Import::choose_grant() {
       image.granted = image.acl == zk::Acl{zk::AclEntry{}} ? zk::permission::all : granted;
       uses_own_logins = uses_own_logins || std::ranges::count(image.acl, "auth", &zk::AclEntry::scheme) > 0;
     } else if (destination_.inherits_acl(at) && znode.raises_counter() && (granted & zk::permission::admin) == 0) {
-      drop_counter(znode);  // A grant would let the caller read the password hashes of an ACL that is not theirs.
+      // Give up the counter. Temporary admin access would let the caller read the password hashes in the inherited ACL.
+      drop_counter(znode);
     }
     ++at;
   }

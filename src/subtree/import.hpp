@@ -13,15 +13,17 @@ namespace quorate::subtree {
 struct ImportOptions {
   DestinationOptions destination{};
   bool with_counters = true;
-  bool is_dry_run = false;  // A dry run does not raise the feature level, but plans as if it had.
+  // Only plan the writes. The plan assumes that the cluster's feature level can be raised, but the level is not
+  // changed.
+  bool is_dry_run = false;
   // Preserve versions, times, the order of czxids and all counters, or else write nothing (U-306). This requires
   // Existing::only_root and with_counters, and cannot be combined with is_dry_run.
   bool keeps_stats = false;
 };
 
 // Writes znodes into the tree for a load, a copy or a move (U-301). It checks as much as possible before the first
-// write. Even if it stops halfway, the written data is protected by its intended ACL. That ACL may have one temporary
-// entry for this session, called the grant.
+// write. Even if the import stops halfway, the written data is protected by its intended ACL. If that ACL would block
+// the remaining writes, a temporary entry for this session (the "grant") is added to it.
 class Import : Machine<void> {
  public:
   // `znodes` must meet the requirements of Destination, and must not contain ephemeral znodes.
@@ -30,9 +32,9 @@ class Import : Machine<void> {
   // Plans and checks the writes without changing any znode. Call Context::prepare() first. Fails with the errors of
   // Destination, AclTrials and StepWriter::pack().
   void prepare(zk::Callback<void> done);
-  // Sends the writes, and fails with the errors of StepWriter::write(). After a failure it removes the temporary ACL
-  // entries. It also deletes the znodes that it created with such an entry, and their descendants, because their ACLs
-  // would lock the same user out of a second attempt.
+  // Sends the writes, and fails with the errors of StepWriter::write(). After a failure, the temporary ACL entries are
+  // removed. Znodes that were created with such an entry are deleted with their descendants, because their final ACLs
+  // would keep the same user from retrying the import.
   void write(zk::Callback<void> done);
   // Warns the host about counters and TTLs that could not be preserved. write() calls this itself.
   void warn_of_losses();
@@ -71,7 +73,7 @@ class Import : Machine<void> {
   const bool keeps_stats_;
   Destination destination_;
   std::optional<AclTrials> trials_;
-  // Whether ACL trials are possible. False if the session may not create znodes and the import needs no create.
+  // Whether ACLs can be tested in advance, which requires the permission to create a test znode.
   bool can_try_ = true;
   std::optional<StepWriter> writer_;
   std::vector<PlannedZnode*> raised_;         // Existing znodes that keep their ACL, and whose counter is too low.

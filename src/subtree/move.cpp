@@ -13,7 +13,8 @@ void Move::start(zk::Callback<void> done) {
   read_source();
 }
 
-// The feature level is raised only after all checks that could refuse the move have passed.
+// Reads the source and runs all checks. enable_guards() may raise the cluster's feature level, which cannot be undone,
+// so it comes after every check that could refuse the move.
 void Move::read_source() {
   source_.emplace(context_, options_, /*is_move=*/true);
   source_->read(then([this] {
@@ -82,7 +83,7 @@ bool Move::fits_into_one_request() const {
     return false;
   }
   const bool is_guarded = options_.import.is_dry_run ? context_.facts().has_guards : context_.has_guards();
-  // The step may have been sized as a standalone create, so add the overhead of a multi.
+  // request_bytes_of() may have measured a single create outside a multi, so add the overhead of a multi.
   std::size_t bytes = request_bytes_of(writer.steps().front(), writer.options()) + empty_multi_bytes + 1;
   for (const Source::Znode& znode : source_->znodes()) {
     const std::size_t path_bytes = context_.chroot_bytes() + znode.path.size();
@@ -113,7 +114,8 @@ void Move::move_atomically() {
   send_transaction(context_, transaction, [this](zk::Result<void> moved) { on_moved_atomically(std::move(moved)); });
 }
 
-// A transaction that has failed has changed nothing, so the move can begin again with what the source holds now.
+// If the transaction failed because the source has changed, it wrote nothing. The move then reads the source again and
+// retries.
 void Move::on_moved_atomically(zk::Result<void> moved) {
   constexpr int attempts_max = 3;
   if (moved) {

@@ -15,12 +15,12 @@ namespace quorate::subtree {
 // Otherwise it copies first, and then deletes in batches. It never deletes a znode that differs from its copy.
 class Move : Machine<void> {
  public:
-  // Other clients wait while a multi is applied, so its size is limited.
+  // The most znodes to move in a single multi. The limit exists because other clients wait while a multi is applied.
   static constexpr std::size_t atomic_znodes_max = 2500;
 
   Move(Context& context, CopyOptions options) : Machine(context), options_(std::move(options)) {}
 
-  // Errors: those of Source, Import and SourceRemover. state() says what is left behind.
+  // Runs the move. Fails with any error of Source, Import or SourceRemover. After a failure, state() says what is left.
   void start(zk::Callback<void> done);
 
   [[nodiscard]] const MoveState& state() const { return state_; }

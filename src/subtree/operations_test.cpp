@@ -32,8 +32,8 @@ class Subtrees : public ::testing::Test, public Host {
 
   void warn(const std::string& message) override { warnings += message + "\n"; }
 
-  // Creates `root` with children of 200 bytes each. A move of three children fits into one request, and one of twenty
-  // does not.
+  // Creates `root` with children of 200 bytes each. With 3 children a move fits into one request, and with 20 it does
+  // not.
   void fill(const std::string& root, int children) {
     for (int child = 0; child < children; ++child) {
       bed.create(root + "/n" + std::to_string(child), std::string(200, 'x'));
@@ -45,7 +45,8 @@ class Subtrees : public ::testing::Test, public Host {
     return bed.await<void>([&](auto done) { operation.start(std::move(done)); });
   }
 
-  // Runs `interfere` when `requests` requests of the operation have reached the server, and says whether it did.
+  // Runs the operation, and calls `interfere` once the server has received `requests` requests. Returns false if the
+  // operation finished before that.
   template <class Operation>
   bool run_with(Operation& operation, std::size_t requests, const std::function<void()>& interfere) {
     outcome.reset();
@@ -81,7 +82,7 @@ class Subtrees : public ::testing::Test, public Host {
 
 TEST_F(Subtrees, an_import_with_stats_splits_large_transactions_and_creates_parents_first) {  // U-306
   ASSERT_TRUE(bed.await<void>([&](auto done) { context.prepare(std::move(done)); }));
-  // One transaction of the source that needs several requests, and a child that claims to be older than its parent.
+  // The 100 children share one czxid, but do not fit into one request. /a/old has a lower czxid than its parent.
   history::Subtree znodes{{"/a", {.czxid = 5, .version = 3}}, {"/a/old", {.czxid = 1}}};
   for (int child = 0; child < 100; ++child) {
     znodes["/a/n" + std::to_string(child)] = {.czxid = 6, .version = child};

@@ -17,7 +17,8 @@ class QuotaMove : Machine<void> {
  public:
   QuotaMove(Context& context, const std::string& from, std::string to);
 
-  // Errors: node_exists if the new place has a quota of its own, since quotas cannot be nested; those of the client.
+  // Fails with node_exists if the destination or an ancestor already has a quota, because quotas cannot be nested.
+  // Errors from the client library are passed on.
   void start(zk::Callback<void> done);
 
  private:

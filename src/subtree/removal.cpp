@@ -22,8 +22,8 @@ void Removal::start(zk::Callback<void> done) {
   }
 }
 
-// Checks the root's czxid and then tries to delete it. The check is skipped if the session may not read the root, since
-// it may still be allowed to delete it.
+// Checks the root's czxid, and then tries to delete the root. If the session may not read the root, the check is
+// skipped, because deleting does not need the read permission.
 void Removal::check_root() {
   if (options_.czxid < 0) {
     remove_root({});
@@ -50,7 +50,8 @@ void Removal::remove_root(std::vector<client::Guard> guards) {
                    [this](zk::Result<void> removed) { on_root(std::move(removed)); });
 }
 
-// Servers report not_empty only after they have checked the path, the permission and the version.
+// Handles the result of deleting the root. A server reports not_empty only after the path, permission and version
+// checks have passed, so on not_empty it is safe to start deleting the descendants.
 void Removal::on_root(zk::Result<void> removed) {
   const zk::Code code = code_of(removed);
   if (removed || (code == zk::Code::no_node && has_begun_)) {
@@ -106,7 +107,7 @@ void Removal::list() {
         if (znode.depth > 0) {
           paths_.push_back(std::move(znode.path));
         }
-        // End a partial pass only at a leaf, so that at least one listed znode can be deleted.
+        // When listing only a part of the subtree, stop at a leaf, so that at least one listed znode can be deleted.
         is_partial_pass_ = options_.pause_at && paths_.size() >= partial_pass_znodes && znode.stat.num_children == 0;
         return !is_partial_pass_;
       },
@@ -122,8 +123,8 @@ void Removal::list() {
       });
 }
 
-// An unreadable znode is an obstacle only if it has children. To find out, this deletes it in a multi that always
-// fails, and looks for not_empty.
+// The children of an unreadable znode cannot be listed, so such a znode can be deleted only if it has none. This tests
+// the delete in a multi that always fails. The error not_empty shows that there are children.
 void Removal::check_unreadable() {
   using Results = std::vector<zk::OpResult>;
   context_.read_each<Results>(

@@ -32,7 +32,7 @@ class Removal : Machine<void> {
   // ones. Other errors are bad_arguments, no_node, no_auth, bad_version and those of the client.
   void start(zk::Callback<void> done);
 
-  // The deletes that were confirmed.
+  // The number of deletes that the server has confirmed.
   [[nodiscard]] std::size_t deleted() const { return deleted_; }
   // Returns false if the removal has paused or failed. A new Removal can then delete the rest.
   [[nodiscard]] bool is_complete() const { return is_complete_; }
@@ -51,7 +51,7 @@ class Removal : Machine<void> {
   std::vector<std::string> paths_;       // The descendants to delete in this pass, parents first.
   std::vector<std::string> unreadable_;  // The members of paths_ that the session may not read.
   bool is_partial_pass_ = false;
-  bool has_begun_ = false;  // The root has been seen, so if it is missing now, it has been deleted.
+  bool has_begun_ = false;  // The root was found to exist. From then on, no_node for the root counts as success.
   int futile_passes_ = 0;
   std::size_t deleted_ = 0;
   bool is_complete_ = false;

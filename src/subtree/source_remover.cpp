@@ -148,7 +148,8 @@ void SourceRemover::read_batch() {
                        [this, sent = *transaction](zk::Result<void> removed) { on_removed(sent, std::move(removed)); });
     }
   };
-  // Without guards the comparison relies on these reads alone, so sync in case the server lags.
+  // If the server cannot check stats inside the multi, the following reads are the only full check. Sync first, so that
+  // they are not stale.
   if (!context_.has_guards()) {
     context_.scope().sync("/", {});
   }
@@ -170,7 +171,8 @@ void SourceRemover::read_pair(std::size_t index, zk::Callback<void> done) {
   const PlannedZnode& copy = copies_[pair.position];
   context_.read_znode(std::string(copy.path), /*with_acl=*/true,
                       [this, &pair, &copy, done = std::move(done)](const auto& found) mutable {
-                        // If an inherited ACL makes the copy unreadable, rely on its confirmed create.
+                        // An inherited ACL may make the copy unreadable. Assume that such a copy is equal, because the
+                        // server confirmed its create.
                         const bool is_hidden = code_of(found) == zk::Code::no_auth;
                         pair.copy = found ? std::optional(found->data.stat) : std::nullopt;
                         pair.has_equal_copy = found ? is_equal_copy(*found, *copy.target, context_.knows_kinds())
@@ -181,7 +183,8 @@ void SourceRemover::read_pair(std::size_t index, zk::Callback<void> done) {
 
 zk::Result<Transaction> SourceRemover::transaction_of_batch() {
   for (const Pair& pair : batch_) {
-    // Report only persistent znodes, because the servers themselves delete empty containers and expired TTL znodes.
+    // Record the source znodes that other clients have deleted. Containers and TTL znodes are left out, because the
+    // servers delete those by themselves.
     if (!pair.source && copies_[pair.position].target->kind == zk::ZnodeKind::persistent) {
       deleted_by_others_.push_back(znodes_[pair.position].path);
     }

@@ -24,8 +24,9 @@ void StepWriter::pack(zk::Callback<void> done) {
   fit_into_requests();
 }
 
-// If the server does not report its size limit, this probes it with a write that is as large as the largest step and
-// cannot succeed. The server closes the connection if the request is too large.
+// Packs the plan, and checks that the largest request fits the server's size limit. If the server does not report its
+// limit, this sends a test write of that size, with a version that cannot match. A closed connection means that the
+// size is too large.
 void StepWriter::fit_into_requests() {
   steps_ = pack_steps(plan_, options_);
   const auto bytes_of = [this](const Step& step) { return request_bytes_of(step, options_); };
@@ -72,9 +73,9 @@ void StepWriter::write(zk::Callback<void> done) {
   write_next();
 }
 
-// Returns how many steps can be sent together. A multi normally waits for the previous one, on which it may depend.
-// Consecutive setACL requests are independent. With keeps_stats, the many small multis after the first are pipelined
-// too, because they only add znodes below the root.
+// Returns how many of the next requests may be in flight together. A multi is normally sent alone, because it may
+// depend on the previous multi. Consecutive setACL requests are independent, and are sent together. With keeps_stats
+// there are many small multis. All but the first only add znodes below the root, so they are pipelined too.
 std::size_t StepWriter::next_batch_size() const {
   constexpr std::size_t multis_max = 512;
   const auto rest = std::span(steps_).subspan(begun_);
@@ -104,8 +105,9 @@ void StepWriter::write_next() {
   }
 }
 
-// Compares czxids, because a version check does not detect that a znode was deleted and created again. This is the only
-// such protection for a setACL, and for a multi without guards. With guards, it merely gives a better error message.
+// A version check does not notice that a znode was deleted and created again. So before sending the next `count`
+// requests, this reads their znodes and compares the czxids with the plan. With PackOptions::is_guarded, a multi checks
+// the czxids itself, and this read only improves the error message.
 void StepWriter::check_identities(std::size_t count) {
   checked_.clear();
   for (const Step& step : std::span(steps_).subspan(begun_, options_.is_forced ? 0 : count)) {
@@ -126,7 +128,7 @@ void StepWriter::check_identities(std::size_t count) {
         if (stat && *stat && (*stat)->czxid != checked_[at]->present->czxid) {
           return context_.refuse_recreated(checked_[at]->path);
         }
-        // An earlier step may have removed our permission to read the znode.
+        // Ignore no_auth, because an earlier setACL of this plan may have removed the read permission.
         return code_of(stat) == zk::Code::no_auth ? zk::Result<void>() : outcome_of(stat);
       },
       then([this, count] {

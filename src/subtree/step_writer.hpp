@@ -10,7 +10,7 @@
 
 namespace quorate::subtree {
 
-// The options for this server's limit and this session's chroot.
+// Returns PackOptions that match the server's request size limit and features, and the session's chroot.
 [[nodiscard]] PackOptions pack_options_for(const Context& context);
 
 // Packs a plan into requests within the server's size limit, and sends them. The plan must outlive this object.
@@ -22,7 +22,8 @@ class StepWriter : Machine<void> {
   // Computes steps() without changing any znode. Fails with bad_arguments if a value does not fit into a request
   // (U-303), or with an error of the client.
   void pack(zk::Callback<void> done);
-  // Stops at the first failure. Errors: bad_version if a znode was created again, cancelled, and those of the writes.
+  // Sends the requests in steps(), and stops at the first failure. Fails with bad_version if another client has
+  // re-created a znode, with cancelled if interrupted, or with the error of the failed request.
   void write(zk::Callback<void> done);
 
   [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }

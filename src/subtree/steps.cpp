@@ -12,7 +12,7 @@
 namespace quorate::subtree {
 namespace {
 
-// A multi is applied in one piece, so this bounds the pause for other clients.
+// The limit on writes per multi. Other clients wait while a multi is applied, so this bounds their delay.
 constexpr std::size_t multi_writes_max = 5000;
 constexpr std::size_t request_header_bytes = 8;
 constexpr std::size_t operation_header_bytes = 9;
@@ -98,7 +98,8 @@ zk::Op operation_of(const Write& write, const PackOptions& options) {
                          .null_data = target.is_null});
 }
 
-// Packs a plan into requests: first ACLs that protect or allow the writes, then multis, then the remaining ACLs.
+// Packs a plan into requests, in three groups. First come the setACLs that are needed to permit the writes or to
+// protect the new data. The multis follow, and the remaining setACLs come last.
 class StepPacker {
  public:
   StepPacker(const Plan& plan, const PackOptions& options) : plan_(plan), options_(options) {}
@@ -142,7 +143,7 @@ class StepPacker {
   struct Raise {
     std::size_t multi = 0;
     std::size_t write = 0;
-    bool is_split = false;  // A sequential child is created by a later request.
+    bool is_split = false;  // Whether a sequential child is created in a later request than this counter raise.
   };
 
   [[nodiscard]] std::int32_t expected(std::int32_t version) const {
@@ -202,7 +203,8 @@ class StepPacker {
     ++used_.writes;
   }
 
-  // A znode with sequential children goes into one request with its subtree, if that fits.
+  // Starts a new multi if that lets the znode at index `at` and its whole subtree go into one request. Other clients
+  // then cannot take sequence numbers between the creates.
   void keep_together(std::size_t at) {
     const PlannedZnode& top = plan_.writes[at];
     const auto end =
@@ -257,8 +259,8 @@ class StepPacker {
     }
   }
 
-  // Queues a znode's setACL requests, and returns whether it has the temporary ACL entry while the multis run. The
-  // order ensures that new data is never readable by more clients than its own ACL allows.
+  // Schedules a znode's setACL requests before or after the multis, so that new data is never exposed under a more
+  // permissive old ACL. Returns whether the znode has the temporary ACL entry while the multis run.
   bool arrange_acl(const PlannedZnode& znode) {
     const zk::ZnodeImage& target = *znode.target;
     if (znode.present != nullptr && !znode.sets_acl) {
@@ -285,9 +287,10 @@ class StepPacker {
     return has_grant;
   }
 
-  // Each restored child increments its parent's sequence counter, so the raise is reduced by the number of children to
-  // end at the original value. This is skipped if sequential children follow in a later request, because other clients
-  // could take their numbers in between. The counter then ends above the original value.
+  // Creating a child increments its parent's sequence counter. So that a counter ends at its original value, the value
+  // to raise it to is reduced by the number of children created afterwards. There is no reduction if sequential
+  // children follow in a later request, because other clients could take their numbers in between. Such a counter ends
+  // above its original value.
   void lower_counters() {
     for (const auto& [path, raise] : raises_) {
       Write& write = multis_[raise.multi].writes[raise.write];
@@ -346,7 +349,8 @@ Transaction transaction_of(const Step& step, const PackOptions& options) {
   const bool is_guarded = options.is_guarded && !is_sent_alone(step, options);
   for (const Write& write : step.writes) {
     if (is_guarded && changes_existing_znode(write)) {
-      // An earlier step may have set the ACL of a znode that stays.
+      // Do not check the ACL version if the plan sets this znode's ACL, because an earlier request may already have
+      // changed it.
       const zk::ZnodeImage& seen = *write.znode->present;
       transaction.guards.push_back({.path = std::string(write.znode->path),
                                     .czxid = seen.czxid,

@@ -19,7 +19,7 @@ namespace quorate::subtree {
 using Plan = history::UndoPlan;
 using PlannedZnode = history::UndoAction;
 
-// One operation of a multi. It points into the plan, so that no value is copied before it is sent.
+// One operation of a multi. It points into the plan, so that znode values are not copied until the request is sent.
 struct Write {
   enum class Kind : std::uint8_t {
     create,
@@ -31,11 +31,11 @@ struct Write {
 
   Kind kind = Kind::create;
   const PlannedZnode* znode = nullptr;
-  bool has_grant = false;  // The create adds PackOptions::grant to the znode's ACL.
+  bool has_grant = false;  // Whether the znode is created with the temporary ACL entry PackOptions::grant.
   std::int32_t counter = 0;
 };
 
-// One request. It is a multi if it has writes, and otherwise a setACL, which cannot be part of a multi.
+// One request: a multi of `writes`, or, if `writes` is empty, a setACL on `acl_of`. A multi cannot contain a setACL.
 struct Step {
   std::vector<Write> writes{};
   const PlannedZnode* acl_of = nullptr;
@@ -44,22 +44,24 @@ struct Step {
 };
 
 struct PackOptions {
-  std::size_t request_bytes_max = limits::frame_bytes_default;  // Only a request with a single write may exceed this.
+  // The size limit for a request. A single write that is larger gets a request of its own.
+  std::size_t request_bytes_max = limits::frame_bytes_default;
   std::size_t chroot_bytes = 0;
   bool with_counters = true;  // False if the cluster cannot raise sequence counters.
-  bool is_forced = false;     // No version is checked.
+  bool is_forced = false;     // Write without checking versions.
   bool is_guarded = false;    // Each multi checks the czxid of every znode that it sets or deletes.
-  // Clients may create sequential znodes below the plan's znodes while it runs, so counters are raised first.
+  // Whether other clients may create sequential znodes in the subtree meanwhile. If so, a parent's sequence counter is
+  // raised before its children are restored, so that those clients cannot take the children's numbers.
   bool is_in_use = true;
-  // New znodes get the versions and times of their images, and are created in czxid order (U-306). Requires is_in_use
-  // to be false.
+  // Whether new znodes keep their original versions and times, and are created in their original czxid order (U-306).
+  // Requires is_in_use to be false.
   bool keeps_stats = false;
   // The entry that is temporarily added to a znode's ACL if that ACL would forbid the caller's remaining writes. The
   // server refuses the scheme "auth" if the caller has no login.
   zk::AclEntry grant{.permissions = zk::permission::all, .scheme = "auth", .id = ""};
 };
 
-// The steps are sent in order, and the first failure ends the operation.
+// Splits the plan into requests. The caller must send them in order, and stop at the first failure.
 [[nodiscard]] std::vector<Step> pack_steps(const Plan& plan, const PackOptions& options);
 
 [[nodiscard]] bool has_write(std::span<const Step> steps, Write::Kind kind);
@@ -75,7 +77,7 @@ struct PackOptions {
 // The size of the step's request, and the path of its first operation.
 [[nodiscard]] std::size_t request_bytes_of(const Step& step, const PackOptions& options);
 [[nodiscard]] std::string_view path_of(const Step& step);
-// The bytes that a guard, or a small operation (delete or check), adds to a multi, not counting its path.
+// The bytes that a stat check (guard), or a delete or version check, adds to a multi, not counting its path.
 inline constexpr std::size_t guard_bytes = 85;
 inline constexpr std::size_t small_operation_bytes = 17;
 // The length of a multi without operations.

@@ -8,15 +8,17 @@
 
 namespace quorate::subtree {
 
-// Writes that take effect together. One operation without a guard is sent by itself, because a value of the largest
-// size does not fit into a multi.
+// Writes that take effect atomically, provided that the stat checks in `guards` pass. A single operation without guards
+// is sent as a plain request, because a value of the maximum size would not fit into a multi.
 struct Transaction {
   std::vector<client::Guard> guards{};
   std::vector<zk::Op> operations{};
-  std::vector<zk::Stat> stats{};  // The stats for Scope::import_multi(). They cannot be combined with guards.
+  // The versions and times to give the created znodes (see Scope::import_multi()). If not empty, `guards` must be
+  // empty.
+  std::vector<zk::Stat> stats{};
 };
 
-// Sends the transaction. If a guard fails, the error says that its znode was changed.
+// Sends the transaction. If a stat check in `guards` fails, the error message says which znode was changed.
 void send_transaction(Context& context, const Transaction& transaction, zk::Callback<void> done);
 
 }  // namespace quorate::subtree

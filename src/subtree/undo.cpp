@@ -39,7 +39,7 @@ void Undo::start(zk::Callback<void> done) {
     return;
   }
   context_.prepare(then([this] {
-    // A plan that does not fit is refused before the feature level rises.
+    // Pack the plan first, so that an oversized value is refused before the cluster's feature level is raised.
     PackOptions options = hoped_for(context_.facts(), context_.chroot_bytes(), is_forced_);
     options.request_bytes_max = context_.request_bytes_max();
     writer_.emplace(context_, plan_, std::move(options));
@@ -77,8 +77,9 @@ void Undo::write() {
   writer_->pack(then([this] { writer_->write([this](zk::Result<void> written) { on_written(std::move(written)); }); }));
 }
 
-// Raising a counter needs the admin permission, or a login to which it can be granted. If the caller has neither, this
-// retries without those counters, so that the znodes are still restored.
+// Raising a sequence counter needs the admin permission, which an anonymous caller cannot get through a temporary ACL
+// entry. If the undo may have been refused for that reason, retry without those counters, so that the znodes are still
+// restored.
 void Undo::on_written(zk::Result<void> written) {
   const auto is_denied = [](const PlannedZnode& each) {
     return each.counter > each.present_counter() && (each.target->granted & zk::permission::admin) == 0;

@@ -19,10 +19,10 @@ class Undo : Machine<void> {
   [[nodiscard]] static Forecast forecast(const Plan& plan, const client::ServerFacts& facts, std::size_t chroot_bytes,
                                          bool is_forced);
 
-  // With `is_forced`, it overwrites what has changed since the plan was made.
+  // With `is_forced`, the undo also overwrites changes that were made after the plan was computed.
   Undo(Context& context, const Plan& plan, bool is_forced) : Machine(context), plan_(plan), is_forced_(is_forced) {}
 
-  // Errors: bad_version for a conflict, and those of StepWriter.
+  // Runs the undo. Fails with bad_version if it conflicts with a later change, or with any error of StepWriter.
   void start(zk::Callback<void> done);
 
   // Whether a part of the plan may have taken effect.

@@ -79,7 +79,8 @@ void Walk::read_round() {
 
 void Walk::read_entry(Position position, zk::Callback<void> done) {
   position->read = std::make_unique<Visited>();
-  // At the greatest depth only the stat and the permission are wanted, so the smallest page will do.
+  // At max_depth the children are not visited. The listing then only provides the stat and checks the read permission,
+  // so request the smallest page.
   const bool wants_names = position->depth < options_.max_depth;
   const std::size_t page_bytes = options_.is_sample ? sample_page_bytes : whole_page_bytes;
   const auto listing = std::make_shared<Listing>(

@@ -17,7 +17,7 @@ namespace quorate::subtree {
 
 struct WalkOptions {
   bool with_data = false;
-  bool with_acl = false;                                            // Requires with_data.
+  bool with_acl = false;                                            // Also read each ACL. Requires with_data.
   std::size_t max_depth = std::numeric_limits<std::size_t>::max();  // The root has depth 0.
   std::string skip{};                                               // A subtree to leave out.
   bool is_sample = false;  // Visit only the first few hundred children of each znode.
@@ -30,13 +30,14 @@ struct Visited {
   zk::Stat stat{};
   zk::Data data{};
   zk::Acl acl{};
-  // Set if the session may not read the znode. Only its place in the tree is then known.
+  // The error, if the session may not read the znode. In that case only `path`, `depth` and `is_last` are valid.
   std::optional<zk::Error> denied{};
-  bool is_container = false;  // This and ttl_ms are set only with with_data, and if Context::knows_kinds().
+  // `is_container` and `ttl_ms` are valid only if WalkOptions::with_data and Context::knows_kinds() are both true.
+  bool is_container = false;
   std::int64_t ttl_ms = 0;
 };
 
-// Builds an image, moving the data and the ACL out of `znode`.
+// Converts `znode` to a ZnodeImage. The data and the ACL are moved out of `znode`.
 [[nodiscard]] zk::ZnodeImage take_image(Visited& znode);
 
 // Reads a subtree with pipelined requests: parents before their children, and siblings in bytewise order. A walk is
@@ -53,7 +54,7 @@ class Walk : Machine<std::vector<Visited>> {
   void next(zk::Callback<std::vector<Visited>> done);
   // Passes all remaining znodes to `visit`. Fails with an error of next() or of `visit`.
   void visit_all(Visitor visit, zk::Callback<void> done);
-  // Whether a sample has left out some children.
+  // Whether some children were left out because of WalkOptions::is_sample.
   [[nodiscard]] bool has_sampled() const { return has_sampled_; }
 
  private:
@@ -61,7 +62,7 @@ class Walk : Machine<std::vector<Visited>> {
     std::string path{};
     std::size_t depth = 0;
     bool is_last = true;
-    std::unique_ptr<Visited> read{};  // Null until a round reads this znode.
+    std::unique_ptr<Visited> read{};  // The result of reading the znode. Null until the read has started.
   };
   using Position = std::list<Entry>::iterator;
   struct Listing;
@@ -73,8 +74,8 @@ class Walk : Machine<std::vector<Visited>> {
   void hand_over();
 
   const WalkOptions options_;
-  // The znodes that are known and not yet handed over, in the order of the visit. Each round reads the first unread
-  // ones together and inserts their children behind them.
+  // The znodes that were discovered but not yet passed to the caller, in visiting order. read_round() reads a batch of
+  // unread znodes from the front, and inserts each znode's children right after it.
   std::list<Entry> queue_;
   std::vector<Position> round_;
   std::size_t held_znodes_ = 0;  // The number of znodes that were read but not yet passed to the caller.
