@@ -57,8 +57,9 @@ bool is_from_browser(const net::http::Request& request) {
       (agent.starts_with("Mozilla/") && !agent.contains("PowerShell/"))) {
     return true;
   }
-  // Over plain HTTP a browser sends no Sec-Fetch headers, and a page may have replaced the User-Agent, so fall back to
-  // Accept-Language. Node.js sends that too, but is recognized by Sec-Fetch-Mode, which a page cannot set.
+  // The checks above can miss a browser: over plain HTTP it sends no Sec-Fetch headers, and a page can replace the
+  // User-Agent. So a request with Accept-Language also counts as coming from a browser. The exception is Node.js, which
+  // sends Accept-Language together with Sec-Fetch-Mode. A page cannot imitate that, because it cannot set Sec-Fetch-*.
   return request.header("accept-language") && !request.header("sec-fetch-mode");
 }
 
