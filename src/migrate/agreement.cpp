@@ -10,7 +10,8 @@ namespace quorate::migrate {
 namespace {
 
 constexpr std::int64_t offer_interval_ms = 100;
-// Offers expire, so a conflicting server no longer blocks the others once it is stopped.
+// A peer's description of its copy expires after this time, so that a server with conflicting data stops blocking the
+// others once it is shut down.
 constexpr std::int64_t offer_lifetime_ms = 3000;
 constexpr std::int64_t stagger_ms = 50;  // The delay between the servers' first proposals, so that they rarely compete.
 
@@ -44,11 +45,13 @@ void Agreement::receive(NodeId from, const paxos::FoundingMessage& message, Mono
   if (const auto* note = std::get_if<paxos::ImportNote>(&message.content)) {
     receive_note(from, note->bytes.view(), now);
   } else if (const auto* deliberation = std::get_if<paxos::Deliberation>(&message.content)) {
-    if (deliberation->seats.empty()) {  // A message with seats belongs to the bootstrap's Paxos instead.
+    // The bootstrap protocol uses the same message type, but with `seats` filled in. Ignore its messages.
+    if (deliberation->seats.empty()) {
       deliberate(from, deliberation->message);
     }
   } else if (const auto* ask = std::get_if<paxos::Ask>(&message.content); ask != nullptr && !ask->cluster) {
-    send_note(from);  // An empty server learns that it must not bootstrap.
+    // The sender has no cluster yet. Tell it about the import, so that it does not bootstrap an empty one.
+    send_note(from);
   }
 }
 
@@ -71,7 +74,8 @@ void Agreement::receive_note(NodeId from, ByteView bytes, MonoTime now) {
   }
 }
 
-// The decree's acceptors are the servers whose copies count and that were imported with the same voters.
+// Handles a Paxos message. The sender may take part only if its copy counts towards a majority, was imported with the
+// same list of voters as ours, and does not conflict with ours.
 void Agreement::deliberate(NodeId from, const paxos::Message& message) {
   const auto offer = offers_.find(from);
   if (!decree_ || offer == offers_.end() || !counts(offer->second.copy) ||

@@ -1,10 +1,11 @@
 #pragma once
 
-// One server's part in agreeing on the imported copy that the cluster starts from (docs/internals/import.md).
+// Each server imports its own copy of ZooKeeper's data, and the servers must agree on the copy that the cluster starts
+// from (docs/internals/import.md). This class is one server's side of that agreement.
 //
-// Any copy that compare() names is correct, but servers that hear from different majorities may name different ones.
-// One Paxos decree among ZooKeeper's voters therefore picks a single copy. The class is pure: time and messages are
-// passed in, and it returns what to store and to send.
+// Any copy that compare() selects is safe, but servers that hear from different majorities may select different copies.
+// So ZooKeeper's former voters run single-decree Paxos to pick one. The class is pure: time and messages are passed in,
+// and it returns what to store and to send.
 
 #include <map>
 #include <optional>
@@ -36,10 +37,10 @@ class Agreement {
 
   // The agreement is complete once the record's origin() is set and durable.
   [[nodiscard]] const ImportRecord& record() const { return record_; }
-  // The reason, if any, why this server must not discard its data for the copy that the others chose. It is never
-  // cleared.
+  // If the other servers have chosen a copy that must not replace this server's data, returns the reason. Once set, the
+  // reason is never cleared.
   [[nodiscard]] const std::optional<std::string>& objection() const { return objection_; }
-  // The current result of comparing the copies. Its `origin` is always null.
+  // The current result of comparing the copies, for status messages. Verdict::origin is not filled in.
   [[nodiscard]] const Verdict& verdict() const { return verdict_; }
 
  private:
@@ -58,11 +59,13 @@ class Agreement {
 
   ImportRecord record_;
   std::vector<NodeId> peers_;
-  std::optional<paxos::Decree> decree_;             // Set only if counts() is true of this server's copy.
+  // The Paxos instance. It exists only if this server's copy counts towards a majority (see counts()).
+  std::optional<paxos::Decree> decree_;
   std::optional<paxos::PersistToken> written_;      // The token of the newest write in output_.
   std::optional<paxos::PersistToken> unconfirmed_;  // The token of the newest write in the previous output.
   std::map<NodeId, Offer> offers_;
-  std::map<NodeId, MonoTime> members_;  // When each server last said that it is in a cluster without an import.
+  // The peers that say that they are in a cluster that did not start from an import, and when each last said so.
+  std::map<NodeId, MonoTime> members_;
   MonoTime next_offer_{};
   std::optional<MonoTime> propose_at_;
   Verdict verdict_;

@@ -314,7 +314,7 @@ TEST(import_agreement, chooses_one_copy_although_servers_see_different_majoritie
     ASSERT_EQ(network.origins().size(), 1U) << "seed " << seed;
     chosen.merge(network.origins());
   }
-  EXPECT_GE(*chosen.begin(), NodeId{3});  // Write 3 is on a majority.
+  EXPECT_GE(*chosen.begin(), NodeId{3});  // Write 3 reached a majority, so the chosen copy must have it.
   EXPECT_GT(chosen.size(), 1U);
 }
 

@@ -91,7 +91,7 @@ Result<std::string> decompress(std::string_view name, std::string bytes, std::si
 
 std::uint32_t adler(ByteView bytes, std::uint32_t before) {
   if (bytes.empty()) {
-    return before;  // zlib starts over when it is given a null pointer.
+    return before;  // An empty view may be a null pointer, which would make zlib reset the checksum.
   }
   return static_cast<std::uint32_t>(::adler32_z(before, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
 }

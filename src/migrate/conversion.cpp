@@ -194,7 +194,8 @@ void convert(const DataTree& data, const Conversion& conversion,
   const tree::Switches switches{.has_ff_sessions = std::ranges::any_of(data.sessions(), [](const auto& session) {
                                   return tree::is_ttl_owner(session.first);
                                 })};
-  // The state item comes first and holds the digest, so the znodes are walked twice.
+  // The snapshot's first item holds the digest of all znodes. So one pass computes the digest, and a second pass emits
+  // the znodes.
   tree::StateImage state{.last_zxid = conversion.zxid,
                          .last_time = conversion.time,
                          .switches = switches,

@@ -19,16 +19,17 @@ namespace quorate::migrate {
 // what Quorate requires of a tree. Errors: corrupt; refused for data that Quorate cannot hold.
 Result<void> normalize(Loaded& loaded, const LoadOptions& options);
 
-// The zxid base of the imported state: the start of an epoch that ZooKeeper has not used.
+// Returns the zxid from which Quorate continues after the import: the start of an epoch that ZooKeeper has not used.
 [[nodiscard]] Zxid zxid_base_after(const Loaded& loaded, std::uint32_t accepted_epoch);
 
 struct Conversion {
   Zxid zxid{};  // The zxid of the resulting state. It is above every zxid in the tree.
   WallTime time{};
   std::uint64_t hash_secret = 0;
-  NodeId server{};  // Owns the sessions until they are resumed.
+  NodeId server{};  // The server that owns the imported sessions until their clients reconnect.
 };
-// Yields the items of a Quorate snapshot of a normalized tree, until `take` returns false.
+// Converts a tree that has passed normalize() into Quorate snapshot items, and calls `take` with each item until it
+// returns false.
 void convert(const DataTree& tree, const Conversion& conversion,
              const std::function<bool(const tree::SnapshotItem&)>& take);
 

@@ -83,8 +83,8 @@ Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> rank
     if (supporters.size() <= voters.size() / 2) {
       continue;
     }
-    // The server lines may predate the last reconfig, so a majority of the voters in the candidate's /zookeeper/config
-    // is required too. The newest copy has every acknowledged reconfig.
+    // The configuration file may predate ZooKeeper's last reconfig. So also require a majority of the voters in the
+    // candidate's /zookeeper/config, which reflects every acknowledged reconfig.
     const std::vector<NodeId>& recorded = candidate.recorded_voters;
     const auto is_supporter = [&supporters](NodeId id) { return has_id(supporters, id); };
     if (!recorded.empty() && std::cmp_less_equal(std::ranges::count_if(recorded, is_supporter), recorded.size() / 2)) {
@@ -103,7 +103,7 @@ Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> rank
 }  // namespace
 
 std::vector<Stamp> sample_history(const Loaded& loaded) {
-  // The oldest znodes exist in every copy, however far it lags.
+  // Sample the creations of the oldest znodes, because even a copy that lags far behind has those.
   std::map<std::int64_t, std::int64_t> marks;
   for (const Znode& znode : loaded.tree->znodes()) {
     const bool is_older = marks.size() < marks_a_kind || znode.stat.czxid < marks.rbegin()->first;
@@ -114,9 +114,10 @@ std::vector<Stamp> sample_history(const Loaded& loaded) {
       }
     }
   }
-  // Samples zxids at multiples of each power of two. If two logs end n transactions apart, both samples then have a
-  // multiple of the next power of two above n.
-  std::array<std::size_t, 33> taken{};  // By the number of trailing zeros in the zxid's counter.
+  // Two servers' samples should overlap even if one log ends much earlier. So for each power of two, also sample the
+  // newest zxids that are multiples of it. If the logs end n transactions apart, both samples then contain the same
+  // multiple of a power of two above n.
+  std::array<std::size_t, 33> taken{};  // How many zxids were seen, indexed by their number of trailing zero bits.
   std::size_t newest = 0;
   std::size_t epoch_starts = 0;
   for (const Stamp& stamp : loaded.history | std::views::reverse) {
@@ -153,7 +154,8 @@ bool counts(const Copy& copy) {
   return has_id(copy.voters, copy.server) && (copy.current_epoch > 0 || copy.last_zxid > 0) && !copy.has_loss;
 }
 
-// Within one ensemble, a zxid always identifies the same transaction with the same timestamp, which the leader set.
+// Within one ensemble, a zxid has the same timestamp on every server, because the leader sets it. Two different
+// timestamps for one zxid therefore prove that the copies come from different ensembles.
 std::optional<std::string> find_conflict(const Copy& one, const Copy& other) {
   for (const Stamp& mark : one.marks) {
     if (const Stamp* twin = find_mark(other, mark.zxid); twin != nullptr && twin->time != mark.time) {
@@ -173,10 +175,10 @@ bool is_related(const Copy& copy, const Copy& newer) {
          });
 }
 
-// If `own` has a transaction of an epoch after the origin's, ZooKeeper has run since the import: a majority must have
-// reached that epoch, and the comparison would otherwise have seen it. Older transactions that the origin lacks were
-// never acknowledged. A zxid with counter 0 is ignored, because it only names the snapshot of a leader that may never
-// have had a majority.
+// Objects if `own` has a transaction from a later epoch than `origin`. A majority must have reached that epoch, so the
+// comparison of copies would have seen it, unless ZooKeeper ran again after the import. Extra transactions from older
+// epochs are harmless, because they were never acknowledged. A zxid with counter 0 is not a transaction: it comes from
+// the snapshot of a new leader, which may never have had a majority.
 std::optional<std::string> find_objection(const Copy& own, const Copy& origin) {
   if (static_cast<std::uint32_t>(own.last_zxid) != 0 && epoch_of(own.last_zxid) > origin.current_epoch) {
     return fmt::format("ZooKeeper has run since {} was imported: {} has later writes", describe(origin), describe(own));

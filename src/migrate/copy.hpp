@@ -26,16 +26,21 @@ struct Copy {
   paxos::ClusterId cluster;  // Generated randomly by the import. The cluster gets this id if it starts from this copy.
   std::uint32_t current_epoch = 0;
   std::int64_t last_zxid = 0;
-  std::vector<NodeId> voters;           // From the server lines, ascending. Empty for a standalone server.
-  std::vector<NodeId> recorded_voters;  // From /zookeeper/config, ascending. Empty if that lists none.
-  std::vector<Stamp> marks;             // A sample of its transactions, ascending; at most marks_max.
-  bool has_loss = false;                // It was imported in spite of damage.
-  bool is_partial = false;  // The copy counts towards a majority, but cannot be chosen (Loaded::is_partial).
+  std::vector<NodeId> voters;  // The voters in the configuration file, ascending. Empty for a standalone server.
+  std::vector<NodeId> recorded_voters;  // The voters in /zookeeper/config, ascending. May be empty.
+  // The zxids and times of up to marks_max sampled transactions, ascending. They show whether two copies come from the
+  // same ensemble.
+  std::vector<Stamp> marks;
+  bool has_loss = false;  // The data was imported despite damage, so writes may be missing.
+  // The server's logs end before its snapshot does. Such a copy counts towards a majority, but the cluster cannot start
+  // from it.
+  bool is_partial = false;
 };
 
-// Chooses transactions that other copies of the same ensemble are likely to know too.
+// Returns a sample of transactions for Copy::marks, chosen so that the samples of two servers of the same ensemble are
+// likely to overlap.
 [[nodiscard]] std::vector<Stamp> sample_history(const Loaded& loaded);
-// The participants that /zookeeper/config names, ascending.
+// Returns the ids of the voters that are listed in /zookeeper/config, ascending.
 [[nodiscard]] std::vector<NodeId> recorded_voters(const DataTree& tree);
 
 // Returns whether the copy counts towards a majority. It must be a voter's copy with every write that the voter
@@ -49,7 +54,8 @@ struct Copy {
 // sample.
 [[nodiscard]] bool is_related(const Copy& copy, const Copy& newer);
 
-// Returns a reason why the copy `own` must not be discarded in favour of `origin`, or nothing if it may be.
+// `origin` is the copy that was chosen for the cluster. Returns why it must not replace this server's copy `own`, or
+// nothing if it may.
 [[nodiscard]] std::optional<std::string> find_objection(const Copy& own, const Copy& origin);
 
 struct Verdict {
@@ -61,7 +67,7 @@ struct Verdict {
 // Chooses among `copies`, of which each server has at most one. `voters` are the voters in the server lines.
 [[nodiscard]] Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies);
 
-// "server 2 (epoch 4, zxid 0x40000011a)"
+// Returns a text such as "server 2 (epoch 4, zxid 0x40000011a)".
 [[nodiscard]] std::string describe(const Copy& copy);
 
 }  // namespace quorate::migrate

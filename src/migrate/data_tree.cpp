@@ -181,7 +181,7 @@ void DataTree::close_session(std::int64_t id, std::int64_t zxid) {
   sessions_.erase(id);
   if (const auto owned = owned_.extract(id)) {
     for (const std::uint32_t position : owned.mapped()) {
-      // A newer znode may have been created at the same path.
+      // Skip the path if it now belongs to a newer znode.
       if (!znodes_[position].is_deleted && position_of(znodes_[position].path) == position) {
         remove(znodes_[position].path, zxid);
       }
@@ -189,8 +189,8 @@ void DataTree::close_session(std::int64_t id, std::int64_t zxid) {
   }
 }
 
-// A deleted znode can have children here. If it was deleted and recreated while the fuzzy snapshot was written, the
-// snapshot may hold the children of the new znode.
+// Replaying a delete can leave children behind. If a znode was deleted and recreated while the fuzzy snapshot was being
+// written, the snapshot may already hold the new znode's children.
 void DataTree::prune() {
   for (Znode& znode : znodes_) {
     znode.is_deleted = znode.is_deleted || znodes_[znode.parent].is_deleted;

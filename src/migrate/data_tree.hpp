@@ -1,7 +1,8 @@
 #pragma once
 
 // ZooKeeper's replicated state as its files describe it: znodes with their stored stats, ACLs and sessions. The
-// changes are the idempotent ones with which a log is replayed over a fuzzy snapshot (zookeeper-files.md 5.3).
+// functions that modify it are idempotent, so that a log can be replayed over a fuzzy snapshot (zookeeper-files.md
+// 5.3).
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
@@ -28,7 +29,7 @@ using wire::Charset;
 using wire::epoch_of;
 using wire::Stamp;
 
-// The ACL of a znode whose id is missing from its snapshot's table (zookeeper-files.md 5.4).
+// A placeholder for an ACL that a znode refers to, but that the snapshot's ACL table lacks (zookeeper-files.md 5.4).
 inline constexpr tree::AclId unknown_acl{UINT32_MAX};
 
 struct Znode {
@@ -40,18 +41,18 @@ struct Znode {
   bool is_deleted = false;
 };
 
-// Znodes point into the snapshot's bytes instead of copying them, and a deleted znode keeps its position. Loading
-// therefore allocates nothing per znode.
+// Loading allocates nothing per znode: paths and data point into the snapshot's bytes, and deleted znodes are only
+// flagged, not removed.
 class DataTree {
  public:
-  // `secret` keys the hash of names. The tree has no znode yet, not even the root.
+  // Creates an empty tree, without even a root. `secret` is the key for hashing znode names.
   explicit DataTree(std::uint64_t secret) : secret_(secret) {}
 
   // Takes ownership of a buffer that znodes will point into.
   ByteView adopt(std::string&& bytes);
-  // Reads a vector<ACL>. A list that is too large for Quorate fails the reader.
+  // Reads a vector<ACL>. If the list is too large for Quorate, `reader` is marked as failed.
   tree::AclId read_acl(wire::Reader& reader);
-  // ZooKeeper allows everything under a null or empty list.
+  // Returns the id of `acl`. An empty list becomes the open ACL, because ZooKeeper treats it as allowing everything.
   tree::AclId intern(tree::AclView acl) { return acl.empty() ? tree::open_acl : acls_.intern(acl); }
 
   // Adds a znode from a snapshot, after its parent. `path` and `data` must outlive the tree. Errors: corrupt.
@@ -70,7 +71,7 @@ class DataTree {
 
   // Marks the descendants of deleted znodes as deleted too. Call it after the last change, before reading znodes().
   void prune();
-  // Null if there is no such znode. Both "" and "/" name the root.
+  // Returns null if there is no such znode. The root's path may be given as "" or "/".
   [[nodiscard]] Znode* find(std::string_view path);
   [[nodiscard]] std::optional<std::uint32_t> position_of(std::string_view path) const;
   // Returns a copy of `bytes` that lives as long as the tree.
@@ -81,10 +82,11 @@ class DataTree {
   [[nodiscard]] tree::AclTable& acls() { return acls_; }
   [[nodiscard]] const tree::AclTable& acls() const { return acls_; }
   [[nodiscard]] const std::map<std::int64_t, std::int32_t>& sessions() const { return sessions_; }  // Timeouts by id.
-  // A session's id may look like a TTL marker, so only the table of sessions tells the two apart.
+  // The owner field holds either a session id or an encoded TTL, and some session ids look like a TTL. So the owner has
+  // to be looked up among the sessions.
   [[nodiscard]] bool is_ephemeral(const Znode& znode) const { return sessions_.contains(znode.stat.owner); }
-  // Returns the missing parents for which a create was skipped, except those that a later transaction deleted. The set
-  // is empty after replaying a complete log.
+  // create() skips a znode whose parent does not exist. This returns the paths of such parents, except those that a
+  // later transaction deleted. After the replay, the set is empty unless data is missing.
   [[nodiscard]] const std::set<std::string, std::less<>>& missing_parents() const { return missing_parents_; }
   // ZooKeeper's tree digest, version 2.
   [[nodiscard]] std::uint64_t digest(Charset charset) const;
@@ -94,7 +96,7 @@ class DataTree {
   struct Child {
     std::string_view name;
     std::uint32_t parent = 0;
-    std::uint64_t hash = 0;  // Cached, so that growing the index reads no names.
+    std::uint64_t hash = 0;  // The hash of `name` and `parent`, cached to make rehashing cheap.
 
     friend bool operator==(const Child&, const Child&) = default;
   };
@@ -113,7 +115,8 @@ class DataTree {
   tree::AclTable acls_;
   std::vector<tree::AclEntry> acl_scratch_;
   std::map<std::int64_t, std::int32_t> sessions_;
-  std::map<std::int64_t, std::vector<std::uint32_t>> owned_;  // Positions by owner, deleted znodes included.
+  // For each owner, the indexes of its znodes in `znodes_`, including deleted ones.
+  std::map<std::int64_t, std::vector<std::uint32_t>> owned_;
   std::set<std::string, std::less<>> missing_parents_;
 };
 

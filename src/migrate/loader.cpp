@@ -20,14 +20,15 @@ constexpr std::uint32_t counter_of(std::int64_t zxid) {
   return static_cast<std::uint32_t>(zxid);
 }
 
-// zookeeper-files.md 5.1.
+// Whether `zxid` may come directly after `previous` in a log (zookeeper-files.md 5.1).
 constexpr bool follows(std::int64_t zxid, std::int64_t previous) {
   return zxid > previous && (zxid - 1 == previous || (epoch_of(zxid) > epoch_of(previous) && counter_of(zxid) == 1));
 }
 
 // A sign of missing transactions that may also have a harmless cause.
 struct Doubt {
-  std::int64_t after = INT64_MAX;  // A matching digest at a zxid above this proves that nothing is missing.
+  // The doubt is dismissed if ZooKeeper's digest matches the tree at a zxid above this one.
+  std::int64_t after = INT64_MAX;
   std::string what;
 };
 
@@ -76,8 +77,8 @@ class Loader {
     }
     loaded_.tree = std::move(tree);
     loaded_.snapshot = file.path;
-    // An export is unused if ZooKeeper has never run on it. A standalone server would have replaced the snapshot, and
-    // an ensemble member would have written epoch files.
+    // Detect the output of `quorate export` on which ZooKeeper has never run, since that has no log. A standalone
+    // ZooKeeper would have replaced the snapshot, and an ensemble member would have written epoch files.
     is_unused_export_ = is_export(contents) && !options_.is_of_ensemble;
     loaded_.last_zxid = start_ = file.zxid;
     if (*recorded && (*recorded)->zxid >= start_) {
@@ -112,7 +113,8 @@ class Loader {
     return start_without_snapshot(damage);
   }
 
-  // ZooKeeper 3.4 writes no snapshot until its log has grown.
+  // Starts from an empty tree if the logs reach back to the first transaction. This is normal for ZooKeeper 3.4, which
+  // writes no snapshot until its log has grown.
   Result<void> start_without_snapshot(const std::string& damage) {
     const std::int64_t first = files_.logs.empty() ? 0 : files_.logs.front().zxid;
     const char* const remedy = counter_of(first) == 1 ? "; set snapshot.trust.empty=true if there was none" : "";
@@ -198,7 +200,8 @@ class Loader {
   Result<void> judge_end(const DataFile& file, const LogFile& log, bool is_continued) {
     const LogEnd end = log.end();
     const std::string place = fmt::format("{}: offset {}", file.path, log.offset());
-    // A follower whose log was truncated takes a snapshot before it goes on.
+    // A log also lacks its padding if the leader made this follower truncate it. The follower takes a snapshot right
+    // afterwards, so such a log has nothing beyond the snapshot's zxid.
     const bool was_truncated = options_.is_of_ensemble && loaded_.last_zxid == start_;
     if (end == LogEnd::clean || (end == LogEnd::unpadded && (is_continued || was_truncated))) {
       return {};
@@ -269,7 +272,7 @@ class Loader {
     }
   }
 
-  // A follower may log a transaction again when it resynchronizes with its leader.
+  // Whether the record duplicates one that was already read. A follower may log a transaction again when it resyncs.
   [[nodiscard]] bool is_repetition(const LogRecord& record) const {
     if (record.stamp.zxid > loaded_.last_zxid) {
       return false;
@@ -279,9 +282,9 @@ class Loader {
            checksums_[static_cast<std::size_t>(known - loaded_.history.begin())] == record.checksum;
   }
 
-  // The newest transaction that has left a trace in the tree.
+  // Returns the highest zxid in any znode's stat or in the snapshot's digest.
   [[nodiscard]] std::int64_t newest_applied() const {
-    // The stat of /zookeeper/config holds the configuration's version, which need not be a transaction's zxid.
+    // Skip /zookeeper/config. Its stat holds the configuration's version, which need not be a transaction's zxid.
     std::int64_t newest = snapshot_digest_ ? snapshot_digest_->zxid : 0;
     for (const Znode& znode : loaded_.tree->znodes()) {
       if (!znode.is_deleted && znode.path != tree::members_path) {
@@ -291,9 +294,9 @@ class Loader {
     return newest;
   }
 
-  // Returns whether a damaged snapshot is a harmless leftover of a full disk, which leaves it empty or cut at a block
-  // boundary. A server that failed to write it acknowledged nothing in it. This test is only for snapshots named after
-  // the start of an epoch, because any other's zxid can be looked up in the logs.
+  // Returns whether a damaged snapshot looks like the result of a full disk: it is empty, or ends at a block boundary.
+  // Such a file is harmless, because a server that failed to write it did not acknowledge its contents. Only snapshots
+  // whose zxid is the start of an epoch qualify. Any other snapshot is checked by looking up its zxid in the logs.
   [[nodiscard]] bool is_left_by_full_disk(const SkippedSnapshot& skipped) const {
     constexpr std::size_t block_bytes = 512;
     return counter_of(skipped.file.zxid) == 0 &&
@@ -313,7 +316,7 @@ class Loader {
     }
     const std::int64_t shown = is_unfinished ? skipped_.front().file.zxid : newest_;
     loaded_.is_partial = true;
-    // A new leader names its snapshot after the start of its epoch, which is in no server's log.
+    // A zxid with counter 0 comes from the file name of a new leader's snapshot. It is not a transaction, so ignore it.
     loaded_.last_zxid = counter_of(shown) == 0 ? std::max(last, newest_) : shown;
     loaded_.warnings.push_back(fmt::format(
         "{} is at 0x{:x}, but the logs end at 0x{:x}. That is normal for a follower that stopped under load or while "
@@ -374,8 +377,8 @@ class Loader {
         "there is no transaction log{}, so the writes after {} would be lost. Check that dataLogDir is set as it was "
         "for ZooKeeper and that its volume is mounted",
         missing.empty() ? "" : fmt::format(" ({} does not exist)", missing), loaded_.snapshot);
-    // A follower that received a snapshot has no log until the next write. The import can proceed without counting its
-    // copy.
+    // Having no log may be harmless: a follower that has received a snapshot has none until the next write. So continue
+    // the import, but do not count this server towards the majority.
     if (options_.accepts_partial && options_.is_of_ensemble && missing.empty() && !options_.trusts_logs) {
       loaded_.has_loss = true;
       loaded_.warnings.push_back(what +
@@ -387,9 +390,9 @@ class Loader {
   }
 
   void note_no_log_after_snapshot() {
-    // ZooKeeper starts a new log with the first write after it begins a snapshot. If the last log ends within one batch
-    // after the snapshot's zxid, its successor is therefore probably missing. A short log is exempt, because there the
-    // writes may well have just stopped.
+    // When ZooKeeper begins a snapshot, it soon starts a new log file. So if the last log ends at most `batch_max`
+    // transactions after the snapshot's zxid, the next log file is probably missing. This does not apply to a log
+    // shorter than `transactions_min`, where clients may simply have stopped writing.
     constexpr std::int64_t batch_max = 1000;
     constexpr std::int64_t transactions_min = 64;
     const DataFile& log = files_.logs.back();
@@ -421,8 +424,8 @@ class Loader {
     }
   }
 
-  // Fails on any doubt that no digest refutes, unless the options accept it. This applies to a partial copy too,
-  // because that counts towards a majority.
+  // Fails if there is a sign of missing transactions that no matching digest disproves, unless the options accept such
+  // signs. This applies even if Loaded::is_partial is set, because the server still counts towards a majority.
   Result<void> resolve_doubts() {
     for (const Doubt& doubt : doubts_) {
       if (is_verified_after(doubt.after)) {
@@ -438,8 +441,8 @@ class Loader {
     return {};
   }
 
-  // Checks that the logs cover each damaged snapshot that was skipped. They may not, because a follower does not log
-  // the contents of a snapshot that its leader sent.
+  // Checks that the logs contain the transactions of each damaged snapshot that was skipped. Those transactions can be
+  // missing if the snapshot came from the leader, because a follower does not log a snapshot's contents.
   Result<void> check_skipped_snapshots() {
     for (const SkippedSnapshot& skipped : skipped_) {
       const DataFile& file = skipped.file;
@@ -473,11 +476,11 @@ class Loader {
   const LoadOptions& options_;
   Loaded loaded_;
   std::int64_t start_ = 0;                // The zxid in the name of the snapshot that was loaded.
-  std::int64_t newest_ = 0;               // newest_applied(), after the replay.
+  std::int64_t newest_ = 0;               // The highest zxid found in the tree after the replay.
   bool is_unused_export_ = false;         // The snapshot is from `quorate export`, which writes no log.
   std::vector<SkippedSnapshot> skipped_;  // The newest is first.
   std::vector<Doubt> doubts_;
-  std::vector<std::uint32_t> checksums_;  // One for each element of Loaded::history.
+  std::vector<std::uint32_t> checksums_;  // The checksum of each transaction in Loaded::history.
   std::optional<RecordedDigest> snapshot_digest_;
   std::optional<RecordedDigest> digest_;  // The newest recorded digest, if the tree has not changed since.
 };

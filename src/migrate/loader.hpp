@@ -25,22 +25,23 @@ struct DataFiles {
   std::vector<DataFile> snapshots;  // Ascending by zxid.
   std::vector<DataFile> logs;       // Ascending by zxid.
   std::function<Result<std::string>(const std::string& path)> read;
-  // ZooKeeper creates version-2 in both dataDir and dataLogDir. Each field holds that path if it is missing, and is
-  // otherwise empty.
+  // The path of dataDir/version-2 or dataLogDir/version-2 if that directory does not exist, and otherwise empty.
   std::string missing_data_directory = {};
   std::string missing_log_directory = {};
 };
 
 struct LoadOptions {
-  std::uint64_t secret = 0;          // Keys the hash of names.
+  std::uint64_t secret = 0;          // The key for hashing znode names.
   std::size_t bytes_max = SIZE_MAX;  // The size limit of a decompressed snapshot.
   bool accepts_loss = false;         // Damage that may have cost writes is only a warning.
   bool ignores_digest = false;       // A digest mismatch is only a warning.
   bool trusts_empty = false;         // snapshot.trust.empty
   bool has_353_ttls = false;         // emulate353TTLNodes
-  bool accepts_partial = false;      // Allows Loaded::is_partial, because other servers' copies will be compared.
-  bool trusts_logs = false;          // Possibly harmless signs of incomplete logs are only warnings.
-  bool is_of_ensemble = false;       // The files come from an ensemble member, not a standalone server.
+  // Accept logs that end before the snapshot does (Loaded::is_partial). Set this only if the cluster can start from
+  // another server's data.
+  bool accepts_partial = false;
+  bool trusts_logs = false;     // Only warn about signs of incomplete logs that may have a harmless cause.
+  bool is_of_ensemble = false;  // The files come from an ensemble member, not a standalone server.
   std::function<void(const std::string&)> progress = {};
 };
 
@@ -54,19 +55,20 @@ struct Loaded {
   std::size_t transactions = 0;
   std::vector<Stamp> history;  // The zxid and time of every transaction read, ascending.
   DigestCheck digest = DigestCheck::none_recorded;
-  bool has_loss = false;  // Damage was accepted, or there is no log.
-  // A snapshot shows transactions beyond the end of the logs, as on a follower that applies faster than it flushes.
-  // `last_zxid` is then the newest of those, and the tree is not a state that a cluster may start from.
+  bool has_loss = false;  // Writes may be missing, because damage was accepted or there is no log.
+  // True if a snapshot contains transactions beyond the end of the logs, as on a follower that applies faster than it
+  // flushes. `last_zxid` is then the newest such transaction. The tree may be inconsistent, so a cluster must not start
+  // from it.
   bool is_partial = false;
   std::vector<std::string> warnings;
 
-  // Reports damage that may have cost writes: an error (corrupt), or a warning if `options` accept the loss. In a
-  // partial tree, it is to be expected and is ignored.
+  // Reports damage that may have lost writes. Fails with `corrupt`, or only adds a warning if `options` accept the
+  // loss. Does nothing if `is_partial` is set, because such a tree is known to be incomplete.
   Result<void> lose(const LoadOptions& options, const std::string& what);
 };
 
-// Errors: corrupt, with the file, the offset and what would be lost; refused for data that Quorate cannot hold; those
-// of `files.read`.
+// Fails with `corrupt` for damage, and the message gives the file, the offset and what would be lost. Fails with
+// `refused` for data that Quorate cannot hold. Errors of `files.read` are passed on.
 Result<Loaded> load(const DataFiles& files, const LoadOptions& options);
 
 }  // namespace quorate::migrate

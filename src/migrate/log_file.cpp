@@ -18,7 +18,7 @@ constexpr std::int32_t log_magic = 0x5a4b4c47;
 constexpr std::int32_t log_version = 2;
 constexpr std::size_t transaction_header_bytes = wire::TransactionHeader::bytes;
 constexpr char end_mark = 'B';
-// ZooKeeper extends the file before it writes a record that would begin closer than this to the end.
+// ZooKeeper adds more padding to a log when fewer than this many bytes of padding are left before a write.
 constexpr std::size_t padding_margin_bytes = 4096;
 
 // The payload of the record at `offset` if its length and end mark are in order; otherwise empty.
@@ -133,7 +133,7 @@ LogEnd LogFile::end() const {
   }
   const std::size_t rest = bytes_.size() - offset_;
   if (rest == 0) {
-    // A large last record may have used up the padding.
+    // The file has no padding. That is normal only if the last record was large enough to use it up.
     return last_record_bytes_ > padding_margin_bytes ? LogEnd::clean : LogEnd::unpadded;
   }
   if (rest < record_prefix_bytes) {

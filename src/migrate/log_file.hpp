@@ -43,7 +43,7 @@ class LogFile {
  public:
   explicit LogFile(ByteView bytes);
 
-  // Returns whether the file has not even a partial record, as after a full disk or a crash just after its creation.
+  // Returns whether the file contains no record, not even a partial one. That happens after a crash or a full disk.
   [[nodiscard]] bool is_empty() const;
   // Returns the next record, or nothing if no more can be read. end() and offset() then say why and where.
   std::optional<LogRecord> next();

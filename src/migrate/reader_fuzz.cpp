@@ -32,7 +32,7 @@ std::string make_snapshot(ByteView part, bool with_checksum) {
   return bytes;
 }
 
-// With checksums, each part is the payload of one record.
+// Builds a log file from `parts`. If `with_checksums` is set, each one is framed as a valid record.
 std::string make_log(wire::Reader& parts, bool with_checksums) {
   std::string bytes(with_checksums ? ByteView("ZKLG\0\0\0\2\0\0\0\0\0\0\0\0", 16) : "");
   for (ByteView part = parts.read_buffer(); parts.ok(); part = parts.read_buffer()) {

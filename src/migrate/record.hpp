@@ -20,7 +20,7 @@ inline constexpr const char* record_name = "imported";
 
 struct ImportRecord {
   Copy copy;
-  paxos::Incarnation incarnation;  // The only voter in the imported snapshot's configuration.
+  paxos::Incarnation incarnation;  // The incarnation that the imported snapshot lists as its only voter.
   Fingerprint source;
   paxos::Durable decree;  // The Paxos state. The value to agree on is the encoded Copy that the cluster starts from.
 

@@ -45,7 +45,7 @@ class SnapshotReader {
       is_sealed = read_seal();
     }
     if (is_sealed && reader_.remaining() > 0) {
-      (void)reader_.read_long();  // The last zxid, which ZooKeeper itself takes from the file's name.
+      (void)reader_.read_long();  // Skip the last zxid. ZooKeeper also ignores it and uses the file name.
       is_sealed = read_seal();
     }
     if (!is_sealed || reader_.remaining() > 0) {
@@ -151,8 +151,8 @@ class SnapshotExport {
     write_tables();
     write_znodes();
     out_.write_string("/");
-    // The optional sections are left out. ZooKeeper 3.9 accepts only the sections that its settings enable, or none.
-    // Also, a digest would depend on the charset of the JVM that checks it.
+    // Write none of the optional trailing sections. ZooKeeper 3.9 accepts a file without them, but otherwise they must
+    // match its settings. The digest section would also depend on the charset of the JVM that checks it.
     seal();
     flush();
     return outcome_;

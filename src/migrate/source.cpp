@@ -76,7 +76,7 @@ class ReadOnlyFile {
   int error_;
 };
 
-// Page faults would otherwise take longer than the read itself.
+// Requests huge pages for a large read buffer. With small pages, the page faults take longer than the read itself.
 void prefer_huge_pages(std::span<char> memory) {
   constexpr std::size_t huge_page_bytes = 2U << 20;
   void* start = memory.data();
@@ -104,7 +104,8 @@ Result<std::optional<std::uint32_t>> read_epoch(const std::string& path) {
     return text.error().code == ErrorCode::not_found ? Result<std::optional<std::uint32_t>>(std::nullopt)
                                                      : std::unexpected(text.error());
   }
-  // Early 3.4 releases overwrite the file in place, which a full disk leaves empty. The logs then tell the epoch.
+  // Early 3.4 releases overwrite this file in place, so a full disk can leave it empty. Return 0 in that case, and the
+  // epoch is taken from the logs.
   if (text->find_first_not_of('\0') == std::string::npos) {
     return std::optional<std::uint32_t>(0);
   }

@@ -14,8 +14,8 @@
 
 namespace quorate::migrate {
 
-// Changes whenever ZooKeeper has written to its directories, but not when they are copied or old files are purged.
-// Each part is 0 if there is no such file.
+// Hashes that show whether ZooKeeper has written to its directories. Copying the directories or purging old files does
+// not change them. A hash is 0 if there is no file of its kind.
 struct Fingerprint {
   std::uint64_t snapshots = 0;  // A hash of the newest snapshot's name and of the epochs.
   std::uint64_t logs = 0;       // A hash of the newest log's name and contents.
@@ -29,21 +29,21 @@ struct Fingerprint {
 
 struct Source {
   DataFiles files;
-  std::optional<std::uint32_t> current_epoch;  // Only members of an ensemble have the epoch files.
+  std::optional<std::uint32_t> current_epoch;  // Empty for a standalone server, which has no currentEpoch file.
   std::uint32_t accepted_epoch = 0;
   Fingerprint fingerprint;
 
   [[nodiscard]] bool is_empty() const { return files.snapshots.empty() && files.logs.empty(); }
 };
 
-// On a sealed server, acceptedEpoch holds a message with this prefix, which keeps ZooKeeper from starting. The real
-// epoch is in the file sealed_epoch_name (M-303).
+// Quorate "seals" a ZooKeeper server, so that it cannot start, by replacing the number in its acceptedEpoch file with a
+// message that has this prefix. The number is kept in the file `sealed_epoch_name` (M-303).
 inline constexpr std::string_view seal_opening = "Sealed by Quorate";
 inline constexpr const char* sealed_epoch_name = "acceptedEpoch.quorate";
 
 struct Epochs {
   std::optional<std::uint32_t> current;
-  std::uint32_t accepted = 0;  // No lower than `current`.
+  std::uint32_t accepted = 0;  // ZooKeeper's acceptedEpoch, or its currentEpoch if that is higher.
 };
 // Reads the epoch files of a version-2 directory. Errors: io, corrupt.
 Result<Epochs> read_epochs(const std::string& directory);
@@ -54,9 +54,9 @@ Result<std::string> read_whole(const std::string& path, std::size_t bytes_max);
 // Reads `bytes` bytes at `offset`, or fewer at the end of the file. Errors: not_found, io.
 Result<std::string> read_part(const std::string& path, std::size_t offset, std::size_t bytes);
 
-// Lists version-2 in `data_directory` (dataDir) and `log_directory` (dataLogDir, or the same string); either may be
-// missing. A file above `bytes_max` is refused when it is read. Errors: io; corrupt for an epoch file; invalid if the
-// files lie in the wrong one of two directories.
+// Lists the files in the version-2 subdirectories of `data_directory` (dataDir) and `log_directory` (dataLogDir). The
+// two may be equal, and either may be missing. Reading a file larger than `bytes_max` will fail. Errors: io; corrupt
+// for a bad epoch file; invalid for logs in the snapshot directory or the reverse.
 Result<Source> open_source(const std::string& data_directory, const std::string& log_directory, std::size_t bytes_max);
 
 }  // namespace quorate::migrate

@@ -47,8 +47,8 @@ class QuorumConnection {
     return opened || is_connected ? opened : failure(ErrorCode::not_found, opened.error().message);
   }
 
-  // The caller prepares `exchange` before connecting, because the leader accepts no other learner during a login
-  // (M-108).
+  // Performs the SASL login. The caller must prepare `exchange` before connecting, to keep the login short: ZooKeeper's
+  // leader accepts no other learner while a login is in progress (M-108).
   Result<void> log_in(auth::SaslExchange& exchange) {
     constexpr int rounds_max = 3;
     constexpr std::size_t head_bytes = 16;

@@ -22,8 +22,9 @@ Result<std::vector<DataFile>> logs_from(const std::string& directory, std::int64
   return files;
 }
 
-// Accepts a write that was torn by killing the server, because the leader never got an ACK for it. Any other damage may
-// hide an acknowledged write.
+// Checks the bytes after the last valid record, which ends at `offset`. A write that was torn by killing the server is
+// harmless, because the server never acknowledged it. Any other damage is an error, because it may hide an acknowledged
+// write.
 Result<void> check_log_end(const DataFile& file, std::size_t offset) {
   constexpr std::size_t rest_bytes_max = 1U << 30;
   const Result<std::string> next = read_part(file.path, offset, record_prefix_bytes);
@@ -60,7 +61,8 @@ Result<std::size_t> LogCursor::scan(const DataFile& file, std::size_t offset, co
       at += bytes;
     }
     offset += at;
-    // The piece may end inside a record, which may be longer than a piece.
+    // The buffer may have ended in the middle of a record. If so, read again from that record, with a larger buffer if
+    // needed.
     wire::Reader prefix(ByteView(*piece).substr(at));
     (void)prefix.read_long();
     const std::size_t claimed = record_prefix_bytes + static_cast<std::size_t>(std::max(prefix.read_int(), 0)) + 1;
@@ -109,8 +111,8 @@ Result<std::optional<VoterHost::LogMatch>> LogCursor::seek(wire::Stamp anchor) {
   return match || files->size() == 1 ? match : unknown;
 }
 
-// Under load, the newest anchor may always be slightly ahead of this server's log. An older anchor is therefore kept
-// until the log reaches it.
+// Under load, each new `anchor` may be slightly ahead of this server's log, so that none could ever be compared. An
+// anchor that the log has not reached is therefore remembered, and tried again in the next call.
 Result<VoterHost::LogMatch> LogCursor::follow(wire::Stamp anchor) {
   VoterHost::LogMatch found = VoterHost::LogMatch::unknown;
   for (const wire::Stamp stamp : {awaited_.value_or(anchor), anchor}) {

@@ -22,7 +22,7 @@ class LogCursor {
   // `directory` is the version-2 directory that holds the logs.
   explicit LogCursor(std::string directory) : directory_(std::move(directory)) {}
 
-  // See VoterHost::follow_log().
+  // Advances to the transaction `anchor`, and returns whether this log has it with the same timestamp.
   Result<VoterHost::LogMatch> follow(wire::Stamp anchor);
   // Returns all transactions above `zxid`, each with a length prefix. The server must have stopped. Errors: io; corrupt
   // for a damaged record; refused above tail_bytes_max.
@@ -32,10 +32,11 @@ class LogCursor {
   Result<LogPosition> measure_after(std::int64_t zxid);
 
  private:
-  // Returns false to stop. `transaction` is the record's payload.
+  // A callback for scan(), which returns false to end the scan. `transaction` is the record's payload.
   using Visitor = std::function<bool(const LogRecord& record, ByteView transaction)>;
 
-  // Advances to the transaction `anchor` and compares it. Returns nothing if the log has not reached it yet.
+  // Advances to the transaction with the zxid of `anchor`, and compares the timestamps. Returns nothing if the log has
+  // not reached that zxid yet.
   Result<std::optional<VoterHost::LogMatch>> seek(wire::Stamp anchor);
   // Returns an offset from which a scan of this file sees every transaction from `zxid` on.
   [[nodiscard]] std::size_t start_in(const DataFile& file, std::int64_t zxid) const;
@@ -46,7 +47,7 @@ class LogCursor {
   std::string path_;  // path_, offset_ and stamp_ identify the last record read.
   std::size_t offset_ = 0;
   wire::Stamp stamp_;
-  std::optional<wire::Stamp> awaited_;  // An anchor that was ahead of the log.
+  std::optional<wire::Stamp> awaited_;  // A transaction passed to follow() that the log had not reached yet.
 };
 
 }  // namespace quorate::migrate

@@ -54,7 +54,8 @@ bool Process::has_exited(int wait_ms) const {
   return ::poll(&watched, 1, wait_ms) > 0;
 }
 
-// An exiting process frees its memory, which empties its cmdline, before it closes its sockets.
+// Tests for an empty /proc/PID/cmdline. That is an early sign of an exit, because the process frees its memory before
+// it closes its sockets.
 bool Process::is_exiting() const {
   std::ifstream words(entry("cmdline"));
   return words.peek() == std::ifstream::traits_type::eof();

@@ -33,14 +33,14 @@ class Process {
   [[nodiscard]] bool has_exited(int wait_ms = 0) const;
   // Returns whether the process has begun to exit. This can be true before has_exited() is.
   [[nodiscard]] bool is_exiting() const;
-  // A process that has exited already is no error. Signal 0 only checks the permission.
+  // Sends a signal. It is not an error if the process has already exited. Signal 0 only checks the permission.
   Result<void> signal(int number) const;
   [[nodiscard]] int id() const { return id_; }
 
   // These are empty or false if the process has ended, or may not be inspected.
   [[nodiscard]] std::vector<OpenFile> open_files() const;
   [[nodiscard]] std::string last_argument() const;
-  [[nodiscard]] bool listens_on(std::uint16_t port) const;  // In its own network namespace.
+  [[nodiscard]] bool listens_on(std::uint16_t port) const;  // Checks the process's network namespace, not ours.
   [[nodiscard]] bool is_java() const;
   [[nodiscard]] bool shares_process_namespace() const;
   // Translates a path of that process into one that we can open, through its root or working directory in /proc.

@@ -17,7 +17,8 @@ const ProcessRow* row_of(const std::vector<ProcessRow>& tree, int id) {
   return found == tree.end() ? nullptr : &*found;
 }
 
-// The process itself, and then its ancestors. The rows were not read at one instant, so they may form a cycle.
+// Returns the process `id`, followed by its ancestors. `tree` was not read atomically and may contain a cycle, so the
+// loop is bounded.
 std::vector<const ProcessRow*> lineage_of(const std::vector<ProcessRow>& tree, int id) {
   std::vector<const ProcessRow*> rows;
   for (const ProcessRow* row = row_of(tree, id); row != nullptr && rows.size() < tree.size();
@@ -41,7 +42,8 @@ bool ends_with_child(const std::vector<ProcessRow>& tree, const ProcessRow& pare
   bool has_others = false;
   bool is_oldest = true;
   for (const ProcessRow& row : tree) {
-    // The sealer and its ancestors do not count as other services, except for a login daemon.
+    // Look for other children that would keep `parent` running. The sealer and its ancestors do not count, unless they
+    // are login daemons.
     const bool is_service = std::ranges::count(sealers_lineage, &row) == 0 || is_named(row, {"sshd", "login"});
     if (row.parent == parent.id && row.id != child.id && is_service) {
       has_others = true;
@@ -60,7 +62,8 @@ bool ends_with_child(const std::vector<ProcessRow>& tree, const ProcessRow& pare
 }  // namespace
 
 std::vector<ProcessRow> read_process_tree() {
-  constexpr std::size_t start_field = 19;  // Counted from the state, which follows the name.
+  // The index of starttime among the fields of /proc/PID/stat that follow the process name.
+  constexpr std::size_t start_field = 19;
   std::vector<ProcessRow> tree;
   for (const int id : Process::all_ids()) {
     std::string line;

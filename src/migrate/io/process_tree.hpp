@@ -16,7 +16,7 @@ struct ProcessRow {
   std::uint64_t started = 0;  // In clock ticks.
 };
 
-// The living processes of this process namespace, and of those below it.
+// Lists the live processes in our PID namespace and in nested namespaces.
 [[nodiscard]] std::vector<ProcessRow> read_process_tree();
 // Whether process 1 is `server`, or appears to run only for as long as `server` does.
 [[nodiscard]] bool is_main_process(const std::vector<ProcessRow>& tree, int server, int sealer);

@@ -7,7 +7,7 @@
 namespace quorate::migrate {
 namespace {
 
-// ZooKeeper is the row named java, and the sealer has the id 50. Processes have started in the order of their ids.
+// ZooKeeper is the process named java, and the sealer has the id 50. Processes have started in the order of their ids.
 bool dies_with_server(std::vector<ProcessRow> tree, int sealers_parent = 0) {
   tree.push_back({.id = 50, .parent = sealers_parent, .name = "quorate"});
   for (ProcessRow& row : tree) {

@@ -50,7 +50,8 @@ class RelayDirection {
   bool is_finished_ = false;
 };
 
-// A socket that nothing waits for is left out, because poll() would report its hangup again and again.
+// Builds the poll() entry for a socket. If neither input nor output is wanted, the entry is disabled, because poll()
+// would otherwise report a hangup over and over.
 pollfd relay_interest(const net::Stream& stream, bool wants_input, bool wants_output) {
   const auto events = static_cast<short>((wants_input ? POLLIN : 0) | (wants_output ? POLLOUT : 0));
   return {.fd = events == 0 ? -1 : stream.number(), .events = events, .revents = 0};
@@ -66,7 +67,7 @@ void relay(net::Stream& client, net::Stream& server) {
   }
   RelayDirection requests(client, server);
   RelayDirection replies(server, client);
-  // A server that has stopped reading may still have sent its last reply.
+  // If the server stops accepting requests, keep forwarding its replies, because the last one may still be unread.
   for (bool takes_requests = true;;) {
     takes_requests = takes_requests && requests.advance();
     if (!replies.advance() || replies.is_finished()) {

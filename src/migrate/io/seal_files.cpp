@@ -114,8 +114,8 @@ Result<void> unseal_directory(const std::string& directory) {
     return {};
   }
   const Result<void> exchanged = exchange_seal(directory);
-  // An election may have overwritten the seal with a newer epoch just before the swap. If so, swap back to keep that
-  // epoch.
+  // ZooKeeper may have held an election just before the swap, and overwritten the seal with a newer epoch. The swap has
+  // then brought back the old epoch, so swap again.
   return !exchanged || holds_sentence(trace_path(directory)) ? exchanged : exchange_seal(directory);
 }
 

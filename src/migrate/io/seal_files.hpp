@@ -1,7 +1,8 @@
 #pragma once
 
-// A seal keeps a ZooKeeper server from starting, by replacing version-2/acceptedEpoch with a text message (M-303). The
-// two files are swapped atomically, because ZooKeeper would recreate a missing acceptedEpoch and start.
+// A seal keeps a ZooKeeper server from starting, by replacing version-2/acceptedEpoch with a file that holds a text
+// message (M-303). The old and new files are swapped atomically, because ZooKeeper would recreate a missing
+// acceptedEpoch and start.
 
 #include <string>
 
@@ -9,19 +10,20 @@
 
 namespace quorate::migrate {
 
-// Errors: io, with advice for the operator.
+// Returns whether the version-2 `directory` is sealed. Errors: io, with advice for the operator.
 Result<VoterHost::SealState> read_seal_files(const std::string& directory);
-// These do nothing if the directory is already in the wanted state. An empty cluster id marks an operator's manual
-// seal.
+// These add or remove the seal, and do nothing if the directory is already in the wanted state. `seal.cluster_id` is
+// empty if an operator seals the server by hand.
 Result<void> seal_directory(const std::string& directory, const Seal& seal);
 Result<void> unseal_directory(const std::string& directory);
-// Exchanges two scratch files, to find out whether a seal could be made. NFS, for one, cannot do that.
+// Tests with two scratch files whether the file system can swap files atomically, which sealing requires. NFS cannot.
 Result<void> try_exchange(const std::string& directory);
 // Removes the file that an earlier seal left behind. The directory must not be sealed.
 Result<void> remove_seal_trace(const std::string& directory);
 
-// A separate dataLogDir can get a second seal: a file named like a snapshot, since ZooKeeper refuses to start with a
-// snapshot among its logs. Errors: io; refused if the directory has real snapshots, and so is also the dataDir.
+// These seal a dataLogDir that is separate from dataDir. The seal is a file named like a snapshot, because ZooKeeper
+// refuses to start with a snapshot among its logs. Errors: io; refused if the directory has real snapshots, which means
+// that it is also the dataDir.
 Result<void> check_log_directory(const std::string& directory);
 Result<void> seal_log_directory(const std::string& directory);
 Result<void> unseal_log_directory(const std::string& directory);

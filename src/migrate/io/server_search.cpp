@@ -61,7 +61,7 @@ bool is_on_local_file_system(int file) {
 }
 
 // Tries to take a read lease, which Linux refuses if the file is open for writing. Closing the file releases the lease.
-// A writer that opens the file meanwhile triggers SIGURG, which is ignored by default.
+// If a writer opens the file meanwhile, Linux signals us, so the signal is set to the harmless SIGURG.
 std::optional<bool> is_open_for_writing(const std::string& path) {
   const net::Descriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!file.is_open() || !is_on_local_file_system(file.number()) || ::fcntl(file.number(), F_SETSIG, SIGURG) != 0) {
@@ -75,8 +75,8 @@ std::optional<bool> is_open_for_writing(const std::string& path) {
 
 }  // namespace
 
-// Compares files by identity rather than contents, because a stale copy of the directory has the same older
-// transactions.
+// Files are compared by inode and not by contents, because a stale copy of ZooKeeper's directory would contain the same
+// old transactions.
 Result<Evidence> evidence_of(const Process& process, const WantedServer& wanted) {
   const ServerDirectories& ours = wanted.directories;
   const OpenLogs logs = logs_written_by(process, ours.log);
@@ -133,8 +133,8 @@ Result<std::optional<Process>> find_server(const WantedServer& wanted) {
   return found;
 }
 
-// ZooKeeper opens the next log before it closes the previous one. A log that appears during the check therefore also
-// proves a writer.
+// If ZooKeeper rolls its log during the check, all the listed logs may be closed by the time they are tested. It
+// creates the next log first, so the directory is listed again at the end, and a new log also counts as a writer.
 std::optional<bool> has_log_writer(const std::string& log_directory) {
   constexpr int newest_logs = 3;
   const auto list = [&] { return list_files(log_directory + "/version-2", "log.").value_or(std::vector<DataFile>()); };

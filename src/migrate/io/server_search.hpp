@@ -1,7 +1,7 @@
 #pragma once
 
-// Finds the ZooKeeper process that writes to the sealer's configured directories (M-310). Listening on the right port
-// is not enough evidence, because that may be a container engine's proxy.
+// Finds the ZooKeeper process that writes to the sealer's configured directories (M-310). It is not enough to find the
+// process that listens on ZooKeeper's port, because that may be a container engine's proxy.
 
 #include <cstdint>
 #include <functional>
@@ -21,17 +21,19 @@ struct ServerDirectories {
 struct WantedServer {
   ServerDirectories directories;
   std::uint16_t election_port = 0;
-  // Returns the directories that a configuration file names, or empty strings if `path` is not a configuration file.
+  // Reads dataDir and dataLogDir from the configuration file `path`. Returns empty strings if it is not such a file.
   std::function<ServerDirectories(const std::string& path)> directories_in = {};
 };
 
 enum class Evidence : std::uint8_t {
   none,
-  configuration,  // A JVM whose configuration names both directories. ZooKeeper has no open log before its first write.
+  // The process is a JVM whose configuration file has the wanted dataDir and dataLogDir. This weaker evidence is needed
+  // because ZooKeeper opens no log before its first write.
+  configuration,
   open_log,
 };
-// Returns Evidence::none unless the process also listens on the election port. Errors: refused if it uses only one of
-// the two directories.
+// Returns the evidence that `process` is the wanted ZooKeeper server. A process that does not listen on the election
+// port gives Evidence::none. Errors: refused if it uses only one of the wanted dataDir and dataLogDir.
 Result<Evidence> evidence_of(const Process& process, const WantedServer& wanted);
 // Returns the matching process, or nothing if no visible process matches. Errors: those of evidence_of(); refused if
 // several match; io.

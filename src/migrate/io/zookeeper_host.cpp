@@ -50,7 +50,8 @@ bool vanishes_with_container(const std::string& directory, const std::optional<P
           device_of(directory) == device_of(process->resolve("/")) && device_of(directory) != device_of("/"));
 }
 
-// A stop command holds a shared lock on this file for as long as it runs, so that a later sealer can see it.
+// Opens ZooKeeper's myid file for use as a lock. A stop command holds a shared lock on it while it runs, so that a
+// restarted sealer can tell that the command is still running.
 net::Descriptor open_stop_lock(const std::string& data_directory) {
   return net::Descriptor(::open((data_directory + "/myid").c_str(), O_RDONLY | O_CLOEXEC));
 }
@@ -78,8 +79,8 @@ Result<formats::ServerAddress> ZooKeeperHost::own_address() const {
 }
 
 Result<bool> ZooKeeperHost::find_process() {
-  // Waits for a dying process. A crash can abort a switch before the process is fully gone, and it would not be
-  // restarted if it still counted as running.
+  // If ZooKeeper is exiting, wait until it is gone. Its crash may have aborted a switch, and the sealer would not
+  // restart it if the dying process still counted as running.
   constexpr int exit_wait_ms = 10'000;
   if (process_ && process_->is_exiting()) {
     await_exit(exit_wait_ms);
@@ -105,7 +106,8 @@ Result<bool> ZooKeeperHost::find_process() {
     return std::unexpected(std::move(found.error()));
   }
   has_open_log_ = *found && evidence_of(**found, wanted).value_or(Evidence::none) == Evidence::open_log;
-  // If the log had a writer before and after the search, a process without the log open is not the server.
+  // If the log had a writer before and after the search, but we found no process with the log open, then the real
+  // server is invisible to us.
   is_hidden_ = !has_open_log_ && had_writer && has_log_writer(options_.log_directory).value_or(false);
   if (!is_hidden_) {
     process_ = std::move(*found);
@@ -163,8 +165,8 @@ Result<void> ZooKeeperHost::check_layout() const {
   return {};
 }
 
-// For a hidden server, only the log directory is proven to be in use. The configured dataDir could be a stale copy,
-// where a seal has no effect.
+// Whether dataLogDir needs a seal of its own. If ZooKeeper's process is not visible, we know only that it writes to
+// dataLogDir. Our dataDir could be a stale copy, and sealing that would not keep ZooKeeper from starting.
 bool ZooKeeperHost::needs_log_seal() const {
   std::error_code error;
   return is_hidden_ && !std::filesystem::equivalent(directory_, log_directory_, error);
@@ -226,8 +228,8 @@ Result<bool> ZooKeeperHost::has_ended() {
   const std::optional<int> code = stopper_ ? stopper_->exit_code() : 0;
   const bool has_exited = process_ && process_->has_exited();
   const std::optional<bool> has_writer = process_ && !has_exited ? true : has_log_writer(options_.log_directory);
-  // Unless the process was seen to exit, both a closed log and a successful stop command are required, because a
-  // running server may close its log too.
+  // If we did not see the process exit, require both a closed log and a successful stop command. A closed log alone is
+  // not enough, because a running server may close its log too.
   if (has_exited ? !has_writer.value_or(false) : code == 0 && !has_writer.value_or(is_hidden_)) {
     return true;
   }
@@ -246,10 +248,11 @@ void ZooKeeperHost::await_exit(int wait_ms) const {
   }
 }
 
-// A command that is still running after a while is taken to be ZooKeeper itself.
+// Runs the start command. If it has not exited after two seconds, it is assumed to run ZooKeeper in the foreground.
 Result<void> ZooKeeperHost::start() {
   constexpr int failure_wait_ms = 2000;
-  // The log directory may still be sealed, because unseal() is skipped if an election overwrote the main seal.
+  // dataLogDir may still be sealed, because unseal() is skipped if a ZooKeeper election has overwritten the seal in
+  // dataDir.
   if (const Result<void> unsealed = unseal_log_directory(log_directory_); !unsealed) {
     return unsealed;
   }

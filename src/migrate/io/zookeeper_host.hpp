@@ -1,9 +1,9 @@
 #pragma once
 
-// The real VoterHost, through which a sealer controls ZooKeeper's process, seal and logs.
+// The VoterHost for a real machine, through which a sealer controls ZooKeeper's process and files.
 //
-// If the server's process is visible, it is tracked directly. Otherwise the server is "hidden": it is only known that
-// some process writes the log, and a stop command is required (M-310).
+// If ZooKeeper's process is visible in /proc, it is tracked directly. Otherwise the server is called hidden. The sealer
+// then knows only that some process writes the log, and needs a --stop-command to stop it (M-310).
 
 #include <cstdint>
 #include <functional>
@@ -26,9 +26,10 @@ class ZooKeeperHost final : public VoterHost {
     std::string start_command;      // Run with sh -c. If empty, an operator or supervisor starts ZooKeeper.
     std::string stop_command = {};  // Run with sh -c. If empty, the process gets SIGKILL.
     std::function<Result<Ensemble>()> read_ensemble;
-    std::function<void(const std::string&)> say;  // Gets a line for each change to the machine.
-    std::function<ServerDirectories(const std::string& path)> directories_in = {};  // See WantedServer.
-    std::function<Result<void>()> check_more = {};                                  // An extra check for rehearse().
+    std::function<void(const std::string&)> say;  // Prints each action, such as sealing or killing, for the operator.
+    // Reads dataDir and dataLogDir from a ZooKeeper configuration file.
+    std::function<ServerDirectories(const std::string& path)> directories_in = {};
+    std::function<Result<void>()> check_more = {};  // An extra check for rehearse().
   };
 
   explicit ZooKeeperHost(Options options);
@@ -51,7 +52,7 @@ class ZooKeeperHost final : public VoterHost {
   Result<LogPosition> measure_log(std::int64_t zxid) override;
   Result<Remains> read_remains(std::int64_t zxid) override;
 
-  // Fails if it is already known that stop() cannot stop the server that was found.
+  // Checks in advance that stop() has a way to stop the server that find_process() found.
   [[nodiscard]] Result<void> check_stop() const;
   // Waits up to `wait_ms` for the server to exit. Call it when the sealer returns Next::wait.
   void await_exit(int wait_ms) const;
@@ -66,9 +67,9 @@ class ZooKeeperHost final : public VoterHost {
   const std::string log_directory_;  // dataLogDir/version-2
   LogCursor log_;
   std::optional<Process> process_;
-  bool has_open_log_ = false;  // process_ was seen with the log open, which is the strongest evidence.
+  bool has_open_log_ = false;  // `process_` was seen with the log open, so it is certainly the right server.
   bool is_hidden_ = false;     // The log has a writer, but its process is not visible.
-  bool can_exchange_ = false;  // try_exchange() has succeeded on this file system.
+  bool can_exchange_ = false;  // try_exchange() has shown that the file system can swap files atomically.
   std::optional<ShellCommand> stopper_;
   std::optional<ShellCommand> starter_;
 };

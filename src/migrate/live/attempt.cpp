@@ -92,7 +92,8 @@ bool Attempt::turn(MonoTime now) {
   return stage_ == Stage::decided;
 }
 
-// has_applied_own() alone would not do: under load the follower always has more entries in flight.
+// has_applied_own() alone is not enough. Under load it may never become true, because `follower_` keeps proposing
+// ZooKeeper's transactions. So the replicated state is checked too.
 bool Attempt::is_over() const {
   const wire::MigrationState& state = replica_.migration();
   const bool has_ended = state.attempt == number_ && state.phase != wire::MigrationPhase::switching;
@@ -148,8 +149,8 @@ std::string Attempt::objection_to_stop(MonoTime now) const {
 }
 
 void Attempt::await_reports(MonoTime now) {
-  // Once enough servers have stopped, wait briefly for the rest. If all have stopped, session expiry and taking over
-  // the ports need no delay.
+  // Once enough servers have stopped, wait this long for the rest. The wait pays off because a server that may still be
+  // running delays both session expiry and the take-over of its ports.
   constexpr std::int64_t straggler_ms = 250;
   std::vector<std::uint64_t> stopped;
   bool is_waiting = false;
@@ -176,8 +177,9 @@ void Attempt::await_reports(MonoTime now) {
   }
 }
 
-// A ZooKeeper leader without a quorum steps down within a tick. If the link stays alive, the sealers' reports are wrong
-// (M-314).
+// Cross-checks the sealers' claim that ZooKeeper has lost its quorum (M-314). If that is true, ZooKeeper's leader steps
+// down within a tick and closes our connection, and Quorate takes over. If the connection stays alive, the switch is
+// aborted.
 void Attempt::await_disconnect(const std::vector<std::uint64_t>& stopped, MonoTime now) {
   stopped_at_ = stopped_at_.value_or(now);
   const MonoTime last_word = after_ms(*stopped_at_, 3 * settings_.tick_ms);
@@ -192,7 +194,8 @@ void Attempt::await_disconnect(const std::vector<std::uint64_t>& stopped, MonoTi
 
 void Attempt::take_over(const std::vector<std::uint64_t>& stopped) {
   using Kind = wire::MigrationStep::Kind;
-  // Waits until the follower's last proposals are applied, because they may contain a reconfig.
+  // Stop copying, and wait until the transactions already proposed are applied. They may contain a ZooKeeper reconfig,
+  // which must abort the switch.
   follower_.drop();
   if (!replica_.migration_steps().has_applied_own()) {
     return;
@@ -213,8 +216,8 @@ void Attempt::take_over(const std::vector<std::uint64_t>& stopped) {
     }
     replica_.migration_steps().propose({.kind = Kind::tail, .attempt = number_, .payload = payload});
   }
-  // A server that was not stopped keeps its clients until it notices the lost quorum, so session timers start later
-  // (M-308).
+  // A ZooKeeper server that was not stopped keeps its clients until it notices the lost quorum. If there is such a
+  // server, delay the session timers, so that those clients' sessions do not expire before they reconnect (M-308).
   for (const formats::ServerLine& line : ensemble_.servers) {
     if (std::ranges::count(stopped, line.id) == 0) {
       left_out_.push_back(line.id);
@@ -230,7 +233,9 @@ void Attempt::take_over(const std::vector<std::uint64_t>& stopped) {
 
 void Attempt::abort(std::string_view reason) {
   if (stage_ == Stage::stopping) {
-    follower_.drop();  // Only a newly opened link proves that ZooKeeper is running again.
+    // ZooKeeper's servers may be stopping, so close the link. Only a new link can prove that ZooKeeper is running
+    // again.
+    follower_.drop();
   }
   if (std::exchange(stage_, Stage::decided) != Stage::decided) {
     replica_.migration_steps().propose(

@@ -1,11 +1,12 @@
 #pragma once
 
-// One attempt to switch from ZooKeeper to Quorate, run by Quorate's leader (M-302 to M-308). It orders the sealers to
-// seal and then stop their ZooKeeper servers, and proposes either the take-over or an abort.
+// One attempt to switch from ZooKeeper to Quorate, run by Quorate's leader (M-302 to M-308). A sealer process runs
+// beside each ZooKeeper server. The attempt orders the sealers to seal their servers, so that they cannot restart, and
+// then to stop them. Finally it proposes a log entry that either makes Quorate take over or aborts the switch.
 //
-// It gives no order until the attempt's log entry is committed, so a sealer can always learn the outcome. It proposes
-// the take-over only once ZooKeeper's leader has dropped the link, and every ZooKeeper quorum includes a server that is
-// sealed, stopped and has reported its log.
+// No order is given until the start of the attempt is committed in the log, so a sealer can always learn the outcome.
+// Quorate takes over only after ZooKeeper's leader has dropped its connection with Quorate, and every ZooKeeper quorum
+// includes a server that is sealed and stopped and whose log has been collected.
 
 #include <cstdint>
 #include <map>
@@ -22,18 +23,20 @@ namespace quorate::migrate {
 struct SwitchOptions {
   bool takes_majority = false;  // A majority is enough: not every voter needs a ready sealer.
   bool ignores_digest = false;
-  std::int64_t timeout_ms = 2000;  // Applies separately to sealing and to the reports after the stop.
+  // The time limit for sealing the servers, and again for stopping them and collecting their logs.
+  std::int64_t timeout_ms = 2000;
 };
 
 class Attempt {
  public:
-  // Proposes the attempt. The follower must be up to date. `sealers` maps each participating server to its sealer's
-  // instance id.
+  // Proposes the log entry that starts the attempt. `follower` must be up to date with ZooKeeper. `sealers` maps each
+  // participating ZooKeeper server to the instance id of its sealer process.
   Attempt(const FollowSettings& settings, replica::Replica& replica, Follower& follower, Ensemble ensemble,
           const std::map<std::uint64_t, std::uint64_t>& sealers, const SwitchOptions& options);
 
   void receive(const SealerReport& report);
-  // Fills in this attempt's fields of the order that answers `report`.
+  // `order` is the reply to a sealer's `report`. This fills in the sealer's next action, and how much of its log has
+  // arrived.
   void instruct(const SealerReport& report, SealerOrder& order) const;
   // Call it in every event loop iteration. Returns whether it proposed an entry.
   bool turn(MonoTime now);
@@ -42,18 +45,18 @@ class Attempt {
 
   // Returns whether the attempt's take-over or abort has been applied.
   [[nodiscard]] bool is_over() const;
-  // Returns the servers that had not reported when the take-over was proposed.
+  // Returns the ZooKeeper servers that were not confirmed as stopped when the take-over was proposed.
   [[nodiscard]] const std::vector<std::uint64_t>& left_out() const { return left_out_; }
 
  private:
   enum class Stage : std::uint8_t { proposed, sealing, stopping, decided };
   struct Participant {
     std::uint64_t instance = 0;
-    SealerReport::Stage stage = SealerReport::Stage::ready;  // The stage only advances.
+    SealerReport::Stage stage = SealerReport::Stage::ready;  // The furthest stage that the sealer has reported.
     std::string trouble = {};
-    LogPosition position = {};  // The latest position reported in the stage `sealed`.
+    LogPosition position = {};  // The end of the server's log, as last reported while it was sealed but still running.
     Remains remains = {};
-    bool has_reported = false;  // `remains` is complete.
+    bool has_reported = false;  // The server has stopped, and all of `remains` has arrived.
   };
 
   void await_seals(MonoTime now);
@@ -77,7 +80,7 @@ class Attempt {
   Stage stage_ = Stage::proposed;
   MonoTime deadline_{};                 // The deadline of the current stage.
   std::int64_t sealed_zxid_ = 0;        // The highest zxid that any server had logged when it was sealed.
-  std::optional<MonoTime> stopped_at_;  // When enough servers had reported.
+  std::optional<MonoTime> stopped_at_;  // When enough ZooKeeper servers were confirmed as stopped.
   std::vector<std::uint64_t> left_out_;
 };
 

@@ -76,7 +76,8 @@ bool Coordinator::turn(MonoTime now) {
   return compare() || has_proposed || has_decided;
 }
 
-// Proposes the first reset step, which closes the tree to clients long before ZooKeeper's snapshot arrives.
+// Begins the migration by proposing a reset of the tree. From that entry on, clients cannot write, even though
+// ZooKeeper's snapshot may arrive much later.
 bool Coordinator::begin() {
   if (!replica::ZooKeeperCopy::is_unused(replica_.tree())) {
     obstacle_ =
@@ -119,7 +120,7 @@ void Coordinator::probe(MonoTime now) {
   } else if (raw(replica_.node().clock().log_time()) - replica_.migration().switched_ms > watch_ms) {
     old_leader_.clear();
   } else if (next_probe_ == MonoTime{}) {
-    // Gives a surviving ZooKeeper leader time to step down.
+    // Delay the first probe, so that a surviving ZooKeeper leader has time to step down.
     next_probe_ = after_ms(now, settings_.sync_limit_ms + 2 * settings_.tick_ms);
   } else if (now >= next_probe_) {
     LinkRequest request = link_request(settings_, replica_.migration(), 0);
@@ -213,7 +214,7 @@ Ensemble Coordinator::ensemble() const {
 std::string Coordinator::sealer_trouble(const Ensemble& ensemble, std::uint64_t server, MonoTime now) const {
   const auto found = sealers_.find(server);
   if (found == sealers_.end() || !is_heard(found->second, now)) {
-    // The server may still be sealed, unless its sealer has told this leader otherwise.
+    // No sealer is reporting. An earlier attempt may have left the server sealed, unless we have heard otherwise since.
     const std::uint64_t attempt = replica_.migration().attempt;
     const std::uint64_t cleared = found == sealers_.end() ? 0 : found->second.cleared_attempt;
     return attempt <= cleared ? "run quorate migrate seal there"
@@ -238,7 +239,8 @@ std::string Coordinator::sealer_trouble(const Ensemble& ensemble, std::uint64_t 
   if (report.position.bytes_ahead > LogPosition::bytes_ahead_max) {
     return fmt::format("its log is at least {} MiB ahead of the copy", report.position.bytes_ahead >> 20U);
   }
-  // NEWLEADER may name the voters of a reconfig that is not committed.
+  // `ensemble` comes from ZooKeeper's NEWLEADER packet, which may reflect an uncommitted reconfig. To be sure of the
+  // voters, require that the server's own configuration agrees.
   return report.voters == ensemble.voters() ? "" : "its configuration has other voters than ZooKeeper's leader";
 }
 
@@ -304,7 +306,8 @@ Result<void> Coordinator::begin_switch(const SwitchOptions& options, MonoTime no
       return failure(ErrorCode::refused, fmt::format("{}: {}", check.name, check.text));
     }
   }
-  // A server that takes no part in this attempt gets no seal from it, so mark it as cleared in advance.
+  // This attempt will not seal the servers that it skips. If such a server is known to be unsealed now, record that it
+  // will still be unsealed afterwards.
   const std::uint64_t last = replica_.migration().attempt;
   for (const ServerView& server : servers(now)) {
     if (server.is_left_out && sealers_[server.line.id].cleared_attempt == last) {

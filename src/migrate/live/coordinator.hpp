@@ -3,7 +3,8 @@
 // The part of a live migration that runs on Quorate's leader, for one term. It owns the Follower, the Verifier and the
 // Attempt, tracks the sealers, and decides whether an operator's command may run.
 //
-// A new leader needs none of its state. It aborts any open attempt (M-307) and continues from the replicated state.
+// Nothing is handed over when the leader changes. The new leader's Coordinator aborts any switch in progress (M-307),
+// and continues from the replicated state.
 
 #include <cstdint>
 #include <map>
@@ -21,7 +22,7 @@ namespace quorate::migrate {
 struct Check {
   std::string name;
   bool has_passed = false;
-  std::string text;  // What was found and, if it has not passed, what to do.
+  std::string text;  // The check's result for the operator, with advice if it has failed.
 };
 
 class Coordinator {
@@ -29,19 +30,20 @@ class Coordinator {
   struct KnownSealer {
     SealerReport report;  // The latest report, without its `remains`.
     MonoTime heard{};
-    std::uint64_t cleared_attempt = 0;  // The latest attempt that is known to have left no seal on this server.
+    std::uint64_t cleared_attempt = 0;  // The newest switch attempt after which this server is known to be unsealed.
   };
   // What is known of one of ZooKeeper's servers.
   struct ServerView {
     formats::ServerLine line;
     bool has_sealer = false;
-    std::string trouble = {};  // Why it could not take part in a switch.
+    std::string trouble = {};  // Why the server is not ready for a switch. Empty if it is ready.
     SealerReport::Aftermath aftermath{};
-    // The server would not take part in a switch now, or took no part in this leader's take-over.
+    // Before the switch: the server is not ready, so a switch would skip it. After the switch: the server was not
+    // confirmed as stopped. Only the leader that ran the switch knows the latter.
     bool is_left_out = false;
     std::optional<Forwarding> forwarding = {};
   };
-  // The comparisons that this leader has begun.
+  // Counts the runs of `quorate migrate verify` on this leader.
   struct Comparisons {
     std::uint64_t begun = 0;
     std::uint64_t ended = 0;
@@ -61,7 +63,7 @@ class Coordinator {
   Result<void> verify();
   Result<void> resync();
   [[nodiscard]] std::vector<Check> checks(const SwitchOptions& options, MonoTime now) const;
-  // Starts an attempt with the number MigrationState::attempt + 1.
+  // Starts an attempt to switch from ZooKeeper to Quorate. Its number is MigrationState::attempt + 1.
   Result<void> begin_switch(const SwitchOptions& options, MonoTime now);
   Result<void> abort();
 
@@ -78,7 +80,8 @@ class Coordinator {
   // Returns the instance id of each sealer that is ready for a switch, by server id.
   [[nodiscard]] std::map<std::uint64_t, std::uint64_t> ready_sealers(MonoTime now) const;
   [[nodiscard]] std::vector<ServerView> servers(MonoTime now) const;
-  // After the take-over, returns the address of any ZooKeeper server that the last probe found leading (M-309).
+  // After the take-over, ZooKeeper is probed regularly in case it comes back (M-309). Returns the address of the
+  // ZooKeeper leader that the last probe found, or an empty string.
   [[nodiscard]] const std::string& old_leader() const { return old_leader_; }
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
 
-// ZooKeeper's servers, as its configuration text names them (zookeeper-files.md 7.8).
+// The servers that are listed in ZooKeeper's configuration (zookeeper-files.md 7.8).
 
 #include <cstdint>
 #include <string>
@@ -14,7 +14,8 @@ namespace quorate::migrate {
 
 struct Ensemble {
   std::vector<formats::ServerLine> servers;  // Ascending by id.
-  // With groups, weights or an oracle, stopping a majority may still leave a quorum (M-305).
+  // Whether a switch must stop every voter. That is so with groups, weights or an oracle, where stopping a majority may
+  // still leave a quorum (M-305).
   bool needs_all_voters = false;
 
   [[nodiscard]] const formats::ServerLine* find(std::uint64_t id) const;

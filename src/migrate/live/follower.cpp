@@ -15,7 +15,8 @@ namespace {
 using Step = wire::MigrationStep;
 using wire::MigrationPhase;
 
-constexpr std::size_t payload_bytes = 256U << 10;  // A replica applies that in a few milliseconds.
+// The size of one log entry's payload, chosen so that a replica applies it in a few milliseconds.
+constexpr std::size_t payload_bytes = 256U << 10;
 
 std::int64_t zxid_in(ByteView transaction) {
   return wire::decode_transaction_header(transaction)->stamp.zxid;
@@ -105,7 +106,7 @@ void Follower::open_if_due(MonoTime now) {
   link_ = open_(request);
 }
 
-// Every server that is known, with an address if any source has one.
+// Returns ZooKeeper's servers. Wildcard addresses are replaced by real ones from the settings or the sealers, if known.
 Ensemble Follower::addresses() const {
   Ensemble all = parse_ensemble(replica_.migration().ensemble).value_or(settings_.ensemble);
   for (const Ensemble* other : {&settings_.ensemble, &noted_}) {
@@ -166,7 +167,7 @@ void Follower::watch_delay(MonoTime now) {
     }
   } else if (replica_.migration().phase != MigrationPhase::switching && gauge_.take_question(now, is_silent(now))) {
     LinkRequest request = link_request(settings_, {.ensemble = addresses().server_lines()}, 2);
-    // The leader comes first, since any other address may take seconds to fail.
+    // Try the known leader's address first, because any other address may take seconds to fail.
     const auto leader = std::ranges::find(request.addresses, leader_, [](const formats::ServerAddress& each) {
       return host_and_port(each.host, each.quorum_port);
     });
@@ -185,14 +186,14 @@ void Follower::watch_delay(MonoTime now) {
   }
 }
 
-// The leader sends a ping twice a tick.
+// Whether ZooKeeper's leader has sent nothing for two ticks. It normally sends a ping twice a tick.
 bool Follower::is_silent(MonoTime now) const {
   constexpr std::int64_t silence_ms_min = 2000;
   return now > after_ms(heard_at_, std::max(2 * settings_.tick_ms, silence_ms_min));
 }
 
 bool Follower::is_keeping_up(MonoTime now) const {
-  constexpr std::size_t waiting_bytes_max = 8U << 20;  // More would lengthen the downtime of a switch.
+  constexpr std::size_t waiting_bytes_max = 8U << 20;  // A larger backlog would lengthen a switch's downtime.
   constexpr std::int64_t delay_ms_max = 2000;
   return current_epoch() && !is_silent(now) && queue_bytes_ + gauge_.queued_bytes() <= waiting_bytes_max &&
          gauge_.delay_ms(now) <= delay_ms_max;
@@ -243,7 +244,8 @@ void Follower::end_link(const Error& error, MonoTime now, bool was_harmful) {
   constexpr std::int64_t snapshot_wait_ms_max = 300'000;
   link_.reset();
   trouble_ = error.message + (error.code == ErrorCode::not_found ? address_advice() : "");
-  // Backs off after a snapshot, because each one makes ZooKeeper's leader traverse its whole tree (M-106).
+  // Reconnect with exponential backoff if this link was costly for ZooKeeper. For example, each snapshot makes its
+  // leader traverse the whole tree (M-106).
   const std::optional<MonoTime> snapshot_at = std::exchange(snapshot_at_, std::nullopt);
   const bool was_costly = was_harmful || (snapshot_at && elapsed_us(*snapshot_at, now) < snapshot_wait_ms_max * 1000) ||
                           error.code == ErrorCode::no_space;
@@ -253,13 +255,14 @@ void Follower::end_link(const Error& error, MonoTime now, bool was_harmful) {
     snapshot_wait_ms_ = 0;
   }
   retry_at_ = after_ms(now, was_costly ? snapshot_wait_ms_ : retry_ms);
-  // Another DIFF would exceed the backlog limit again.
+  // no_space means that the leader's DIFF was too large to buffer. The next DIFF would be too, so request a snapshot.
   wants_snapshot_ = wants_snapshot_ || error.code == ErrorCode::no_space;
   if (error.code != ErrorCode::diverged) {
     behind_since_.reset();
     return;
   }
-  // A leader may briefly seem to be behind the copy, because it sends transactions before it has applied them (M-103).
+  // ZooKeeper's leader claims an older zxid than Quorate has. That can happen briefly, because it sends transactions
+  // before applying them. So give up only if it lasts for syncLimit (M-103).
   behind_since_ = behind_since_.value_or(now);
   if (elapsed_us(*behind_since_, now) > settings_.sync_limit_ms * 1000) {
     is_stopped_ = true;
@@ -326,7 +329,8 @@ void Follower::propose_transactions() {
     queue_.pop_front();
   }
   if (ensemble) {
-    // Goes first, so that the reconfig is never applied while the old voters are still recorded.
+    // Propose the new server list before the reconfig transaction, so that no replica has applied the reconfig while it
+    // still records the old voters.
     propose_ensemble(*ensemble);
   }
   replica_.migration_steps().propose({.kind = Step::Kind::transactions, .payload = payload});

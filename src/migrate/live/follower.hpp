@@ -1,10 +1,11 @@
 #pragma once
 
-// Follower keeps the cluster's tree a copy of ZooKeeper's, for one term of Quorate's leader (M-201 to M-205). It opens
-// a link to ZooKeeper's leader, proposes the received data as log entries, and decides when to reconnect.
+// Follower replicates ZooKeeper's data into Quorate's tree, which is called the copy (M-201 to M-205). It runs on
+// Quorate's leader for one term. It opens a link (an observer connection) to ZooKeeper's leader, proposes the received
+// data as log entries, and decides when to reconnect.
 //
-// A new link is opened only after all data from the previous one is applied, so it always starts from the replicated
-// state. The link gets no back-pressure: transactions that cannot be proposed yet are queued, up to a limit.
+// A new link is opened only after all data from the previous link is applied, so that it resumes from the replicated
+// state. ZooKeeper gets no back-pressure: transactions that cannot be proposed yet are queued here, up to a limit.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,10 +24,11 @@
 
 namespace quorate::migrate {
 
-// Appends a transaction to a MigrationStep's payload, or returns false if it does not fit. The first one always fits.
+// Appends a transaction to a MigrationStep's payload, or returns false if it does not fit. An empty payload accepts a
+// transaction of any size.
 [[nodiscard]] bool add_to_payload(std::string& payload, ByteView transaction);
-// Builds a link request with the servers from both the settings and the replicated state. `number` distinguishes links
-// that are open at the same time.
+// Builds a request to connect to ZooKeeper, with the addresses from both the settings and the replicated state.
+// `number` selects the observer id, and must differ between connections that are open at the same time.
 [[nodiscard]] LinkRequest link_request(const FollowSettings& settings, const wire::MigrationState& state,
                                        std::uint64_t number);
 
@@ -50,20 +52,21 @@ class Follower {
   void hold_at(std::optional<std::int64_t> zxid) { hold_ = zxid; }
   // Closes the link and discards the data that is not yet proposed. No new link is opened during a switch attempt.
   void drop();
-  // Makes a new copy from a snapshot.
+  // Copies all of ZooKeeper's data again, from a new snapshot.
   void resync();
   // Records the log position that a sealer has reported for its ZooKeeper server.
   void note_log(const LogPosition& position, MonoTime now);
   // Learns from `other` the real addresses of servers that are known only as 0.0.0.0 (M-109).
   void note_addresses(const Ensemble& other);
 
-  // Returns the link's epoch, if the link is open and all transactions committed in earlier epochs are applied (M-302).
+  // Returns the epoch of ZooKeeper's leader. Returns nothing unless the link is open and Quorate has applied all
+  // transactions committed in earlier epochs (M-302).
   [[nodiscard]] std::optional<std::uint32_t> current_epoch() const;
-  // Returns the zxid that the copy will have once all proposals are applied.
+  // Returns the ZooKeeper zxid that Quorate will have reached once all proposals are applied.
   [[nodiscard]] std::int64_t proposed() const { return proposed_; }
   // Returns whether every received transaction up to `zxid` has been proposed.
   [[nodiscard]] bool has_proposed_up_to(std::int64_t zxid) const;
-  // Returns whether the copy is close enough to ZooKeeper's latest zxid for a quick switch (M-110).
+  // Returns whether Quorate is close enough to ZooKeeper's latest zxid for a quick switch (M-110).
   [[nodiscard]] bool is_keeping_up(MonoTime now) const;
   // Returns whether the last link ended without Quorate having closed it (M-314).
   [[nodiscard]] bool was_disconnected() const { return was_disconnected_; }
@@ -90,14 +93,16 @@ class Follower {
 
   std::unique_ptr<Link> link_;
   std::string leader_;
-  std::optional<Synced> synced_;  // From the newest link. Its `copy` is freed once fully proposed.
-  bool has_reset_ = false;        // The reset step for synced_->copy has been proposed.
-  bool is_settled_ = false;       // The configuration and the copy in synced_ have been applied.
+  // The result of the newest link's initial sync. The snapshot in its `copy` is freed once all of it has been proposed.
+  std::optional<Synced> synced_;
+  bool has_reset_ = false;   // The entry that clears the tree for that snapshot has been proposed.
+  bool is_settled_ = false;  // The configuration and any snapshot in `synced_` have been applied.
   std::deque<std::string> queue_;
   std::size_t queue_bytes_ = 0;
   std::int64_t proposed_ = 0;
   std::optional<std::int64_t> hold_;
-  // When the copy was last known to be up to date. It advances each time the copy reaches the zxid in lag_sample_.
+  // When Quorate was last known to be up to date with ZooKeeper. `lag_sample_` holds a zxid and its arrival time, and
+  // this field advances when that zxid has been applied.
   MonoTime current_at_{};
   MonoTime heard_at_{};
   std::int64_t heard_zxid_ = 0;
@@ -105,15 +110,15 @@ class Follower {
   std::optional<std::pair<std::int64_t, MonoTime>> lag_sample_;
   LinkGauge gauge_;
   std::unique_ptr<Link> question_;  // A second link that asks ZooKeeper's leader for its last zxid.
-  Ensemble noted_;                  // See note_addresses().
+  Ensemble noted_;                  // The real addresses, from the sealers, of servers otherwise known only as 0.0.0.0.
   bool was_disconnected_ = false;
 
   std::string trouble_;
   MonoTime retry_at_{};
   std::optional<MonoTime> snapshot_at_;  // When the present link's snapshot began.
   std::int64_t snapshot_wait_ms_ = 0;
-  std::optional<MonoTime> behind_since_;  // When ZooKeeper's leader was first found to be behind the copy.
-  bool is_stopped_ = false;               // No link is opened until resync().
+  std::optional<MonoTime> behind_since_;  // Since when ZooKeeper's leader has lacked transactions that Quorate has.
+  bool is_stopped_ = false;               // Following has stopped after an error, and only resync() resumes it.
   bool wants_snapshot_ = false;
 };
 

@@ -19,32 +19,37 @@ namespace quorate::migrate {
 
 class SourceCopy;
 
-// When more transactions than this wait, the link is closed, so that ZooKeeper never has to queue them (M-106).
+// The most bytes of transactions that Quorate buffers. Beyond this it closes the link, because reading more slowly
+// would fill the heap of ZooKeeper's leader (M-106).
 inline constexpr std::size_t backlog_bytes_max = 256U << 20;
 
 struct LinkRequest {
-  std::vector<formats::ServerAddress> addresses = {};  // Only the leader listens, so each is tried.
+  // The quorum addresses of ZooKeeper's voters. They are tried in turn, because only the leader listens on its address.
+  std::vector<formats::ServerAddress> addresses = {};
   std::uint64_t observer_id = 0;
-  std::int64_t last_zxid = 0;  // The copy's last zxid. 0 asks for a snapshot.
+  std::int64_t last_zxid = 0;  // The last zxid that Quorate has copied, or 0 to request a snapshot.
   bool is_probe = false;       // End the link as soon as a leader has sent its epoch (M-309).
   bool asks_position = false;  // End the link as soon as a leader has sent its last zxid (M-110).
 };
 
 // How much a link has read, including data that is not yet known to be committed.
 struct LinkProgress {
-  std::int64_t zxid = 0;  // The last transaction's zxid. Before the first, the zxid of the snapshot or existing copy.
+  // The zxid of the last transaction received or, if there is none yet, the zxid at which the sync started.
+  std::int64_t zxid = 0;
   std::int64_t time = 0;  // The last transaction's time, on the leader's clock.
   std::uint64_t transactions = 0;
   std::uint64_t bytes = 0;
   bool is_synced = false;
 };
 
-// The leader has said UPTODATE, so everything that it has sent is committed (M-103).
+// The result of the initial sync. It is reported once ZooKeeper's leader has sent UPTODATE, which confirms that
+// everything sent so far is committed (M-103).
 struct Synced {
   std::uint32_t epoch = 0;
-  std::string ensemble = {};              // The configuration text from NEWLEADER.
-  std::int64_t zxid = 0;                  // The last zxid that the leader sent before UPTODATE.
-  std::shared_ptr<SourceCopy> copy = {};  // Set if the leader sent a snapshot. LinkNews::transactions continue from it.
+  std::string ensemble = {};  // The configuration text from NEWLEADER.
+  std::int64_t zxid = 0;      // The last zxid that the leader sent before UPTODATE.
+  // The leader's snapshot, or null if it sent none. LinkNews::transactions continue from this state.
+  std::shared_ptr<SourceCopy> copy = {};
 };
 
 // The events on a link since the last Link::take(). They happened in the order of the fields.
@@ -56,8 +61,9 @@ struct LinkNews {
   std::size_t bytes = 0;                      // The total size of `transactions`.
   std::optional<std::int64_t> heard = {};     // If any packet has arrived, the highest zxid seen so far.
   std::optional<LinkProgress> progress = {};
-  std::optional<std::int64_t> position = {};  // The answer to LinkRequest::asks_position.
-  // Set if the link has ended. ErrorCode::diverged means that the leader lacks transactions that the copy has.
+  std::optional<std::int64_t> position = {};  // The leader's last zxid, if LinkRequest::asks_position was set.
+  // Why the link has ended, if it has. ErrorCode::diverged means that ZooKeeper's leader lacks transactions that
+  // Quorate has already copied.
   std::optional<Error> end = {};
 };
 

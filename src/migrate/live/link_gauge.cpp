@@ -15,8 +15,8 @@ std::int64_t transactions_between(std::int64_t from, std::int64_t to) {
   return to <= from || to < 0 ? 0 : to - std::max(from, wire::start_of_epoch(wire::epoch_of(to)));
 }
 
-// Also forgets the reported positions, because ZooKeeper may have discarded transactions that were logged but not
-// committed.
+// `positions_` is cleared too. Those zxids were logged but perhaps not committed, so ZooKeeper may have discarded them
+// since.
 void LinkGauge::restart(MonoTime now) {
   opened_ = now;
   progress_.reset();
@@ -58,14 +58,15 @@ void LinkGauge::note_position(std::int64_t zxid, MonoTime now) {
 }
 
 void LinkGauge::note_answer(std::int64_t zxid, MonoTime now) {
-  // The leader's answer overrides earlier estimates. A sealer may have read the wrong log, or the leader's clock may
-  // have jumped.
+  // Trust the leader's answer over the earlier estimates, which can be wrong if a sealer has read the wrong log or the
+  // leader's clock has jumped.
   while (!positions_.empty() && positions_.back().zxid > zxid && positions_.back().known < asked_) {
     positions_.pop_back();
   }
   note_position(zxid, now);
   if (late_ms_ > 0) {
-    // If the link is still behind, it has been behind for at least the last transaction's delay.
+    // If the answer confirms that the link is behind, keep the measured delay by backdating the oldest undelivered
+    // zxid.
     if (!positions_.empty()) {
       positions_.front().known = std::min(positions_.front().known, after_ms(now, -late_ms_));
     }

@@ -20,12 +20,12 @@ class LinkGauge {
   // A new link has been opened.
   void restart(MonoTime now);
   void note_progress(const LinkProgress& progress, MonoTime now);
-  // ZooKeeper has reached `zxid` by now.
+  // Records that ZooKeeper is known to have reached `zxid` at the time `now`.
   void note_position(std::int64_t zxid, MonoTime now);
   // Records the last zxid that the leader returned when it was asked (see take_question()).
   void note_answer(std::int64_t zxid, MonoTime now);
-  // Records the count and size of transactions that ZooKeeper has logged ahead of the copy, to estimate their mean
-  // size.
+  // Records the number and total size of the transactions that ZooKeeper has logged and Quorate still lacks. They give
+  // an estimate of the mean transaction size.
   void note_sizes(std::uint64_t transactions, std::uint64_t bytes);
   // Returns true if the leader should be asked for its last zxid now. Each query adds lines to ZooKeeper's log, so none
   // is made while the link keeps up.
@@ -54,10 +54,12 @@ class LinkGauge {
   MonoTime opened_{};
   MonoTime asked_{};
   std::optional<LinkProgress> progress_;
-  std::deque<Position> positions_;          // Ascending, and all beyond the link's progress.
-  std::optional<std::int64_t> fastest_ms_;  // The minimum of arrival time minus transaction timestamp.
-  std::int64_t late_ms_ = 0;                // The last transaction's delay beyond fastest_ms_.
-  Sizes received_;                          // Recently received transactions, including those of earlier links.
+  std::deque<Position> positions_;  // Zxids that ZooKeeper has reached but the link has not delivered, ascending.
+  // The lowest delay of any transaction: its arrival time minus its timestamp. It includes the offset between the
+  // clocks.
+  std::optional<std::int64_t> fastest_ms_;
+  std::int64_t late_ms_ = 0;  // How much the last transaction's delay exceeded `fastest_ms_`.
+  Sizes received_;            // Recently received transactions, including those of earlier links.
   Sizes logged_;
 };
 

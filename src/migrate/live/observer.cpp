@@ -39,7 +39,8 @@ void write_packet(std::string& out, PacketType type, std::int64_t zxid, ByteView
   writer.write_int(wire::Reader::null_vector);
 }
 
-// Always announces epoch 0, because a starting leader would raise its own epoch to exceed any learner's (M-102).
+// OBSERVERINFO always carries epoch 0. A new ZooKeeper leader picks an epoch above those of its learners, and Quorate
+// must not influence that choice (M-102).
 Observer::Observer(const LinkRequest& request, std::size_t snapshot_bytes_max, std::string& out)
     : copy_zxid_(request.last_zxid),
       asks_position_(request.asks_position),
@@ -150,12 +151,14 @@ Result<void> Observer::begin_sync(const Packet& packet) {
     return {};
   }
   if (packet.type == PacketType::trunc) {
-    return leader_is_behind("has only reached", packet.zxid, copy_zxid_);  // The copy is never truncated (M-103).
+    // Never obey TRUNC, because Quorate has copied only committed transactions (M-103).
+    return leader_is_behind("has only reached", packet.zxid, copy_zxid_);
   }
   if (packet.type == PacketType::diff) {
     stage_ = Stage::new_leader;
     if (copy_zxid_ == 0) {
-      synced_.copy = std::make_shared<SourceCopy>(std::string(), 0);  // The DIFF holds the ensemble's whole history.
+      // A DIFF from zxid 0 holds the ensemble's whole history, so start from an empty tree.
+      synced_.copy = std::make_shared<SourceCopy>(std::string(), 0);
     }
     return {};
   }
@@ -210,7 +213,8 @@ Result<void> Observer::end_sync(const Packet& packet, std::string& out) {
     synced_.ensemble = packet.data;
     stage_ = Stage::up_to_date;
   } else if (packet.type == PacketType::up_to_date && stage_ == Stage::up_to_date) {
-    // A zxid whose counter is 0 stands for the start of an epoch, and not for a transaction.
+    // Fail if the leader is behind Quorate. The exception is a Quorate zxid with counter 0, which marks the start of an
+    // epoch and is not a transaction that the leader could lack.
     if (last_zxid_ < copy_zxid_ && copy_zxid_ != wire::start_of_epoch(wire::epoch_of(copy_zxid_))) {
       return leader_is_behind("has sent a snapshot of", last_zxid_, copy_zxid_);
     }
@@ -246,7 +250,9 @@ Result<void> Observer::commit(std::int64_t zxid, ByteView transaction) {
     return failure(ErrorCode::no_space, "more than 256 MiB of transactions came before the link was up to date");
   }
   if (stage_ == Stage::new_leader && synced_.copy) {
-    synced_.copy->add(transaction);  // The snapshot may have some of its effects already (M-104).
+    // The fuzzy snapshot may already contain some of this transaction's effects, so it must be replayed idempotently on
+    // that snapshot (M-104).
+    synced_.copy->add(transaction);
   } else {
     news_.transactions.emplace_back(transaction);
     news_.bytes += transaction.size();

@@ -75,7 +75,7 @@ class Observer {
   Stage stage_ = Stage::leader_info;
   std::string input_;
   SnapshotScanner scanner_;
-  std::int64_t last_zxid_;    // The last transaction received, or else the zxid of the snapshot or copy.
+  std::int64_t last_zxid_;    // The zxid of the last transaction received, or else the zxid where the sync started.
   std::int64_t highest_ = 0;  // The highest zxid in any packet.
   std::deque<std::pair<std::int64_t, std::string>> proposals_;
   std::size_t early_bytes_ = 0;  // The memory held by proposals and by transactions received before UPTODATE.

@@ -10,10 +10,11 @@ namespace {
 using SealerStage = SealerReport::Stage;
 using Aftermath = SealerReport::Aftermath;
 
-constexpr std::int64_t stop_wait_ms = 60'000;   // After that, a stop is no longer expected to take effect.
-constexpr std::int64_t start_wait_ms = 30'000;  // After that, a server that has not come back is reported as down.
+constexpr std::int64_t stop_wait_ms = 60'000;   // How long to wait for the server to exit after a stop was begun.
+constexpr std::int64_t start_wait_ms = 30'000;  // How long a start may take before the server is reported as down.
 
-// This is safe even for a stale order or one from a deposed leader, because orders carry only committed state.
+// Whether `order` shows that the switch attempt `attempt` was aborted. Even a stale order or one from a deposed leader
+// can be trusted here, because orders carry only committed state.
 bool shows_abort(const SealerOrder& order, std::uint64_t attempt) {
   return order.attempt > attempt || (order.attempt == attempt && order.phase != wire::MigrationPhase::switching);
 }
@@ -73,7 +74,7 @@ Result<Sealer::Next> Sealer::obey(const SealerOrder& order) {
   if (order.phase == wire::MigrationPhase::done) {
     return retire(order, *files);
   }
-  // Handles an earlier attempt if it has left seal files, or if this process is still taking part in it.
+  // If a switch attempt has left seal files, or this sealer is taking part in one, check whether it has been aborted.
   const bool takes_part = report_.stage >= SealerStage::sealed;
   if (files->has_trace || takes_part) {
     const std::uint64_t attempt = files->is_sealed ? files->seal->attempt : report_.attempt;
@@ -142,15 +143,16 @@ Result<void> Sealer::watch(const SealerOrder& order) {
 
 Result<Sealer::Next> Sealer::seal(const SealerOrder& order) {
   report_.attempt = order.attempt;
-  report_.stage = SealerStage::sealed;  // From here on, an error is a failure of this attempt.
+  // Set the stage before sealing, so that step() reports any error below as a failure of this attempt.
+  report_.stage = SealerStage::sealed;
   report_.aftermath = Aftermath::seal;
   started_.reset();
   stop_began_.reset();
   if (const Result<void> sealed = host_.seal({.cluster_id = order.cluster_id, .attempt = order.attempt}); !sealed) {
     return std::unexpected(sealed.error());
   }
-  // The same process must still be running. A restarted one may have read its epoch before the seal was in place
-  // (M-303).
+  // Check that the ZooKeeper process found earlier is still running. If ZooKeeper has restarted, the new process may
+  // have read acceptedEpoch just before it was sealed (M-303).
   if (!host_.is_alive()) {
     return failure(ErrorCode::refused, "ZooKeeper stopped by itself while it was sealed");
   }
@@ -173,7 +175,8 @@ Result<Sealer::Next> Sealer::begin_stop() {
   return Next::wait;
 }
 
-// Keeps sending reports while it waits. Otherwise it would never learn of an abort if the server does not stop.
+// Waits for ZooKeeper to exit, and keeps reporting to Quorate's leader meanwhile. Orders come only as replies to
+// reports, so a silent sealer would never learn of an abort.
 Result<Sealer::Next> Sealer::await_end(const SealerOrder& order) {
   constexpr std::int64_t report_interval_ms = 500;
   const Result<bool> has_ended = host_.has_ended();
@@ -211,8 +214,8 @@ Result<Sealer::Next> Sealer::collect(const SealerOrder& order) {
   return Next::report;
 }
 
-// Unseals and restarts the server after an abort. The seal's leftover file is removed last, so that a sealer restarted
-// in between still starts ZooKeeper.
+// Unseals and restarts the server after an abort. The seal's leftover file is removed only once ZooKeeper is running.
+// If the sealer itself restarts before then, that file tells it that ZooKeeper still has to be started.
 Result<Sealer::Next> Sealer::restore(const VoterHost::SealState& files) {
   report_.stage = SealerStage::unready;
   report_.trouble = "ZooKeeper is starting again";
@@ -229,12 +232,13 @@ Result<Sealer::Next> Sealer::restore(const VoterHost::SealState& files) {
 // Waits until the server is seen running, because a start command can succeed without starting anything (M-313).
 Result<Sealer::Next> Sealer::await_start() {
   const auto has_lasted = [this](MonoTime since, std::int64_t ms) { return host_.now() >= after_ms(since, ms); };
-  // The stop command of a sealer that was killed may still be at work.
+  // A previous sealer process may have left its stop command running. Check for that once.
   if (!std::exchange(has_looked_for_stop_, true) && !stop_began_ && host_.is_stopping()) {
     stop_began_ = host_.now();
   }
   if (stop_began_ && !has_lasted(*stop_began_, stop_wait_ms)) {
-    // Waits for a pending stop. If it took effect after the abort was handled, the server would stay down.
+    // Wait for a pending stop to finish. Otherwise we would find ZooKeeper running and skip the start command, and the
+    // stop would then leave it down.
     if (host_.is_stopping() || (!has_seen_end_ && !host_.has_ended().value_or(true))) {
       report_.trouble = "its seal is removed, and the sealer waits to see whether ZooKeeper still stops";
       report_.aftermath = host_.is_stopping() ? Aftermath::starting : Aftermath::none;
@@ -262,8 +266,8 @@ Result<Sealer::Next> Sealer::await_start() {
   return done ? Result<Next>(Next::step) : std::unexpected(done.error());
 }
 
-// Seals and stops the server for good after the take-over. Otherwise it could form a majority again together with a
-// wiped server (M-309).
+// Seals and stops the server permanently after Quorate has taken over. If it kept running, it could form a ZooKeeper
+// majority with a server whose data directory, and with it the seal, was wiped (M-309).
 Result<Sealer::Next> Sealer::retire(const SealerOrder& order, const VoterHost::SealState& files) {
   if (!files.is_sealed) {
     if (!has_matched_ &&
@@ -276,7 +280,9 @@ Result<Sealer::Next> Sealer::retire(const SealerOrder& order, const VoterHost::S
     const Result<void> sealed = host_.seal({.cluster_id = order.cluster_id, .attempt = order.attempt});
     return sealed ? Result<Next>(Next::step) : std::unexpected(sealed.error());
   }
-  has_matched_ = true;  // The seal proves the match. Remember it, because an election may still overwrite the seal.
+  // Our seal shows that this server belongs to the migrated ensemble. Remember that, because a ZooKeeper election may
+  // still overwrite the seal.
+  has_matched_ = true;
   if (stop_began_ && !has_seen_end_) {
     const Result<bool> has_ended = host_.has_ended();
     if (has_ended && !*has_ended && host_.now() < after_ms(*stop_began_, stop_wait_ms)) {

@@ -1,10 +1,12 @@
 #pragma once
 
 // Sealer is the logic of `quorate migrate seal`, which runs beside one ZooKeeper server (M-301 to M-307). On orders
-// from Quorate's leader, it seals the server so that it cannot restart, stops it, and reports the end of its log.
+// from Quorate's leader, it seals the server so that the server cannot restart, stops it, and reports the end of its
+// log.
 //
-// It removes a seal only after an order shows that the seal's attempt was aborted. The seal is its only persistent
-// state, so it may be killed between any two steps. After a restart it takes no further part in that attempt.
+// A seal is removed only after the leader has confirmed that the switch attempt which created it was aborted. The seal
+// is the sealer's only persistent state, so the sealer may be killed between any two steps. A restarted sealer takes no
+// further part in the current attempt.
 
 #include <cstdint>
 #include <optional>
@@ -22,13 +24,13 @@ struct Seal {
   std::uint64_t attempt = 0;
 };
 
-// The machine of one ZooKeeper server. Changes are durable when a call returns.
+// The sealer's interface to one ZooKeeper server's process and files. Changes are durable when a call returns.
 class VoterHost {
  public:
   struct SealState {
     bool is_sealed = false;
-    // Files of a seal remain: seal() has started, and forget_seal() has not run since. If an election has overwritten
-    // the seal, its cluster and attempt are no longer known.
+    // Whether seal() has left a file behind that forget_seal() has not removed yet. This stays true if a ZooKeeper
+    // election overwrites the seal, whereas `seal` is then empty.
     bool has_trace = false;
     std::optional<Seal> seal = {};
   };
@@ -43,7 +45,8 @@ class VoterHost {
   virtual Result<bool> find_process() = 0;
   // Call it if find_process() found nothing. Fails if there are still signs of a running server.
   virtual Result<void> check_absence() = 0;
-  // Fails if the server cannot be sealed, or cannot be stopped in a way that the sealer survives (M-311).
+  // Checks in advance that the server can be sealed and stopped. It also fails if stopping the server would kill the
+  // sealer, as when both run in the same container (M-311).
   virtual Result<void> rehearse() = 0;
   [[nodiscard]] virtual bool is_alive() = 0;
   // Sends SIGKILL, or starts the stop command. Success does not prove that the server stops.
@@ -61,13 +64,14 @@ class VoterHost {
   virtual Result<void> unseal() = 0;
   virtual Result<void> forget_seal() = 0;
 
-  // Reads further in the server's log, and checks whether it has `anchor`, a transaction of the copy. If the log lags,
-  // the anchor of an earlier call is checked instead.
+  // Checks that this server belongs to the ensemble that Quorate is copying, by looking in its log for `anchor`, a
+  // transaction that Quorate has copied. If the log has not got that far, the anchor of an earlier call is checked.
   virtual Result<LogMatch> follow_log(wire::Stamp anchor) = 0;
-  // Measures how far a running server's log is ahead of `zxid`, which must not be older than any anchor.
+  // Measures how far a running server's log is ahead of `zxid`. `zxid` must not be older than any transaction that was
+  // passed to follow_log().
   virtual Result<LogPosition> measure_log(std::int64_t zxid) = 0;
-  // Reads the epochs of a sealed, stopped server and its transactions after `zxid`, which must not be older than any
-  // anchor.
+  // Reads a sealed, stopped server's epochs, and its transactions after `zxid`. `zxid` must not be older than any
+  // transaction that was passed to follow_log().
   virtual Result<Remains> read_remains(std::int64_t zxid) = 0;
 };
 
@@ -84,7 +88,7 @@ class Sealer {
   Sealer(VoterHost& host, std::uint64_t server, std::uint64_t instance)
       : host_(host), report_{.server = server, .instance = instance, .trouble = "it has just started"} {}
 
-  // Makes at most one change to the machine.
+  // Takes at most one action on the ZooKeeper server, such as sealing or stopping it, and returns what to do next.
   Next step();
   [[nodiscard]] SealerReport report() const;
   void receive(const SealerOrder& order);
@@ -108,8 +112,9 @@ class Sealer {
   SealerReport report_;
   std::optional<SealerOrder> order_;  // The latest order, until it has been carried out.
   std::string cluster_id_;
-  bool has_matched_ = false;            // The server's log shares a transaction with the copy in cluster_id_.
-  std::optional<MonoTime> stop_began_;  // Set while the server is expected to stop.
+  // The server's log has a transaction that the Quorate cluster has copied, so it belongs to the right ensemble.
+  bool has_matched_ = false;
+  std::optional<MonoTime> stop_began_;  // When the sealer began to stop the server, if it has.
   MonoTime report_due_{};               // The time of the last report while waiting for the stop.
   bool has_looked_for_stop_ = false;
   bool has_seen_end_ = false;        // The most recently found server has been seen to exit.

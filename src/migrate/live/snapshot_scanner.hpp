@@ -29,7 +29,7 @@ class SnapshotScanner {
 
   Part part_ = Part::session_count;
   std::size_t offset_ = 0;
-  std::size_t rows_ = 0;     // The rows left in the current table.
+  std::size_t rows_ = 0;     // The number of sessions or ACLs left to scan in the current section.
   std::size_t entries_ = 0;  // The entries left in the current ACL.
 };
 

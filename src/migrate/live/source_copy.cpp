@@ -17,8 +17,8 @@
 namespace quorate::migrate {
 namespace {
 
-// Creates sessions for ephemerals whose session ZooKeeper has lost. ZooKeeper keeps such znodes and its digest covers
-// them, so the copy must keep them too. They expire after the switch.
+// Creates placeholder sessions for ephemerals whose session ZooKeeper has lost. ZooKeeper keeps such znodes and
+// includes them in its digest, so Quorate must keep them too. The placeholder sessions expire right after the switch.
 void adopt_orphans(DataTree& data) {
   constexpr std::int32_t timeout_ms = 1;
   for (const Znode& znode : data.znodes()) {
@@ -30,7 +30,7 @@ void adopt_orphans(DataTree& data) {
   }
 }
 
-// An item has to fit into one log entry.
+// Checks that each znode, with its path and ACL, fits into one log entry.
 Result<void> check_item_sizes(const DataTree& data) {
   std::vector<std::size_t> acl_bytes(data.acls().id_end());
   data.acls().for_each([&acl_bytes](tree::AclId id, tree::AclView acl) {
@@ -104,7 +104,8 @@ Result<void> SourceCopy::build(const LoadOptions& options) {
     return failure(ErrorCode::corrupt, "the leader's snapshot lacks " + printable(*data.missing_parents().begin()));
   }
   loaded_.last_zxid = zxid_;
-  // The zxids of /zookeeper/config hold the configuration's version, which may be ahead of the last transaction.
+  // The zxids in the stat of /zookeeper/config hold the configuration's version, which may be ahead of the last
+  // transaction. Cap them at that transaction's zxid.
   if (Znode* config = data.find(tree::members_path)) {
     for (std::int64_t* zxid : {&config->stat.czxid, &config->stat.mzxid, &config->stat.pzxid}) {
       *zxid = std::min(*zxid, zxid_);
@@ -148,7 +149,7 @@ void SourceCopy::write_items(std::string& out, std::size_t bytes) {
       wire::write_migration_item(writer, *item);
     }
     if (before > 0 && out.size() > limits::frame_bytes_ceiling) {
-      out.resize(before);  // Only a znode can be this large. It is deferred to the next payload.
+      out.resize(before);  // The last item, which must be a large znode, does not fit. Leave it for the next payload.
       --position_;
       return;
     }

@@ -23,7 +23,7 @@ class SourceCopy {
   // An empty `snapshot` stands for the tree of a new ensemble.
   SourceCopy(std::string snapshot, std::int64_t zxid) : snapshot_(std::move(snapshot)), zxid_(zxid) {}
 
-  // `transaction` must be well-formed and directly follow the previous one.
+  // Queues a transaction for build() to replay on the snapshot. It must be well-formed, and follow the previous one.
   void add(ByteView transaction) { transactions_.emplace_back(transaction); }
   // Builds the state, which the functions below require. This takes seconds for a large tree, so do not call it on an
   // event loop. Errors: corrupt; refused for data that Quorate cannot hold.
@@ -31,16 +31,16 @@ class SourceCopy {
 
   [[nodiscard]] std::int64_t zxid() const { return zxid_; }
   [[nodiscard]] bool is_walked() const;
-  // How much of the walk is done.
+  // Returns the percentage of znodes that write_items() or compare() has processed.
   [[nodiscard]] unsigned percent() const;
-  // Appends the next items, about `bytes` in all, as the payload of a step.
+  // Appends about `bytes` of the next sessions and znodes to `out`, encoded as the payload of a MigrationStep.
   void write_items(std::string& out, std::size_t bytes);
   // Compares the next `count` items with `tree`, and returns the first difference as a sentence (M-206).
   [[nodiscard]] std::optional<std::string> compare(const tree::Tree& tree, std::size_t count);
 
  private:
-  // Returns sessions first, and then znodes with parents before children. Returns nothing when it skips a deleted
-  // znode.
+  // Returns the next item: first the sessions, and then the znodes, parents before children. Returns nothing if the
+  // next znode is a deleted one.
   std::optional<wire::MigrationItem> next_item();
 
   std::string snapshot_;

@@ -10,8 +10,8 @@ namespace {
 
 using TransactionsByZxid = std::map<std::int64_t, ByteView>;
 
-// Skips transactions of earlier epochs. A server that never joined `epoch` may still hold proposals that the new leader
-// discarded.
+// Adds the transactions after `zxid` to `into`. Those from before `epoch` are skipped, because a server that never
+// joined `epoch` may still hold proposals that the new leader discarded.
 Result<void> collect_tail(ByteView tail, std::uint32_t epoch, std::int64_t zxid, TransactionsByZxid& into) {
   for (wire::Reader reader(tail); reader.remaining() > 0;) {
     const ByteView transaction = reader.read_buffer();
@@ -29,7 +29,8 @@ Result<void> collect_tail(ByteView tail, std::uint32_t epoch, std::int64_t zxid,
     if (header->type == wire::TransactionType::reconfig) {
       return failure(ErrorCode::refused, "has a reconfig that the copy lacks, so the voters may have changed");
     }
-    // A follower may serialize a transaction anew, with or without its digest, so only the headers must agree.
+    // Two servers must have the same transaction at a zxid. Compare only the headers, because a follower may have
+    // re-serialized the body, with or without its digest.
     const ByteView known = into.try_emplace(logged, transaction).first->second;
     if (!known.starts_with(transaction.substr(0, wire::TransactionHeader::bytes))) {
       return failure(ErrorCode::refused, fmt::format("has another transaction at {}", hex_id(logged)));
@@ -44,7 +45,8 @@ Result<Tail> merge_tails(const std::map<std::uint64_t, const Remains*>& servers,
                          std::int64_t zxid) {
   Tail tail{.transactions = {}, .highest_epoch = epoch};
   TransactionsByZxid logged;
-  // The highest snapshot zxid. A snapshot from the leader may hold transactions that are in no tail.
+  // The highest zxid of any server's snapshot. The merged logs must reach it. They may fall short, because a follower
+  // does not log the transactions in a snapshot that it receives.
   std::int64_t shown = 0;
   for (const auto& [id, remains] : servers) {
     if (remains->current_epoch > epoch) {

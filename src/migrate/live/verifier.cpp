@@ -45,7 +45,8 @@ Result<void> Verifier::await_snapshot() {
 
 Result<void> Verifier::compare() {
   constexpr std::size_t items_a_turn = 2000;
-  // The start of an epoch is the same state as the last transaction before it.
+  // The zxid that starts an epoch is not a transaction. It stands for the same state as the last transaction before it,
+  // so the two zxids need not be equal in that case.
   const auto is_epoch_start = [this](std::int64_t zxid) { return zxid == wire::start_of_epoch(*epoch_); };
   const std::int64_t zxid = copy_->zxid();
   const std::int64_t own = follower_.proposed();

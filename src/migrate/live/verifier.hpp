@@ -1,10 +1,10 @@
 #pragma once
 
-// Verifier compares the whole copy with a second snapshot of ZooKeeper, at one zxid (M-206).
+// Verifier compares Quorate's whole tree with a fresh snapshot from ZooKeeper, at the same zxid (M-206).
 //
-// It pauses the copy before requesting the snapshot, so the snapshot cannot be older than the copy. It then advances
-// the copy to the snapshot's zxid, compares the two in small steps, and resumes. The follower keeps reading its link
-// throughout.
+// It stops applying ZooKeeper's transactions before it requests the snapshot, so that the snapshot cannot be older than
+// the tree. It then applies transactions up to the snapshot's zxid, compares the two in small steps, and resumes. The
+// Follower keeps receiving and queueing transactions throughout.
 
 #include <cstdint>
 #include <memory>
