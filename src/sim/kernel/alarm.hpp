@@ -34,8 +34,8 @@ class Alarm {
     Scheduler* scheduler = nullptr;
     std::function<void()> ring;
     MonoTime due = never;
-    // The time of the alarm's event in the scheduler. Postponing the alarm adds no second event, which keeps the
-    // scheduler's queue short.
+    // The time of the alarm's pending event in the scheduler. If the alarm is postponed, that event stays and
+    // reschedules itself when it runs. This keeps the scheduler's queue short.
     MonoTime scheduled = never;
   };
 

@@ -38,13 +38,16 @@ class Clock {
     has_drifted_ = has_drifted_ || ppm != 0;
   }
   [[nodiscard]] std::int64_t drift_ppm() const { return drift_ppm_; }
-  [[nodiscard]] bool has_drifted() const { return has_drifted_; }  // At any time in this run.
+  // Returns whether the clock has ever run at a wrong rate in this run.
+  [[nodiscard]] bool has_drifted() const { return has_drifted_; }
   void jump_wall(std::int64_t milliseconds) {
     wall_ahead_ms_ += milliseconds;
     has_jumped_ = true;
   }
-  [[nodiscard]] bool has_jumped() const { return has_jumped_; }  // At any time in this run.
-  // Offsets the wall clock by an error that the caller keeps track of. This does not count for has_jumped().
+  // Returns whether jump_wall() has ever been called in this run.
+  [[nodiscard]] bool has_jumped() const { return has_jumped_; }
+  // Sets an extra offset of the wall clock, replacing the previous one. Unlike jump_wall(), this does not affect
+  // has_jumped().
   void set_wall_error(std::int64_t milliseconds) { error_ms_ = milliseconds; }
 
  private:

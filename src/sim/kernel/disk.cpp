@@ -17,7 +17,7 @@ std::string parent_of(const std::string& path) {
   return slash == std::string::npos ? std::string{} : path.substr(0, slash);
 }
 
-// A sync that found no space has lost data like any other failed sync.
+// Turns any error of a sync into an I/O error. Even a sync that fails only for lack of space has lost data.
 std::unexpected<Error> final_error(Error error) {
   return failure(ErrorCode::io, std::move(error.message));
 }

@@ -26,9 +26,9 @@ class Disk final : public storage::Disk {
  public:
   static constexpr std::size_t sector_bytes = Image::sector_bytes;
 
-  // The effect of a power loss on one unsynced sector, directory entry or file size. Only sectors can be mangled. For
-  // the other two, `mangled` means `lost`. lose_power(seed) never mangles a log segment, because the log assumes atomic
-  // sector writes. Only injected damage does that.
+  // The effect of a power loss on one unsynced sector, directory entry or file size. A `mangled` sector is filled with
+  // garbage, whereas a `mangled` directory entry or size is simply lost. lose_power(seed) never mangles a log segment,
+  // because the log assumes that sector writes are atomic.
   enum class Fate : std::uint8_t { kept, lost, mangled };
   using Judge = std::function<Fate()>;
 
@@ -39,10 +39,11 @@ class Disk final : public storage::Disk {
   // Simulates a process restart. The page cache survives, all open files become invalid, and all locks are released.
   void restart();
 
-  // Crashes the process at the n-th modifying operation from now, where 1 is the next. `takes_effect` says whether that
-  // operation still reaches the page cache. It returns an error either way, as do all later ones until restart().
+  // Crashes the process at the n-th modifying operation from now, where 1 is the next. With `takes_effect`, that
+  // operation still changes the page cache. In either case, it and all later operations fail until restart().
   void crash_at(std::uint64_t operation, bool takes_effect);
-  // The n-th operation from now fails once. A failed sync leaves its pages clean but not on disk.
+  // Makes the n-th modifying operation from now fail. If that is a sync, the dirty pages are marked clean without being
+  // written, as on Linux.
   void fail_at(std::uint64_t operation, ErrorCode code);
   // Cancels a pending crash_at() or fail_at().
   void fail_no_more() { fail_at_ = crash_at_ = 0; }
@@ -81,12 +82,12 @@ class Disk final : public storage::Disk {
   void replace();
   [[nodiscard]] std::uint64_t operations() const { return operations_; }
   [[nodiscard]] std::uint64_t syncs() const { return syncs_; }  // Counts the syncs of both files and directories.
-  // Returns a copy with only the data that is certain to survive a power loss. The copy keeps any damage, but not the
-  // injected failures of calls.
+  // Returns a copy with only the data that is certain to survive a power loss. Damaged files stay damaged in the copy,
+  // but other faults, such as a full or read-only disk, are cleared.
   [[nodiscard]] Disk durable_copy() const;
 
-  // The production code has no fault points, so faults are injected at its disk operations (F-005). For each kind of
-  // operation, Strikes counts how often it failed (`failed`), and how often the process crashed at it (`last`).
+  // The kinds of disk operation at which faults are injected, so that the production code needs no hooks (F-005). For
+  // each kind, Strikes counts the injected errors (`failed`) and the injected crashes (`last`).
   enum class Operation : std::uint8_t { create, make_directory, write, truncate, sync, sync_directory, rename, remove };
   struct Strikes {
     std::uint64_t failed = 0;
@@ -95,7 +96,7 @@ class Disk final : public storage::Disk {
   using StrikesByOperation = std::array<Strikes, 8>;
   [[nodiscard]] const StrikesByOperation& strikes() const { return strikes_; }
   [[nodiscard]] bool has_crashed() const { return crashed_; }
-  // Whether a call may fail for another reason than a bad sector or a crash.
+  // Returns whether an injected fault may make a call fail. Bad sectors and crashes do not count.
   [[nodiscard]] bool has_faults() const {
     return is_read_only_ || is_failing_ || capacity_ != UINT64_MAX || fail_at_ > operations_ || passing_.has_value();
   }
@@ -157,7 +158,7 @@ class Disk final : public storage::Disk {
   };
   using Names = std::map<std::string, Content, std::less<>>;
 
-  // Fails if a transient fault hits this call. Callers pass `path` if Passing::endings applies to them.
+  // Returns an error if a transient fault hits this call. If `path` is given, it is matched against Passing::endings.
   Result<void> begin_call(std::string_view path = {});
   // An operation makes its change only if begin_operation() succeeds. If the process is to crash right after that
   // change, end_operation() fails.

@@ -1,7 +1,8 @@
 #pragma once
 
-// The bytes of one simulated file, stored by sector. Sectors of zeros take no memory, because a log is mostly zeros.
-// Copied sectors are shared until they are written, because a file on disk mostly equals its page cache.
+// The bytes of one simulated file, stored by sector. To save memory, all-zero sectors are not stored, and copies share
+// sectors until they are written. That pays off because log files are mostly zeros, and a file's durable image mostly
+// equals its cached image.
 
 #include <array>
 #include <boost/smart_ptr/intrusive_ptr.hpp>
