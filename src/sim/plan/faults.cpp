@@ -277,7 +277,7 @@ void draw_faults(std::span<const Rate> rates, std::int64_t rarity, Prng& prng, P
   }
 }
 
-// Delays bootstrap messages so that they may arrive in the next attempt (F-104). It has its own random generator.
+// Draws faults that delay messages until a later bootstrap attempt (F-104), with a separate random generator.
 void draw_late_words(Plan& plan) {
   constexpr std::array rates{Rate{Kind::overtaken, 500 * ms, 100 * ms, 3 * second, 0, 0}};
   Prng prng(plan.seed * 2 + 9'000'000'001);
@@ -308,7 +308,7 @@ void draw_founding(Prng& prng, Plan& plan) {
   draw_restores(plan);
 }
 
-// I-403: one server or link at a time is faulty for up to six seconds. Six seconds without faults follow.
+// I-403: draws faults of one server or link at a time. Each lasts up to six seconds, and six calm seconds follow.
 void draw_episodes(Prng& prng, Plan& plan) {
   constexpr std::int64_t rest_us = 6 * second;
   std::vector<Rate> kinds;
@@ -351,7 +351,8 @@ void draw_company(std::uint64_t seed, Plan& plan) {
   if (knobs.spares > 0) {
     return;
   }
-  // Runs with spares keep all three switches on, or removed servers could disrupt the cluster forever (K-29).
+  // some runs turn off pre-vote, check-quorum or stickiness at random. Runs with membership changes never do,
+  // because removed servers could then disrupt the cluster forever (K-29).
   knobs.mixes_switches = !knobs.has_leases && prng.chance(1, 4);
   const bool is_replaced = std::ranges::any_of(
       plan.faults, [](const Fault& fault) { return fault.kind >= Kind::rot && fault.kind <= Kind::wipe; });
@@ -389,7 +390,7 @@ void draw_records(Prng& prng, Plan& plan) {
   // Make records span several sectors, so that a power loss can tear them. Small records are atomic.
   if (loses_power && prng.chance(1, 2)) {
     plan.knobs.padding = 200 + prng.below(3000);
-    plan.knobs.flush_max_us = std::max(plan.knobs.flush_max_us, 5 * ms);  // Makes a hit during a flush likely.
+    plan.knobs.flush_max_us = std::max(plan.knobs.flush_max_us, 5 * ms);  // Crashes then hit more flushes.
   }
 }
 
@@ -421,7 +422,7 @@ void draw_ruin(Prng& prng, Plan& plan) {
       Fault{.kind = Kind::ruin, .at_us = at, .amount = prng.between(1, (std::int64_t{1} << plan.knobs.servers) - 1)});
 }
 
-// Clones have their own random generator, so that a seed's other faults do not depend on them.
+// Draws `clone` faults. A separate random generator keeps the seed's other faults unchanged.
 void draw_clones(Plan& plan) {
   constexpr std::array rates{Rate{Kind::clone, 20 * second, second, 10 * second, 0, 2}};
   Prng prng(plan.seed * 2 + 17'000'000'001);
@@ -447,7 +448,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
   Knobs& knobs = plan.knobs;
   knobs.is_calm = plan.profile == "calm";
   if (plan.seed % 4 == 3) {
-    knobs.timing.stall_us = 10 * second;  // A real server's default syncLimit. Other runs stall sooner.
+    knobs.timing.stall_us = 10 * second;  // The default syncLimit. Other runs use a shorter timeout.
   }
   knobs.servers = is_swarm ? 1 + static_cast<unsigned>(prng.below(7)) : prng.chance(1, 3) ? 5 : 3;
   knobs.servers = plan.servers != 0 ? plan.servers : knobs.servers;
@@ -485,7 +486,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
   if (plan.profile == "members" || plan.seed % 3 == 0) {
-    knobs.snapshot_part_bytes = 40;  // Slows transfers, so that chunks repeat and newer snapshots overtake them.
+    knobs.snapshot_part_bytes = 40;  // Tiny chunks make transfers slow enough for newer snapshots to interrupt them.
   }
   if (is_swarm) {
     draw_company(plan.seed, plan);

@@ -98,10 +98,12 @@ struct Fault {
     edit_files,   // F-507: the server lines are edited, with `amount` as the seed. One server restarts every `for_us`.
     roll_empty,   // F-507: one server after the other comes back with an empty disk, every `for_us`.
     relocate,     // A reconfig changes the server's address, and the server moves there.
-    transfer,     // leadership moves to the server. If it leads already, and `amount` is 0, to the next one.
-    snapshot,     // F-503: the server takes a snapshot now.
-    found,        // F-704: the server is forced to bootstrap a cluster. Only in the bootstrap program.
-    restore,      // backup number `amount` replaces the server's disk. Only in the bootstrap program.
+    // leadership is transferred to the server. If that server already leads and `amount` is 0, the server with
+    // the next id is the target instead.
+    transfer,
+    snapshot,  // F-503: the server takes a snapshot now.
+    found,     // F-704: the server is forced to bootstrap a cluster. Only in the bootstrap program.
+    restore,   // backup number `amount` replaces the server's disk. Only in the bootstrap program.
   };
 
   Kind kind{};
@@ -123,7 +125,7 @@ enum class ProgramKind : std::uint8_t {
   founding,   // The bootstrap protocol, which chooses the initial members of a new cluster.
   recipes,    // The whole replica, used by the real client library and its recipes.
   history,    // The whole replica with a journal. Clients read and follow the history, and undo changes.
-  migration,  // A cluster that follows the lab's Zab and takes over from it (lab/migration/).
+  migration,  // A live migration from a simulated ZooKeeper ensemble (lab/migration/).
 };
 [[nodiscard]] std::string_view name_of(ProgramKind program);
 
@@ -133,7 +135,7 @@ struct Plan {
   std::string profile;
   ProgramKind program = ProgramKind::registers;
   Knobs knobs;
-  unsigned servers = 0;  // The number that the user asked for, or 0 if it is random.
+  unsigned servers = 0;  // The number of voters that the user asked for, or 0 for a random number.
   // The length of the fault phase. Afterwards the faults are healed, and the cluster must converge (F-003).
   std::int64_t safety_us = 60'000'000;
   std::uint64_t steps_max = 0;  // Limits the steps of the fault phase. 0 means no limit.
@@ -144,9 +146,10 @@ struct Plan {
 struct PlanOptions {
   std::string profile = "swarm";
   ProgramKind program = ProgramKind::registers;
-  unsigned servers = 0;         // With 0, the profile draws the number.
-  std::int64_t seconds = 60;    // The time span for which faults are drawn. Changing it changes the faults.
-  std::int64_t until_us = 0;    // If not 0, the fault phase ends early at this time. The same faults are drawn.
+  unsigned servers = 0;       // The number of voters, or 0 for a random number.
+  std::int64_t seconds = 60;  // The time span for which faults are drawn. Changing it changes the faults.
+  // If not 0, cuts the fault phase short at this time, without changing which faults are drawn.
+  std::int64_t until_us = 0;
   std::uint64_t steps_max = 0;  // Limits the steps of the fault phase. 0 means no limit.
   // If set, only the drawn faults with these indexes are kept. Indexes out of range are ignored.
   std::optional<std::vector<std::size_t>> only_faults = {};

@@ -53,7 +53,7 @@ void draw_odd_knobs(Prng& prng, Knobs& knobs) {
   }
 }
 
-// At least 10 reads may wait, because a leader must be able to take one read from every server at once (I-402).
+// `waiting_reads_max` is at least 10, because a leader must be able to accept a read from every server at once (I-402).
 void draw_limits(std::uint64_t seed, raft::Limits& limits) {
   Prng prng(seed * 2 + 5'000'000'001);
   for (std::size_t* limit :
@@ -88,7 +88,8 @@ void draw_loops(std::uint64_t seed, bool has_users, Knobs& knobs) {
   if (prng.chance(1, 4)) {
     knobs.users = 1 + static_cast<unsigned>(prng.below(3));  // Leaves some servers with one client or none.
   }
-  // Runs with leases keep long logs. Their load is so high that a lagging follower would need endless snapshots.
+  // Do not shorten the logs in runs with leases. Under their high load, a lagging follower would need one snapshot
+  // after another and never catch up.
   if (has_users && !knobs.has_leases && prng.chance(1, 4)) {
     knobs.shorten_logs();
   }

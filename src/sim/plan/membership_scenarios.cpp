@@ -36,8 +36,9 @@ void draw_for_each_server(Prng& prng, Plan& plan, const Fault& fault) {
   }
 }
 
-// A server evicts its clients only after it has applied several seconds of writes without space for a new segment. So
-// its disk is full before it has made a second segment, and the first one is large and fills slowly.
+// Fills a server's disk so that the server disconnects its clients. That happens only after it has applied writes for
+// several seconds without space for a new log segment. So the disk is filled before a second segment exists, and the
+// first segment is made large enough to last that long.
 void draw_full_disk(Prng& prng, Plan& plan) {
   plan.knobs.segment_bytes = 1U << 20;
   plan.knobs.requests_per_second = 15;
@@ -73,7 +74,7 @@ void draw_added_scenario(Plan& plan) {
 }
 
 // Makes some runs begin with the bootstrap protocol, with servers that come up one by one. Runs with learners or a
-// first term are left out, because a bootstrap can set neither.
+// nonzero `first_term` are left out, because the bootstrap protocol supports neither.
 void draw_bootstrap(Plan& plan) {
   constexpr std::array<std::string_view, 4> without{"calm", "episodes", "scenes", "leases"};
   Prng prng(plan.seed * 2 + 29'000'000'001);

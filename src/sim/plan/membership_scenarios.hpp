@@ -7,10 +7,13 @@
 
 namespace quorate::sim {
 
-// A third of the replica runs that have spare machines are managed by files instead of reconfig; in half of the others
-// reconfig may leave a single voter. Half of the runs of the profiles that neither change members nor lose data get one
-// of four scenarios: membership by files, relocation by reconfig, an import, or a rolling upgrade. In half of the other
-// runs of `network`, one disk stays full until its server evicts its clients.
+// Adds a membership scenario to some plans of the `replica` program:
+// - With spare machines, a third of the runs change members by editing configuration files. The others use reconfig,
+//   and half of those allow a single voter.
+// - In profiles without membership changes or data loss, half of the runs get one of four scenarios: file edits,
+//   address changes by reconfig, an import, or a rolling upgrade.
+// - In half of the remaining runs of the profile `network`, a disk stays full until its server disconnects its clients.
+// A plan that gets no scenario may begin with the bootstrap protocol instead, in any program.
 void draw_membership_scenario(Plan& plan);
 
 }  // namespace quorate::sim

@@ -28,7 +28,7 @@ void draw_restores(Plan& plan) {
     for (std::int64_t at = prng.between(1, gap_us); at < plan.safety_us; at += prng.between(1, gap_us)) {
       restore(any_server(), at);
     }
-    if (prng.chance(1, 2)) {  // The operator gives up on servers that cannot be reached.
+    if (prng.chance(1, 2)) {  // An operator forces a restored server to bootstrap while its peers are unreachable.
       const NodeId server = any_server();
       const std::int64_t at = prng.between(1, plan.safety_us);
       restore(server, at - 1);

@@ -6,9 +6,9 @@
 
 namespace quorate::sim {
 
-// In a quarter of the plans, some or all servers begin with a restored backup, and occasionally with two different
-// backups. Half of these plans lose no disk, so a second cluster is always a violation there. The other half also
-// restore servers later in the run.
+// In a quarter of the plans, some or all servers begin with a restored backup. Occasionally the servers do not all have
+// the same backup. Half of these plans wipe no disk, so that nothing can justify bootstrapping two clusters. The other
+// half also restore backups later in the run.
 void draw_restores(Plan& plan);
 
 }  // namespace quorate::sim

@@ -45,8 +45,8 @@ void answer_old_round(Scene& scene) {
   scene.add(Kind::pause, 15, 450, leader);
 }
 
-// in a cluster of five, a follower acknowledges entries to a leader that has only a minority. The
-// acknowledgements arrive late, when that server leads again with a different log.
+// in a cluster of five, the leader and one follower are cut off from the rest. The follower's acknowledgements
+// are delayed until that leader has been deposed and re-elected, and has a different log.
 void acknowledge_late(Scene& scene, const Plan& plan) {
   const NodeId first = scene.draw_server();
   const NodeId second_one{raw(first) % plan.knobs.servers + 1};
@@ -58,8 +58,8 @@ void acknowledge_late(Scene& scene, const Plan& plan) {
   scene.add(Kind::transfer, 500, 0, first, 1);
 }
 
-// in a cluster of five, one server is down while the disk of another is replaced. The two are then cut off from
-// the rest. The first has missed the replacement, and so asks the new incarnation for its vote.
+// in a cluster of five, server `absent` is down while server `replaced` gets an empty disk. The two are then cut
+// off from the rest. `absent` does not know of the replacement, and so asks the new incarnation for its vote.
 void ask_new_incarnation(Scene& scene, const Plan& plan) {
   const NodeId absent = scene.draw_server();
   const NodeId replaced{raw(absent) % plan.knobs.servers + 1};
@@ -116,8 +116,9 @@ Cast draw_cast(Scene& scene, const Plan& plan) {
   return Cast{.first = first, .second = behind(first), .third = behind(behind(first))};
 }
 
-// all three servers lose power, so one may have lost its last entry and must delay its vote. The server with the
-// longest log asks for that vote too early, and is then killed. Later the third server asks.
+// all three servers lose power, so one of them may have lost its last entry and must wait before voting. The
+// server with the longest log requests that vote during the wait, and is then killed. Later, the remaining server
+// requests the vote too.
 void ask_in_doubt(Scene& scene, const Cast& cast) {
   scene.add(Kind::transfer, 0, 0, cast.first, 1);
   scene.add(Kind::slow_disk, 50, 50, cast.second, scene.part(20));
@@ -127,7 +128,8 @@ void ask_in_doubt(Scene& scene, const Cast& cast) {
   scene.add(Kind::kill, scene.draw(300, 390), 900, cast.first);
 }
 
-// a server restarts repeatedly, and the first writes that it forwards after each start arrive again much later.
+// a server restarts repeatedly, while the network delivers late duplicates of the writes that the server
+// forwarded to the leader.
 void write_late(Scene& scene) {
   scene.add(Kind::repeat, 0, 900, leader, 900);
   scene.add(Kind::storm, 0, 800, scene.draw_server(), scene.part(250));
@@ -186,8 +188,9 @@ void overtake_log(Scene& scene, const Cast& cast) {
   scene.add(Kind::slow_disk, 190, 400, cast.third, scene.part(detour - scene.draw(30, 90)));
 }
 
-// one server of five is paused. Meanwhile a leader of a minority sends it entries, and the next leader sends it
-// conflicting ones. When the server resumes, it reads both messages before it writes either.
+// one server of five is paused. Meanwhile, a leader that is cut off from the majority sends entries to that
+// server, and the next leader sends conflicting ones. On resuming, the server reads both messages before it writes
+// either to disk.
 void read_two_leaders(Scene& scene, const Cast& cast) {
   const auto bit = [](NodeId id) { return std::int64_t{1} << (raw(id) - 1); };
   scene.add(Kind::transfer, 0, 0, cast.first, 1);
@@ -215,7 +218,7 @@ void draw_backups(Prng& prng, Plan& plan) {
       scene.add(Kind::kill, 100 * starts, 0, one);
     }
     scene.add(Kind::put_back, 600, scene.draw(0, 100), one, scene.part(600));
-    scene.add(Kind::kill, 1500, 0, one);  // The restart lets the checkers verify that its log is complete again.
+    scene.add(Kind::kill, 1500, 0, one);  // Restart the server, so that the checkers verify its repaired log.
     at += scene.part(scene.draw(1800, 2200));
   }
 }
@@ -223,7 +226,8 @@ void draw_backups(Prng& prng, Plan& plan) {
 // until healing, the cluster has no leader for longer than any session timeout. Then each client reconnects to
 // its only server, which has to report the session to the new leader.
 void draw_outage(Plan& plan) {
-  constexpr std::int64_t outage_us = 13 * second;  // Includes half a timeout in which servers still wait for a leader.
+  // Includes the half timeout for which servers keep their clients while waiting for a leader.
+  constexpr std::int64_t outage_us = 13 * second;
   plan.knobs.users_stay = true;
   plan.knobs.users = 2 * plan.knobs.servers;
   const std::int64_t at = std::max(plan.safety_us - outage_us, plan.safety_us / 2);
@@ -255,7 +259,8 @@ void draw_snapshot_scenes(Prng& prng, Plan& plan) {
   }
 }
 
-// an isolated leader writes entries that no other server has. Its disk then loses one write before the last.
+// an isolated leader writes entries that no other server has. Its disk then loses one of those writes, but keeps
+// a later one.
 void lose_write_of_one(Scene& scene) {
   const NodeId alone = scene.draw_server();
   scene.add(Kind::transfer, 0, 0, alone, 1);
@@ -275,8 +280,8 @@ void begin_snapshot_again(Scene& scene) {
   scene.add(Kind::mute, 920, 650, late);
 }
 
-// Fills a quarter of the runs with disk scenes, and returns true for those. It has its own random generator, so that
-// the other runs do not depend on it.
+// For a quarter of the seeds, fills the plan with disk scenes and returns true. A separate random generator keeps the
+// plans of the other seeds unchanged.
 bool draw_disk_scenes(Plan& plan) {
   Prng prng(plan.seed * 2 + 153'000'000'001);
   if (!prng.chance(1, 4)) {
@@ -304,8 +309,8 @@ bool draw_disk_scenes(Plan& plan) {
   return true;
 }
 
-// Fills some runs with a single kind of rare scene, and returns true for those. It has its own random generator, so
-// that the other runs do not depend on it.
+// For some seeds, fills the plan with a single kind of rare scene and returns true. A separate random generator keeps
+// the plans of the other seeds unchanged.
 bool draw_rare_run(Plan& plan) {
   Prng prng(plan.seed * 2 + 9'000'000'001);
   if (plan.knobs.spares > 0 || plan.knobs.servers < 3 || !prng.chance(1, 3)) {
@@ -316,7 +321,7 @@ bool draw_rare_run(Plan& plan) {
   const std::uint64_t kind = prng.below(is_replica ? 4 : 2);
   if (kind >= 2) {
     draw_outage(plan);
-  } else if (kind == 0 && !is_replica && may_be_five) {  // This scene tests only Raft, so one program is enough.
+  } else if (kind == 0 && !is_replica && may_be_five) {  // This scene tests only Raft, so `replica` skips it.
     draw_awakenings(prng, plan);
   } else {
     draw_backups(prng, plan);
@@ -342,7 +347,8 @@ void draw_lease_scenes(Prng& prng, Plan& plan) {
       case 1: {  // a voter restarts and forgets its leader, which has just been cut off.
         const std::int64_t begin = scene.draw(100, 300);
         scene.add(Kind::bridge, 0, 500, one);
-        scene.add(Kind::slow_disk, 0, begin, one, scene.part(1000));  // Keeps its log as short as the candidate's.
+        // Stall the voter's disk, so that its log does not get ahead of the candidate's.
+        scene.add(Kind::slow_disk, 0, begin, one, scene.part(1000));
         scene.add(Kind::isolate, begin, 200, leader);
         scene.add(Kind::kill, begin + 1, 0, one);
         break;
@@ -355,7 +361,7 @@ void draw_lease_scenes(Prng& prng, Plan& plan) {
         scene.add(Kind::deaf, 0, 200, leader);
         scene.add(Kind::transfer, later, 0, one);
         break;
-      case 4: {  // the follower that still replies lacks the term's first entry, which announces leases.
+      case 4: {  // the only reachable follower lacks the term's first entry, so it is unaware of the lease.
         const Cast cast = draw_cast(scene, plan);
         scene.add(Kind::transfer, 0, 0, cast.second, 1);
         scene.add(Kind::thin, 100, 500, cast.first);
@@ -363,7 +369,7 @@ void draw_lease_scenes(Prng& prng, Plan& plan) {
         scene.add(Kind::isolate, scene.draw(220, 300), 250, cast.second);
         break;
       }
-      case 5:  // a slow transfer target gets a vote request from a server that never heard the leader.
+      case 5:  // the slow target of a transfer gets a vote request from a server cut off from the leader.
         scene.add(Kind::bridge, 0, 500, one);
         scene.add(Kind::slow_disk, 200 + later, 50, one, scene.part(40));
         scene.add(Kind::transfer, 200 + later, 0, one, 1);
