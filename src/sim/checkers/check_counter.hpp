@@ -10,14 +10,16 @@
 
 namespace quorate::sim {
 
-// How often each rule was checked and excused in a run or a campaign, in the order of the tables in excuses.hpp.
+// Counts how often each rule was checked, and how often an excuse (a named exception) applied instead. The arrays are
+// indexed like the tables in excuses.hpp.
 struct CheckCounts {
   std::array<std::uint64_t, rule_table.size()> checked{};
   std::array<std::uint64_t, rule_table.size()> excused{};
   std::array<std::uint64_t, excuse_table.size()> uses{};
 
   void add(const CheckCounts& other);
-  // Returns the text that a campaign prints. It names every rule, and with `is_verbose` also the unused excuses.
+  // Formats the counts for the report of a campaign. The text lists every rule, but unused excuses only if
+  // `is_verbose`.
   [[nodiscard]] std::string describe(bool is_verbose) const;
 };
 
@@ -37,10 +39,11 @@ struct Exemption {
 //     violate("R-206", ...);
 //   }
 //
-// The compiler turns the names into indexes, so a call costs an increment.
+// The names are converted to table indexes at compile time, so a call only has to increment a counter.
 class CheckCounter {
  public:
-  // Returns whether the rule is enforced. It counts either a check, or the first excuse that applies.
+  // Returns true and counts a check if no excuse applies. Otherwise counts the first excuse that applies, and returns
+  // false.
   template <std::same_as<Exemption>... Exemptions>
   bool checks(RuleId rule, Exemptions... exemptions) {
     if ((excuses(rule, exemptions) || ...)) {
@@ -50,7 +53,7 @@ class CheckCounter {
     return true;
   }
 
-  // Returns whether the excuse applies. Use it where the check itself is made, and counted, in another place.
+  // Returns whether the excuse applies, and if so counts it. Unlike checks(), this never counts a check of the rule.
   bool excuses(RuleId rule, Exemption exemption) {
     ensure(exemption.excuse.covers(rule), "the table of excuses lists this rule for this excuse");
     if (exemption.applies) {
@@ -59,7 +62,8 @@ class CheckCounter {
     return spares(exemption.excuse, exemption.applies);
   }
 
-  // Returns `applies`. Use it where a fault is withheld, which concerns no particular rule.
+  // Returns `applies`, and counts the excuse if it applies. This is for excuses that skip the injection of a fault, and
+  // so belong to no rule.
   bool spares(ExcuseId excuse, bool applies) {
     if (applies) {
       ++counts_.uses[excuse.index()];

@@ -9,8 +9,8 @@
 namespace quorate::sim {
 namespace {
 
-// a server that may have lost its last entry does not vote for `doubt_rounds` election timeouts after its start.
-// Until `doubt_rounds_max` timeouts have passed, it votes only for the longest log that any candidate has named.
+// a server that may have lost its last entry does not vote for `doubt_rounds` election timeouts after starting.
+// Until `doubt_rounds_max` timeouts have passed, it votes only for a candidate with the longest log seen so far.
 constexpr std::int64_t doubt_rounds = 3;
 constexpr std::int64_t doubt_rounds_max = 9;
 constexpr std::uint64_t terms_forgotten_max = 1000;
@@ -111,7 +111,8 @@ void Conduct::has_heard_leader(const raft::Core& core) {
                       unless("term-not-durable", judges_->durable_term(core.self()) != core.term()))) {
     life_.debt = Debt{.to = from_, .term = term_};
   }
-  // With a full disk the message may not have reached the core, so check that it has reset the election timer.
+  // A server with a full disk may drop the message before the core sees it. A changed election deadline shows that the
+  // core did see the message.
   const bool is_taken = term_ == core.term() && core.leader() == from_ && look_at(core).deadline != before_.deadline;
   if (is_taken) {
     life_.heard = Heard{.leader = from_, .at = now_};
@@ -124,7 +125,8 @@ void Conduct::learns_of_death(const raft::Core& core, NodeId peer) {
   life_.heard.is_gone = life_.heard.is_gone || (life_.heard.leader == peer && !core.config().has_leases);
 }
 
-// a server adopts any newer term. The exceptions are pre-votes, and vote requests that stickiness ignores.
+// a server must adopt a newer term from any message. Pre-votes are exempt, and so are vote requests that the
+// server ignores because it has a leader.
 void Conduct::judge_term(const raft::Core& core) {
   if (before_.term >= term_) {
     return;
@@ -141,8 +143,9 @@ void Conduct::judge_term(const raft::Core& core) {
   }
 }
 
-// Returns whether the server must ignore this candidate because it has recently heard a leader. With
-// leases it must also do so just after a start, because it may have forgotten that leader.
+// Returns whether the server must ignore this candidate, because the server has recently heard from a leader (R-210,
+// With leases, a server that has just restarted must ignore all candidates, because it may have heard from a
+// leader right before the restart.
 bool Conduct::is_patient(const raft::Core& core, const Before& then, NodeId candidate, MonoTime now) const {
   const raft::Config& config = core.config();
   if (config.has_leases && elapsed_us(life_.began.value_or(now), now) < config.timing.election_us) {
@@ -179,7 +182,8 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
       follower->deadline != before_.deadline) {
     violate(core, "R-203", fmt::format("resets its election timer because server {} asked for its vote", raw(from_)));
   }
-  // The server has just adopted the request's term, so it has not voted in it and stickiness does not apply.
+  // A server that adopts the request's term has not ignored the request, and cannot have voted in that term
+  // yet. So it must grant its vote if the candidate's log is up to date.
   const bool is_owed =
       !request.is_pre && before_.term < request.term && now.term == request.term && request.last >= core.log().last();
   if (is_owed && judges_->checks("R-206", unless("voter-in-doubt", before_.is_in_doubt)) && !is_given) {
@@ -267,7 +271,8 @@ void Conduct::judge_haste(const raft::Core& core, const raft::Candidate& candida
   }
   const raft::Timing& timing = core.config().timing;
   const std::int64_t wait_us = timing.heartbeat_us << std::min(life_.lost, doublings_max);
-  // A pre-vote reply started this election. At that moment, the core's time was that of the preceding tick.
+  // The core started this election while handling a pre-vote reply. Its clock advances only on ticks, so the wait
+  // counts from the last tick before that reply.
   life_.patience = after_us(life_.tick_before_message, std::min(wait_us, timing.election_us));
   ++life_.lost;
 }

@@ -1,8 +1,8 @@
 #pragma once
 
-// Checks one server's behaviour against its inputs. It covers the Raft rules whose violation loses no data at once, so
-// that the invariant checkers would hardly ever notice. It sees the core's inputs, outputs and public state. All times
-// are on the server's own clock.
+// Checks that one server reacts to its inputs as Raft requires. Breaking some rules loses no data at once, so the
+// invariant checkers (Judges) would hardly ever notice. This class checks such rules directly, by watching the core's
+// inputs, outputs and public state. All times are on the server's own clock.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +24,8 @@ class Conduct {
   explicit Conduct(Judges& judges) : judges_(&judges), leader_(judges) {}
 
   // ---- The lifetime of a process.
-  // `may_lack_last` says that the log's last record may be lost, as opposed to only a known loss.
+  // Call this when the process starts. `may_lack_last` is true if the log's last record may have been lost.
+  // Other log damage does not set that flag.
   void begins(const raft::Core& core, bool may_lack_last);
   void ends(const raft::Core& core) { ended_in_doubt_ = life_.may_lack_last && core.is_in_doubt(); }
   void ticks(const raft::Core& core, MonoTime now);  // Call it right before the core's tick().
@@ -67,9 +68,9 @@ class Conduct {
     MonoTime tick_before_message{};
     Term first_term{};
     Index needed{};         // The cluster's highest commit index when the process started.
-    raft::LogId longest{};  // The longest log that any voter has named in a vote request to this process.
-    // The vote requests that the server may answer, by candidate and campaign. Neither stickiness nor a lease obliged
-    // it to ignore them.
+    raft::LogId longest{};  // The last entry of the most up-to-date log that any voter has reported in a vote request.
+    // The vote requests that the server is allowed to answer, as pairs of candidate and campaign number. Requests that
+    // must be ignored because of leader stickiness or a lease are left out.
     std::set<std::pair<NodeId, std::uint64_t>> askers = {};
     bool may_lack_last = false;
     bool is_in_doubt = false;
@@ -78,8 +79,8 @@ class Conduct {
     std::optional<Debt> debt = {};
     std::uint64_t campaign = 0;  // The number of the server's latest campaign.
     Term called{};               // The term of the latest election that the server started.
-    std::size_t lost = 0;        // How many of its elections in a row have had no winner.
-    MonoTime patience{};         // The earliest time at which it may start the next election.
+    std::size_t lost = 0;        // The number of consecutive elections that the server has started without result.
+    MonoTime patience{};         // The earliest time at which the server may start its next election.
   };
 
   void violate(const raft::Core& core, const char* rule, std::string_view words);
@@ -100,8 +101,9 @@ class Conduct {
   Life life_;
   NodeId from_{};  // The sender of the message that the core is handling.
   Term term_{};
-  std::optional<raft::Message> message_;  // Empty for appends, heartbeats and snapshot chunks.
-  bool is_contradicted_ = false;          // The message conflicts with an entry that is committed here.
+  // The message being handled. Appends, heartbeats and snapshot chunks are not stored here.
+  std::optional<raft::Message> message_;
+  bool is_contradicted_ = false;  // The message conflicts with an entry that is committed here.
   MonoTime now_{};
   Before before_;  // The core's state before the message.
 };

@@ -27,7 +27,8 @@ inline constexpr auto rule_table = std::to_array<std::string_view>({
 
 struct Excuse {
   std::string_view id;
-  std::string_view rules;  // It is empty if the excuse withholds a fault.
+  // The ids of the excused rules, separated by commas. Empty if the excuse skips the injection of a fault instead.
+  std::string_view rules;
 };
 
 inline constexpr auto excuse_table = std::to_array<Excuse>({
@@ -121,7 +122,7 @@ inline constexpr auto excuse_table = std::to_array<Excuse>({
     {"counters-not-restored", "H-504"},
     {"copy-not-following", "M-603"},
     {"before-first-copy", "M-602"},
-    // Faults that are withheld.
+    // Reasons for not injecting a fault.
     {"unmarked-writes", ""},
     {"unbearable-damage", ""},
     {"needed-disk", ""},
@@ -142,7 +143,7 @@ inline constexpr auto excuse_table = std::to_array<Excuse>({
     {"deceived-sealers", ""},
 });
 
-// Names a row of `rule_table`. A name that is not in the table does not compile.
+// An index into `rule_table`, constructed from the rule's name. An unknown name is a compile error.
 class RuleId {
  public:
   consteval RuleId(const char* name) : RuleId(std::string_view(name)) {}
@@ -159,7 +160,7 @@ class RuleId {
   std::size_t index_ = 0;
 };
 
-// Names a row of `excuse_table`. An id that is not in the table does not compile.
+// An index into `excuse_table`, constructed from the excuse's id. An unknown id is a compile error.
 class ExcuseId {
  public:
   consteval ExcuseId(const char* id) {
@@ -187,7 +188,7 @@ class ExcuseId {
   static constexpr std::size_t word_bits = 64;
 
   std::size_t index_ = 0;
-  std::array<std::uint64_t, rule_table.size() / word_bits + 1> rules_{};  // It has a bit for each rule.
+  std::array<std::uint64_t, rule_table.size() / word_bits + 1> rules_{};  // A bit set of the excused rules.
 };
 
 }  // namespace quorate::sim

@@ -65,8 +65,8 @@ void Judges::land(Server& server) {
 
 bool Judges::matches(const Server& server, const raft::Recovered& log, const LogModel& recovered) {
   const bool is_same = server.durable.last() == recovered.last() && server.durable.back() == recovered.back();
-  // The previous process may have crashed while replacing its log with a snapshot whose last entry it lacked.
-  // Such a snapshot is always beyond the commit index, because the log holds all entries up to there.
+  // The log also matches if the previous process crashed while replacing its log with a received snapshot. That
+  // happens only if the old log lacked the snapshot's last entry, which must thus be above the commit index.
   const bool is_replaced = log.entries.empty() && log.snapshot.index > server.commit &&
                            server.durable.at(log.snapshot.index) != recovered.back();
   return server.hard_state == log.hard_state && (is_same || is_replaced);
@@ -75,7 +75,7 @@ bool Judges::matches(const Server& server, const raft::Recovered& log, const Log
 // Forgets a term that never became durable. The server sent nothing in it, so the term may be used again.
 void Judges::forget_unsaid(NodeId id, Term durable_term) {
   const Server& server = server_of(id);
-  // Only a sole voter can have led such a term. A term that damage has taken from the disk does not count.
+  // Only a sole voter can lead a term before it is durable. A term that was durable, but lost to damage, is kept.
   std::erase_if(leaders_, [&](const auto& reign) {
     return reign.second.leader == id && reign.second.incarnation == server.incarnation && reign.first == server.led &&
            excuses("I-101", unless("unsaid-term", reign.first > std::max(durable_term, server.hard_state.term)));
@@ -152,7 +152,8 @@ void Judges::wiped(NodeId id, std::uint64_t incarnation) {
   forget_votes(id, Term{});
 }
 
-// Moves the server's votes from term `from` on to former_votes_. Its disk has lost them, but they still count.
+// Moves the server's votes of term `from` and later to former_votes_. The disk has lost these votes, but a candidate
+// may already have counted them.
 void Judges::forget_votes(NodeId id, Term from) {
   for (auto vote = votes_.lower_bound({id, from}); vote != votes_.end() && vote->first.first == id;) {
     former_votes_.emplace(id, vote->first.second, vote->second);
@@ -182,7 +183,7 @@ void Judges::staged(const raft::Core& core, raft::PersistToken token, const std:
     }
     if (write.first <= server.memory.last()) {
       ++truncations_;
-      // No committed entry may be replaced, even one not known here to be committed. Every leader has it (I-104).
+      // Every leader has all committed entries (I-104), so no server may replace one, whatever its own commit index.
       if (write.first <= server.commit ||
           (checks("I-105", unless_rolled_back()) && is_committed(server.memory, write.first))) {
         violate("I-105", fmt::format("{} cuts entry {}, which is committed", name(core.self()), raw(write.first)));
@@ -269,7 +270,7 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   if (request != nullptr && !request->is_pre) {
     judge_vote(id, request->term, id);
     const bool is_durable = server.hard_state.term > request->term || server.hard_state.vote == id;
-    // A leader may have replaced the request's last entry while the request waited for the disk. That is excused.
+    // The request's last entry need not be durable if a leader replaced that entry while the request was queued.
     const std::optional<Position> claimed = server.memory.at(request->last.index);
     const std::optional<Position> last = server.durable.at(request->last.index);
     const bool is_claimed = claimed && claimed->term == request->last.term;
@@ -340,7 +341,8 @@ void Judges::led(const raft::Core& core, MonoTime now) {
   }
 }
 
-// A quorum of the previous configuration is accepted too, because the new leader may already have appended another.
+// Checks that a quorum has voted for the new leader. The leader may already have appended a new configuration, so a
+// quorum of the previous configuration is accepted too.
 void Judges::judge_election(const raft::Core& core, const Server& server) {
   const Term term = core.term();
   const auto has_voted = [&](NodeId id) {
@@ -429,9 +431,9 @@ bool Judges::is_held(const raft::Configuration& configuration, Index index) {
   return holds_for_quorum(configuration, holds);
 }
 
-// Checks the first server that commits an entry. It must be the leader of the entry's term, or a follower to
-// which that leader has announced its flush. A quorum must have the entry on disk. A configuration that the
-// leader appended in the same turn counts at once.
+// Checks the first server that commits an entry. That server must be the leader of the entry's term, or a
+// follower that was told of the leader's flush. A quorum must have the entry on disk. The quorum may be that of
+// a configuration that was only just appended, because configurations take effect at once.
 void Judges::judge_quorum(const raft::Core& core, const Server& server, Index index) {
   if (canon_.back().term != server.led && index <= reign(canon_.back().term).announced) {
     if (checks("I-105", unless_rolled_back()) && !is_held(core.configuration_at(index).configuration, index)) {

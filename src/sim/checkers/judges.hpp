@@ -36,20 +36,21 @@ struct Violation {
 
 class Judges : public CheckCounter {
  public:
-  // Checks a recovered log before the core gets it. Everything that was durable must be there. With `has_rot`, entries
-  // may be missing if the server knows how far its log went. Returns false if anything is missing.
+  // Checks that a recovered log holds everything that was durable before the restart. If the disk is damaged
+  // (`has_rot`), entries may be missing, provided that the server has detected the loss. Returns false if
+  // anything is missing. Call this before passing the log to the core.
   bool recovered(NodeId server, const raft::Recovered& log, bool has_rot);
-  // Returns the last entry that the server had on disk before damage, or a zero id once its repair has ended.
+  // Returns the id of the server's last entry before its log was damaged, or a zero id if no repair is pending.
   [[nodiscard]] raft::LogId owed(NodeId server) { return server_of(server).owed; }
   [[nodiscard]] const LogModel& durable_log(NodeId server) { return server_of(server).durable; }
   [[nodiscard]] raft::HardState durable_hard_state(NodeId server) { return server_of(server).hard_state; }
   // Returns the entries above `after` that are committed, or may yet commit because two servers have stored them.
   [[nodiscard]] std::vector<raft::LogId> entries_that_count(Index after) const;
-  // The newest committed configuration and all that may follow it.
+  // Returns the newest committed configuration, followed by all appended configurations that may still commit.
   [[nodiscard]] std::vector<const raft::Configuration*> open_configurations(const raft::Configuration& founding) const;
   // Records that the server starts with a new disk, in this term and without a vote.
   void begins_at(NodeId server, Term term) { server_of(server).hard_state.term = server_of(server).newest.term = term; }
-  // Records that the disk was replaced with an older copy, so the next start may lack acknowledged data.
+  // Records that the disk was replaced with an older copy, so the server may restart without acknowledged data.
   void put_back(NodeId server) { server_of(server).is_older = true; }
   // Records that the disk was lost. The new incarnation is not bound by the old one's votes and acknowledgements.
   void wiped(NodeId server, std::uint64_t incarnation);
@@ -80,14 +81,14 @@ class Judges : public CheckCounter {
   // I-405: the cluster is now idle, so these servers may send each other only heartbeats. An empty list ends the check.
   void expect_quiet(std::vector<NodeId> among) { quiet_ = std::move(among); }
 
-  // a majority has forgotten what was committed. The log may fork from now on, so the rules that compare
-  // servers with each other are excused. Those about a single server still hold.
+  // Records that a majority has lost committed entries. The logs may diverge from now on, so the rules that
+  // compare servers with each other are no longer enforced. Rules about a single server still are.
   void expect_loss() { has_loss_ = true; }
   [[nodiscard]] bool expects_loss() const { return has_loss_; }
   [[nodiscard]] Exemption unless_rolled_back() const { return unless("majority-rolled-back", has_loss_); }
 
-  // an operator is about to accept a loss, which ends the log that the checkers have recorded. From now on they
-  // ignore all events, and the rules that need that record are excused.
+  // Call this before an operator accepts a data loss. That creates a new cluster, to which the logs recorded
+  // here do not apply. So the checkers ignore all further events, and stop enforcing the rules that need those logs.
   void retire() { is_retired_ = true; }
   [[nodiscard]] bool is_retired() const { return is_retired_; }
   [[nodiscard]] Exemption unless_loss_accepted() const { return unless("loss-accepted", is_retired_); }
@@ -114,8 +115,9 @@ class Judges : public CheckCounter {
   struct Reign {
     NodeId leader{};
     MonoTime since{};
-    std::optional<std::uint64_t> incarnation = {};  // Set only if the leader's original disk was replaced.
-    Index announced{};                              // The highest durable index that the leader has announced.
+    // The leader's incarnation, or empty if the leader still had its first disk.
+    std::optional<std::uint64_t> incarnation = {};
+    Index announced{};  // The highest durable index that the leader has announced.
   };
   [[nodiscard]] Reign reign(Term term) const;
   // Returns the newest term that has had a leader, or 0 if none has.
@@ -125,9 +127,10 @@ class Judges : public CheckCounter {
   [[nodiscard]] std::size_t truncations() const { return truncations_; }
   // Counts the entries that were committed in a later term than their own (Figure 8 of the Raft paper).
   [[nodiscard]] std::size_t inherited() const { return inherited_; }
-  // Counts the leader turns in which a quorum had stored an uncommitted entry of an older term, as in Figure 8 (c).
+  // Counts how often a leader had an entry of an older term that was stored by a quorum but not committed. This is the
+  // situation in Figure 8 (c) of the Raft paper.
   [[nodiscard]] std::size_t figures_8() const { return figures_8_; }
-  // Counts the leader turns in joint consensus in which only one of the two majorities had the leader's last entry.
+  // Counts how often, during joint consensus, only one of the two majorities had the leader's last entry.
   [[nodiscard]] std::size_t split_decisions() const { return split_decisions_; }
   // Returns the hash of the whole committed log.
   [[nodiscard]] std::uint64_t digest() const { return canon_.back().hash; }
@@ -150,7 +153,9 @@ class Judges : public CheckCounter {
   struct Server {
     LogModel memory = {};   // The log, including entries that are not durable yet.
     LogModel durable = {};  // The log on disk.
-    LogModel former = {};   // The log on disk before a wipe or damage. Acknowledgements of its entries still count.
+    // The log as it was before the disk was wiped or damaged. A leader may still rely on acknowledgements of these
+    // entries.
+    LogModel former = {};
     raft::HardState hard_state = {};
     raft::HardState newest = {};  // The latest term and vote, which may not be durable yet.
     raft::LogId owed = {};
@@ -164,7 +169,8 @@ class Judges : public CheckCounter {
     Index applied{};
     Index configuration{};  // The index of the newest configuration entry in memory.
     Search search = {};
-    std::optional<std::uint64_t> incarnation = {};  // Set only if the original disk was replaced.
+    // The current incarnation, or empty if the server still has its first disk.
+    std::optional<std::uint64_t> incarnation = {};
   };
   struct Mark {
     bool is_acknowledged = false;
@@ -179,7 +185,7 @@ class Judges : public CheckCounter {
   [[nodiscard]] Server& make_server(NodeId id);
   void accuse_of_excess(NodeId id, std::string_view what, std::size_t found, std::size_t limit);
   [[nodiscard]] const Server* find_server(NodeId id) const;
-  // Returns whether an event is ignored because a loss was accepted, and counts that for the rules that it concerns.
+  // Returns whether events are ignored because retire() was called. If so, each of `rules` is counted as excused.
   [[nodiscard]] bool ignores(std::initializer_list<RuleId> rules);
   [[nodiscard]] Position position_of_snapshot(const Server& server, raft::LogId point) const;
   static void land(Server& server);
@@ -211,12 +217,14 @@ class Judges : public CheckCounter {
   std::map<Term, Reign> leaders_;
   // All sent votes, by voter and term. A vote request counts as the candidate's vote for itself.
   std::map<std::pair<NodeId, Term>, NodeId> votes_;
-  std::set<std::tuple<NodeId, Term, NodeId>> former_votes_;        // Votes whose disks have since been lost.
-  boost::unordered_flat_map<std::uint64_t, std::uint64_t> known_;  // Log id to running hash.
-  std::map<Term, Index> committed_in_;                             // The highest committed index of each term.
-  std::map<raft::LogId, raft::Configuration> configurations_;      // Every configuration that was ever appended.
-  LogModel canon_;                                                 // The committed log.
-  std::vector<std::optional<std::uint64_t>> digests_;              // The state's digest at each index.
+  // Votes that were sent, and later lost from the voter's disk.
+  std::set<std::tuple<NodeId, Term, NodeId>> former_votes_;
+  // The hash of the log up to each entry ever seen, keyed by term and index.
+  boost::unordered_flat_map<std::uint64_t, std::uint64_t> known_;
+  std::map<Term, Index> committed_in_;                         // The highest committed index of each term.
+  std::map<raft::LogId, raft::Configuration> configurations_;  // Every configuration that was ever appended.
+  LogModel canon_;                                             // The committed log.
+  std::vector<std::optional<std::uint64_t>> digests_;          // The state's digest at each index.
   boost::unordered_flat_map<std::uint64_t, Mark> marks_;
   std::vector<NodeId> quiet_;
   bool has_loss_ = false;

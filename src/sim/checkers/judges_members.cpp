@@ -62,7 +62,7 @@ void Judges::judge_configuration(const raft::Core& core, Server& server, const r
   }
   for (const raft::Member& member : after.members) {
     const bool is_new = raft::find_member(before, member.id) == nullptr;
-    // a sole voter adds all listed voters at once, including those that have never run.
+    // the only voter of a cluster may add servers directly as voters, even servers that have never run.
     const bool is_vacant = raft::is_awaited(member) &&
                            std::ranges::count(before.members, raft::MemberRole::voter, &raft::Member::role) == 1;
     if (member.role == raft::MemberRole::voter && !raft::is_voter(before, member.id) && !before.members.empty() &&
@@ -94,17 +94,19 @@ bool Judges::ignores(std::initializer_list<RuleId> rules) {
   return is_retired_;
 }
 
-// After a majority was rolled back, a snapshot may belong to either branch of the log. A server's hashes then only have
-// to agree with its own earlier ones.
+// Looks up the log hash at a snapshot's last entry, normally in the committed log. After a majority was rolled back,
+// the servers' logs may have diverged, so this server's own log is used instead.
 Position Judges::position_of_snapshot(const Server& server, raft::LogId point) const {
   const std::optional<Position> known = (has_loss_ ? server.durable : canon_).at(point.index);
   return known && known->term == point.term ? *known : Position{.term = point.term};
 }
 
-// after damage, a server must still have its term and vote, and must know how far its log may have gone.
+// after damage, a server must still have its term and vote. It must also know an upper bound (`ceiling`) for the
+// last entry that it had before.
 void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
   const auto is_written = [&log](const Write& write) { return write.hard_state == log.hard_state; };
-  // A write that a crash interrupted may show only some starts later, when its file can be read again (F-313).
+  // A newer term or vote than expected is allowed. It may have been written just before a crash, to a file that then
+  // stayed unreadable for several restarts (F-313).
   const bool is_later = log.hard_state.term > server.hard_state.term ||
                         (log.hard_state.term == server.hard_state.term && server.hard_state.vote == NodeId{});
   if (checks("R-124", unless("interrupted-write", is_later && log.hard_state != server.hard_state)) &&
@@ -125,7 +127,7 @@ void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
   }
 }
 
-// when a repair ends, the server has every committed entry again that it had before.
+// when a repair ends, the server must hold all committed entries that it held before the damage.
 void Judges::judge_repair(NodeId id, Server& server) {
   server.owed = {};
   for (Index index = std::min(server.former.last(), canon_.last()); server.former.at(index); index = previous(index)) {

@@ -22,8 +22,8 @@ std::size_t bytes_of(const raft::Entry& entry) {
   return sizeof(raft::Entry) + entry.command.size();
 }
 
-// Finds the last index in [low, high] for which `holds` is true, by binary search. It must be true for every index from
-// `low` up to that one.
+// Finds the last index in [low, high] for which `holds` is true, by binary search. `holds` must be true for a prefix of
+// the range, and false for the rest.
 template <class Holds>
 Index last_that(Index low, Index high, Holds holds) {
   while (low < high) {
@@ -62,7 +62,7 @@ void Judges::judge_bounds(const raft::Core& core) {
     return;
   }
   judge_limit(id, "reads that wait for a round", core.unconfirmed_reads(), limits.waiting_reads_max);
-  // One configuration entry may exceed the limits, and one command is accepted whatever its size.
+  // The leader may exceed its limits by one configuration entry. It also accepts a single command of any size.
   const std::size_t uncommitted = raw(last) - raw(std::max(core.commit_index(), leader->term_start));
   judge_limit(id, "uncommitted entries", uncommitted, limits.uncommitted_entries_max + 1);
   if (uncommitted > 0 && !excuses("I-406", unless("one-large-command", uncommitted <= 2))) {

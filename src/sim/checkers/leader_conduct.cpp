@@ -97,7 +97,8 @@ void LeaderConduct::has_heard(const raft::Core& core, NodeId from, const raft::M
   peer.repeats_itself = !peer.has_told;
 }
 
-// Check any configuration that the leader appended earlier in this turn first, while the peer still counts as alive.
+// The leader may have appended a configuration just before it learned that the peer has exited. That decision could
+// still rely on the peer, so it is checked before the peer is forgotten.
 void LeaderConduct::learns_of_death(const raft::Core& core, NodeId peer) {
   if (core.role() == raft::Role::leader && term_ == core.term()) {
     judge_rule(core);
@@ -299,7 +300,8 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
   promises_.clear();
   std::size_t sound = 0;
   bool is_switch = voters_of(before.configuration) != voters_of(rule_.configuration);
-  // a sole voter promotes all listed voters at once. Only a majority of them has to be present.
+  // the only voter of a cluster promotes all other configured voters in one step. Only a majority of the new
+  // voters has to be reachable.
   const bool is_first = core.change() && core.change()->is_forced && voters_of(before.configuration) == 1;
   for (const raft::Member& member : rule_.configuration.members) {
     departed_.erase(member.id);
@@ -326,8 +328,8 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
   }
 }
 
-// a promoted learner must have replied recently, and must have all that the leader had two election timeouts
-// ago.
+// a learner may be promoted only if it has replied recently, and has every entry that the leader had two
+// election timeouts ago.
 void LeaderConduct::judge_promotion(const raft::Core& core, const raft::Progress& progress) const {
   if (judges_->checks("R-406") && !answers(core, progress.id(), decided_)) {
     violate(core, "R-406", fmt::format("promotes server {}, which does not answer", raw(progress.id())));
@@ -348,7 +350,7 @@ void LeaderConduct::judge_departed(const raft::Core& core) const {
   }
 }
 
-// a leader that steps down because its removal is committed names a successor, if any voter is reachable.
+// when a leader's own removal commits, the leader must send TimeoutNow to a voter, if any is reachable.
 void LeaderConduct::judge_departure(const raft::Core& core) {
   if (raw(term_) == 0) {
     return;

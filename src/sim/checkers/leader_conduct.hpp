@@ -44,14 +44,14 @@ class LeaderConduct {
     std::uint64_t sequence = 0;             // The sequence number of the newest append sent to the peer.
     std::uint64_t stale = 0;                // Rejections up to this sequence number are stale.
     bool has_refused = false;               // The peer's latest reply refused a snapshot.
-    bool has_told = false;                  // A reply in this turn had new information.
+    bool has_told = false;                  // The peer has sent new information in this turn of the event loop.
     bool repeats_itself = false;            // The peer replied in this turn, but only with old information.
     std::uint64_t part_read = 0;            // The offset of the last snapshot chunk that was read for the peer.
   };
   // One peer's support for the leader's lease. It is reset when the configuration changes.
   struct Promise {
     std::optional<MonoTime> answered = {};  // When the peer last replied to a heartbeat.
-    bool knows = false;                     // The peer has the term's first entry, which says whether leases are on.
+    bool knows = false;  // The peer has the term's first entry, and so knows that the leader uses leases.
   };
   // The leader's configuration, and the id of its log entry.
   struct Rule {
@@ -78,7 +78,9 @@ class LeaderConduct {
   Judges* judges_;
   MonoTime heard_{};  // When the current message arrived.
   MonoTime tick_{};
-  MonoTime decided_{};  // The previous tick. The leader may have made its current decisions as early as that.
+  // The time of the previous tick, which is the earliest time at which the leader can have made the decisions that are
+  // now being checked.
+  MonoTime decided_{};
   Flow flow_;
   Index commit_at_output_{};  // The commit index at the previous output, in any role.
   // The following fields are valid while the server leads.
@@ -87,10 +89,11 @@ class LeaderConduct {
   Rule rule_;
   std::map<NodeId, Peer> peers_;
   std::map<NodeId, Promise> promises_;
-  std::map<NodeId, MonoTime> departed_;         // The removed members, with the times of their removal.
-  std::optional<Index> handed_over_;            // The last log index when the leadership transfer began.
-  std::deque<std::pair<MonoTime, Index>> log_;  // The last log index at each recent tick of a membership change.
-  bool has_named_successor_ = false;            // The server has sent a TimeoutNow in this turn.
+  std::map<NodeId, MonoTime> departed_;  // The removed members, with the times of their removal.
+  std::optional<Index> handed_over_;     // The last log index when the leadership transfer began.
+  // Recent samples of the last log index, taken at each tick while a membership change is in progress.
+  std::deque<std::pair<MonoTime, Index>> log_;
+  bool has_named_successor_ = false;  // The server has sent a TimeoutNow in this turn.
 };
 
 }  // namespace quorate::sim

@@ -20,8 +20,9 @@ struct Report {
   std::uint64_t answered = 0;
   std::uint64_t unanswered = 0;
   std::uint64_t digest = 0;               // The hash of the committed log. The same seed gives the same hash.
-  std::uint64_t undecided_histories = 0;  // Histories whose check ran out of its budget.
-  std::uint64_t late_leaders = 0;         // Slow elections after healing. One run in a thousand may have one (I-401).
+  std::uint64_t undecided_histories = 0;  // Client histories whose consistency check gave up at its step limit.
+  // How often a leader was elected late after the faults ended. I-401 tolerates that in one run in a thousand.
+  std::uint64_t late_leaders = 0;
   std::uint64_t leaders_before_healing = 0;
   std::map<std::string, std::uint64_t> goals;  // Rare states, and how often they were reached (I-505).
   CheckCounts checks = {};
