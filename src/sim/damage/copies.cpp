@@ -16,7 +16,7 @@ namespace quorate::sim {
 
 namespace {
 
-// Blocks that cannot be read are left as bytes of 0xFF.
+// Reads a whole file. Unreadable blocks are returned as bytes of 0xFF.
 std::string read_around_bad_sectors(Disk& disk, const std::string& path) {
   const auto file = disk.open(path, storage::Disk::Open::existing);
   std::string bytes(file ? (*file)->size().value_or(0) : 0, '\xFF');
@@ -48,8 +48,8 @@ void add_records(ByteView segment, std::uint64_t sequence, Copies& copies) {
   }
 }
 
-// Returns whether the segment shows where the log ended. It must have its full length, and only valid records and
-// unwritten blocks may follow the position in `mark`.
+// Returns whether the end of the log can still be determined from this segment. The file must have its full length, and
+// only valid records and unwritten blocks may follow the position in `mark`.
 bool shows_end(Disk& disk, const std::string& folder, std::uint64_t sequence, const storage::LogMark& mark) {
   const std::string path = folder + "/" + storage::segment_name(sequence);
   const std::string bytes = read_around_bad_sectors(disk, path);

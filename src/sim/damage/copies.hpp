@@ -21,7 +21,8 @@ struct Copies {
 void add_copies(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths, bool with_salvage,
                 Copies& copies);
 
-// Returns the highest entry that the disk's log may have held, or the maximum id if damage has hidden the log's end.
+// Returns an upper bound for the log's last entry before the damage. If the disk gives no bound, returns the maximum
+// id.
 [[nodiscard]] raft::LogId find_reach(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths);
 
 }  // namespace quorate::sim

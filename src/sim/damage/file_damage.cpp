@@ -34,7 +34,8 @@ std::vector<std::string> list_written_files(Disk& disk) {
   return files;
 }
 
-// Damage at the end of a log is the hardest to recognize, so half of it goes there.
+// Draws the offset to damage. Half of the draws hit the last three written blocks, because damage at the end of a log
+// is the hardest to detect.
 std::uint64_t draw_offset(std::uint64_t written, Prng& prng) {
   const std::uint64_t span = prng.chance(1, 2) ? written : std::min(written, (1 + prng.below(3)) * damaged_block_bytes);
   const std::uint64_t offset = written - 1 - prng.below(span);

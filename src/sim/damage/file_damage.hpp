@@ -28,10 +28,11 @@ inline constexpr std::uint64_t damage_kinds = 8;
   return how <= Damage::zeros;
 }
 
-// Attachments count as parts of their snapshots.
+// Returns whether the path is a log segment, a snapshot, or a file attached to a snapshot.
 [[nodiscard]] bool is_log_or_snapshot(std::string_view path);
 
-// Returns a segment as it would be if it had been filled with zeros when it was recycled.
+// A recycled log segment still holds sectors from its previous use. This returns the contents with those sectors
+// zeroed.
 [[nodiscard]] std::string without_old_sectors(std::string file);
 
 struct DamageDone {

@@ -17,12 +17,13 @@ struct Wear {
   // Describes the damage that may still be in the files.
   struct Faults {
     bool is_damaged = false;            // A file is damaged, or a transient fault has made it look damaged.
-    bool has_lost_bytes = false;        // Data is really lost, which a transient fault alone does not cause.
+    bool has_lost_bytes = false;        // Data was destroyed, and is not just unreadable for a while.
     bool has_blank = false;             // The damage may look like a write that never happened.
     bool has_damaged_identity = false;  // The identity file or the bootstrap record is damaged.
   };
   Faults faults = {};
-  // The highest entry that the log may have held. find_reach() computes it at each start during the current repair.
+  // An upper bound for the log's last entry before the damage. It is updated from find_reach() whenever the server
+  // restarts during a repair.
   raft::LogId reach = {};
   bool is_in_doubt = false;  // The server may lack an entry or a vote that it has acknowledged.
   bool is_lost = false;      // The server will have to set its data aside and resync.
@@ -31,8 +32,8 @@ struct Wear {
   bool was_flipped = false;  // A bit was flipped in the memory of one of the server's processes.
   bool has_wrong_digest = false;
   bool was_stopped_cleanly = false;
-  // The durable index at each of the last three times that the server recorded its log's end, oldest first. After a
-  // crash, the server need not notice if entries after the oldest of these were blanked.
+  // A server periodically records its durable index outside the log, to detect lost entries later. These are the last
+  // three recorded indexes, oldest first. After a crash, the loss of entries above marked[0] may go undetected.
   std::array<Index, 3> marked{};
 };
 
