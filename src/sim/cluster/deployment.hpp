@@ -33,11 +33,12 @@ class MachineSet {
 
 // The configuration file and the binary that are installed on a machine. A process reads them when it starts.
 struct Deployment {
-  MachineSet listed;  // The machines that have a server line in the file.
-  MachineSet moved;  // The machines that the file lists at their second host. A server listens where its own line says.
+  MachineSet listed;            // The machines that have a server line in the file.
+  MachineSet moved;             // The machines that the file lists under their alternative host name (place.hpp).
   MachineSet observers = {};    // The machines that the file lists as observers.
-  bool is_old_release = false;  // The binary cannot report its file to the leader.
-  bool is_reloaded = false;     // A running process reloads `listed`, even if it is no longer listed itself.
+  bool is_old_release = false;  // The binary is too old to report its server list to the leader.
+  // A running process picks up changes to `listed` without a restart, even its own removal.
+  bool is_reloaded = false;
 
   friend bool operator==(const Deployment&, const Deployment&) = default;
 };

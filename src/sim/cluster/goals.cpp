@@ -34,7 +34,7 @@ void count_messages(const Counters& counters, std::map<std::string, std::uint64_
   constexpr std::size_t repair_request = 12;
   for (const raft::Role role : {raft::Role::follower, raft::Role::candidate, raft::Role::leader}) {
     for (std::size_t kind = 0; kind < kinds.size(); ++kind) {
-      // Candidates and leaders receive these messages too rarely to require it.
+      // Candidates and leaders rarely receive these kinds, so only followers are required to.
       const bool is_for_followers = kind == part || kind == order || kind >= repair_request;
       if ((is_for_followers && role != raft::Role::follower) || (kind == parts_answer && role != raft::Role::leader)) {
         continue;
@@ -77,7 +77,7 @@ void count_goals(const Counters& counters, ProgramKind program, std::map<std::st
   count("leaders deposed with a full window", counters.deposed_full);
   count("snapshots superseded on their way", counters.superseded_snapshots);
   if (program == ProgramKind::registers) {
-    // A replica's writes wait for a leader that takes them.
+    // Only `registers` has this goal. A replica holds its writes back until a leader accepts them.
     count("proposals refused by a leader", counters.refused_proposals);
     count("servers that did not follow who had lost what they have", counters.last_witnesses);
     count("servers that healed a wrong state", counters.healed_states);
@@ -86,7 +86,8 @@ void count_goals(const Counters& counters, ProgramKind program, std::map<std::st
   count_messages(counters, goals);
 }
 
-// F-005, I-505: in a campaign, each kind of disk operation has to fail once, and a process has to crash at it once.
+// F-005, I-505: adds two coverage goals for each kind of disk operation: that such an operation fails, and that a
+// process crashes during one.
 void count_strikes(const Disk& disk, std::map<std::string, std::uint64_t>& goals) {
   for (std::size_t operation = 0; operation < disk.strikes().size(); ++operation) {
     const Disk::Strikes& strikes = disk.strikes()[operation];

@@ -1,6 +1,6 @@
 #pragma once
 
-// Turns what a machine has counted into the named goals that a campaign must reach (I-505).
+// Adds a machine's counters to `goals`, the rare situations that a test campaign must reach at least once (I-505).
 
 #include <cstdint>
 #include <map>

@@ -39,7 +39,8 @@ host::Started<paxos::Cluster> MachineStart::find_cluster(storage::DataDirectory&
   if (state.cluster) {
     return *state.cluster;
   }
-  // An earlier start may have set this initial member's data aside and then failed. Its new incarnation has to join.
+  // If the incarnation differs, the server set its data aside during an earlier, failed attempt to start. It is no
+  // longer an initial member, and must join through the bootstrap protocol.
   if (!cluster || directory.identity().incarnation_high != fresh.incarnation_high) {
     return host::start_failure(host::StartFailure::Kind::stopped, {});
   }

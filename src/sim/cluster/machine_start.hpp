@@ -1,8 +1,8 @@
 #pragma once
 
-// The environment in which the production host::open_data() runs for one simulated start. Simulated code cannot block,
-// so the answers of the other servers are set beforehand. If an answer is missing, the start ends. It is repeated once
-// a StageProcess has obtained that answer.
+// The environment in which a simulated server runs the production startup code, host::open_data(). A real server blocks
+// there to query its peers, but simulated code cannot block. So the peers' answers are filled in beforehand. If an
+// answer is missing, open_data() fails, a StageProcess obtains the answer, and the server calls open_data() again.
 
 #include <functional>
 #include <optional>
@@ -19,8 +19,8 @@ inline const storage::Paths machine_paths{.data = "data", .log = "datalog"};
 
 // Returns the cluster whose initial members are the voters of `founding`.
 [[nodiscard]] paxos::Cluster cluster_of(const raft::Configuration& founding);
-// Writes the files of `quorate restore`, except the snapshot, to an empty disk. `identity` names the cluster that the
-// backup is to become.
+// Simulates `quorate restore` on an empty disk, but writes no snapshot. `identity` holds the id of the new cluster that
+// will be created from the backup.
 Result<void> restore_backup(const formats::ContentFormat& format, storage::Disk& disk,
                             const storage::Identity& identity);
 
@@ -40,15 +40,20 @@ struct MachineStart final : host::StartEnvironment {
 
   WallTime wall{};
   storage::Identity fresh;
-  std::optional<paxos::Cluster> cluster;        // If this is empty, the bootstrap protocol has to find the cluster.
+  // The server's cluster, or empty if the bootstrap protocol has yet to find it.
+  std::optional<paxos::Cluster> cluster;
   std::function<formats::SnapshotSink()> sink;  // Returns a sink that loads a snapshot into an empty state.
   std::function<Result<void>(node::StoredLog&&, const node::NewCluster&, const node::WriteFirstSnapshot&)> rescue_state;
-  std::optional<bool> has_found_member = false;  // Empty if a host::SecondClusterCheck has to run first.
-  bool has_found_leader = false;                 // A LeaderSurvey has succeeded since the previous start.
+  // The result of host::SecondClusterCheck, or empty if that check has not run yet.
+  std::optional<bool> has_found_member = false;
+  // Since its last attempt to start, the server has learned that its peers have a leader.
+  bool has_found_leader = false;
 
-  // The results of the start.
-  std::optional<storage::Identity> asks_for_leader;  // Set if the start ended to wait for a leader, with this identity.
-  std::optional<paxos::Cluster> checks_for;  // Set if the start ended to check for a cluster other than this one.
+  // The following fields are outputs, which are filled in while open_data() runs.
+  // The server's identity. Set only if startup was aborted to wait until the peers have a leader.
+  std::optional<storage::Identity> asks_for_leader;
+  // The server's own cluster. Set only if startup was aborted to check that no peer is in a different cluster.
+  std::optional<paxos::Cluster> checks_for;
   std::vector<storage::Damage> damage;
   std::vector<storage::Plan> plans;
 };

@@ -41,7 +41,8 @@ void MemberChecker::before_message(NodeId from, const formats::PeerMessage& mess
   }
 }
 
-// the core knows servers only by their ids, so it would count the vote of another incarnation for the member.
+// checks that no vote from a wrong incarnation of a member reaches the core. The core knows servers only by id,
+// so it would count such a vote.
 void MemberChecker::check_sender(NodeId from, const raft::Message& message) {
   const raft::Member* const member = raft::find_member(core_.configuration(), from);
   const bool is_vote = std::holds_alternative<raft::VoteReply>(message) && core_.role() == raft::Role::candidate &&
@@ -73,7 +74,7 @@ void MemberChecker::before_tick(MonoTime now) {
 }
 
 void MemberChecker::after_flush(raft::PersistToken token) {
-  written_at_ = around_.scheduler.now();  // R-113 limits each flush, even one that carries no entries.
+  written_at_ = around_.scheduler.now();  // Even a flush without entries counts as progress.
   around_.judges.persisted(id_, token);
   around_.trace.durable(id_, core_.durable_index());
 }
@@ -81,8 +82,8 @@ void MemberChecker::after_flush(raft::PersistToken token) {
 // ---- The node's outputs.
 
 void MemberChecker::after_output(const node::Output& output) {
-  // A transfer may time out after its TimeoutNow was queued. The entries in this output are then newer than that
-  // message, so the checkers have to see the message first.
+  // The checkers normally see new entries before sent messages. But if a leadership transfer timed out after its
+  // TimeoutNow was queued, the entries are newer than that message. So report such a TimeoutNow first.
   const auto is_order_of_ended_transfer = [this](const raft::Message& message) {
     return std::holds_alternative<raft::TimeoutNow>(message) && !core_.transfer();
   };
@@ -159,8 +160,8 @@ void MemberChecker::after_turn(MonoTime now) {
   check_leader_progress();
 }
 
-// F-108: a leader steps down if the network does not deliver its entries. It may conclude that only from a TCP timeout,
-// not from a closed connection.
+// F-108: a leader steps down if the network does not deliver its entries. This checks that the leader counts entries as
+// undelivered only after a TCP timeout, and not when a connection was merely closed.
 void MemberChecker::check_undelivered() const {
   for (const raft::Progress& peer : core_.peers()) {
     if (around_.judges.checks("F-108") && peer.undelivered > subject_.transport.last_timeout(peer.id())) {

@@ -66,7 +66,7 @@ class MemberChecker {
   MonoTime written_at_{};  // When the disk last made progress, or had nothing to write.
   std::array<MonoTime, Network::servers_max> heard_at_{};
 
-  std::optional<MonoTime> last_tick_;  // By the machine's clock.
+  std::optional<MonoTime> last_tick_;  // The time of the last tick, on the machine's clock.
   bool is_raft_message_ = false;       // The message that the node is handling is a Raft message.
   bool has_lost_link_ = false;         // A link was lost in this turn.
   Index durable_{};

@@ -13,7 +13,7 @@ bool MessageFaults::is_sent_at_once(const formats::PeerEnvelope& envelope) {
   const Weather& weather = network.weather();
   const auto& [to, message] = envelope;
   const std::uint32_t id = around_.trace.send(machine_, to, message);
-  // Only Raft's messages may vanish. The others rely on a link that breaks when something is lost.
+  // Only Raft messages may be lost silently. The other peer protocols assume that any loss breaks the connection.
   const auto* const from_core = std::get_if<raft::Message>(&message);
   const bool is_cut = network.drops_messages(machine_, to);
   if (from_core != nullptr && (is_cut || network.draw(weather.vanish_per_mille))) {

@@ -67,7 +67,7 @@ std::string raft_message_fields(const raft::Message& message) {
 
 std::vector<std::string_view> raft_message_types() {
   std::vector<std::string_view> types = {"pre-vote", "pre-vote-reply", "commit"};
-  // Leave out the types from "log-report" on. They are for repairs, and the lab's disks are never damaged.
+  // Leave out "log-report" and all later types, which are the repair messages and "flushed".
   types.insert(types.end(), plain_raft_types.begin(), std::ranges::find(plain_raft_types, "log-report"));
   return types;
 }
@@ -80,7 +80,7 @@ std::string_view raft_message_type(const raft::Message& message) {
     return "pre-vote-reply";
   }
   if (const auto* append = std::get_if<raft::AppendRequest>(&message); append != nullptr && append->sequence == 0) {
-    return "commit";  // It only announces the commit index, and gets no reply.
+    return "commit";  // Such an append only announces the commit index, and gets no reply.
   }
   return plain_raft_types.at(message.index());
 }

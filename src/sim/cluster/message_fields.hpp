@@ -11,11 +11,11 @@
 
 namespace quorate::sim {
 
-// Every result of raft_message_type().
+// Returns the message types that the lab offers for Raft. The repair messages and "flushed" are not included.
 [[nodiscard]] std::vector<std::string_view> raft_message_types();
 [[nodiscard]] std::string_view raft_message_type(const raft::Message& message);
 [[nodiscard]] std::string_view peer_message_type(const formats::PeerMessage& message);
-// The members of a JSON object, without its braces.
+// Returns the message's fields as JSON, without the enclosing braces.
 [[nodiscard]] std::string peer_message_fields(const formats::PeerMessage& message);
 
 }  // namespace quorate::sim

@@ -53,7 +53,7 @@ class Network {
   // A segment is delivered (`open`), dropped (`silent`), or dropped with an immediate error for the sender.
   enum class Path : std::uint8_t { open, silent, rejected };
   using Listener = std::function<void(std::shared_ptr<TcpConnection>)>;
-  // The machine that an address refers to. Each machine has a second host name to move to (place.hpp).
+  // The machine that an address refers to, and which of the machine's two host names was used (place.hpp).
   struct Destination {
     NodeId machine{};
     bool is_second_host = false;
@@ -89,8 +89,8 @@ class Network {
   // ---- The conditions that apply to connections and messages.
   [[nodiscard]] bool is_cut(NodeId from, NodeId to) const { return cuts_[link(from, to)] > 0; }
   [[nodiscard]] Path path(NodeId from, NodeId to) const;
-  // TCP does not survive a cut in one direction for long, but Raft has to. So in some runs such a cut leaves the
-  // connections alone, and drops only Raft's messages.
+  // Returns whether a one-way cut drops only Raft messages, and leaves the TCP connections intact. Some runs use this
+  // mode because a real one-way cut soon breaks TCP in both directions, so Raft would never face a lasting one.
   [[nodiscard]] bool drops_messages(NodeId from, NodeId to) const {
     return cuts_messages_only_ && is_cut(from, to) && !is_cut(to, from);
   }
@@ -152,7 +152,7 @@ class Network {
   std::array<Road, servers_max * servers_max> roads_{};
   std::array<MonoTime, servers_max * servers_max> silent_until_{};
   std::array<Host, servers_max> hosts_{};
-  std::map<std::string, Destination> destinations_;  // By every address that the name service has given out.
+  std::map<std::string, Destination> destinations_;  // Keyed by IP address, for each address ever resolved.
   std::int64_t name_lag_us_ = 0;
   MonoTime last_arrival_{};
   bool is_shut_down_ = false;

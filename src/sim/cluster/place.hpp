@@ -1,6 +1,7 @@
 #pragma once
 
-// The address of a machine, as a server line has it (operations 1.5). Each machine has a second host to move to.
+// The addresses of the simulated machines, in the format of a `server.N` line (operations 1.5). Each machine has two
+// host names, so that a run can move a server from the first to the second.
 
 #include <cstdint>
 #include <fmt/format.h>

@@ -15,9 +15,11 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t busy_turn_us = 10;
-constexpr std::int64_t snapshot_turn_us = 3'000;  // Entries are applied between the slices of a snapshot.
+// The delay between two slices of writing a snapshot, during which entries can be applied.
+constexpr std::int64_t snapshot_turn_us = 3'000;
 
-// F-405: in one draw of eight, a 31-bit or 32-bit counter of the uptime's milliseconds overflows within a minute.
+// Draws a machine's initial uptime. One time in eight, it is less than a minute below 2^31 or 2^32 ms, to expose
+// overflows (F-405).
 std::int64_t draw_uptime_us(Prng& prng) {
   const std::int64_t end_ms = std::int64_t{1} << prng.between(31, 32);
   const auto usual_us = static_cast<std::int64_t>(prng.below(1'000'000'000));
@@ -130,7 +132,7 @@ void Server::crash(bool power) {
   } else {
     disk_.restart();
   }
-  if (is_paused()) {  // The pause may have stopped the clock (F-403), which has to run again before the next start.
+  if (is_paused()) {  // A `freeze` fault also stops the clock (F-403), so let the clock run again.
     clock_.set_drift(around_.scheduler.now(), 0);
   }
   paused_until_ = MonoTime{};
@@ -295,7 +297,8 @@ void Server::hold_up() {
   }
 }
 
-// A delayed message is delivered even if its receiver has restarted, unless the receiver may have lost data.
+// Sends a message after a delay, even if the receiver has restarted meanwhile. The message is dropped if the sender's
+// process has ended, or if the receiver may have lost data.
 void Server::send_later(std::int64_t delay_us, formats::PeerEnvelope envelope, std::uint32_t id) {
   const Server& to = *(*machines_)[raw(envelope.to) - 1];
   around_.network.note_arrival(after_us(around_.scheduler.now(), delay_us));

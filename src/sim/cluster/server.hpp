@@ -37,7 +37,8 @@ namespace quorate::sim {
 
 struct MachineStart;
 
-// The data that a start has recovered from the disk. The application's state was loaded through Server::sink().
+// The data that a server recovers from its disk at startup. The application's state is loaded separately, through
+// Server::sink().
 struct Restart {
   node::NodeConfig config;
   node::StoredLog stored;
@@ -49,8 +50,9 @@ class Server : private host::DiskEnvironment,
                private host::MemberApplication,
                private host::MemberObserver {
  public:
-  // `founding` is the cluster's initial configuration, which need not include this machine. If restored servers elect
-  // the first member, the server that starts first reduces `founding` to itself.
+  // `founding` is the cluster's initial configuration, which need not include this machine. A cluster that is restored
+  // from backups begins with a single member. In that scenario, the first server to start removes all others from
+  // `founding`.
   Server(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder, std::uint64_t seed);
 
   ~Server() override;
@@ -79,7 +81,8 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] bool is_out() const { return is_out_; }
   // Returns whether the server refuses to start until the operator empties its directory.
   [[nodiscard]] bool needs_operator() const { return is_out_ && leader_wait_ == nullptr; }
-  // Returns whether the server is running the bootstrap protocol, to find its cluster or to rule out a second one.
+  // Returns whether the server is running the bootstrap protocol. It does so to find its cluster, or to check that no
+  // peer belongs to a different cluster.
   [[nodiscard]] bool is_bootstrapping() const { return bootstrap_ != nullptr; }
   // Returns whether a process has run with this disk as a member of the cluster.
   [[nodiscard]] bool has_joined() const { return has_joined_; }
@@ -92,7 +95,7 @@ class Server : private host::DiskEnvironment,
   // Runs one iteration of the member's event loop, to handle new input. A pause delays it. The server must be up.
   void turn() { run_turn(host::Member::Wakeup::other); }
   void count_refused_stranger() { ++counters_.refused_strangers; }
-  // An operator's request. The members in `moved` get the address of their second host.
+  // Requests a membership change, as an operator would. The members in `moved` get their alternative host name.
   Result<void> change_members(std::vector<raft::Member> target, const MachineSet& moved = {});
   Result<void> transfer(NodeId target);
   void take_snapshot();
@@ -113,8 +116,8 @@ class Server : private host::DiskEnvironment,
   // Sets the highest feature level that the server supports from its next start on (F-207). It is capped at the level
   // of this binary.
   void set_version(std::uint32_t feature_level);
-  // Installs a configuration file and a binary for the next start (F-507). Without a deployment, the server has the
-  // initial ones.
+  // Installs a configuration file and a binary, which the server uses when it next starts (F-507). Until the first
+  // call, the server uses the run's initial file and binary.
   void deploy(const Deployment& deployment) { deployment_ = deployment; }
   [[nodiscard]] const std::optional<Deployment>& deployment() const { return deployment_; }
   // Lets the server start again after a transient fault, which may have made it refuse to start.
@@ -128,14 +131,14 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] Wear& wear() { return wear_; }
   [[nodiscard]] const Wear& wear() const { return wear_; }
   void remember_disk() { wear_.earlier = disk_; }
-  // Flips a bit in the memory of the process (F-312). With `is_in_digest`, only a comparison with the other servers can
-  // detect it. Returns false if the application does not simulate this fault.
+  // Flips a bit in the memory of the process (F-312). With `is_in_digest`, the flip also changes the state's digest, so
+  // only a comparison with other servers can detect it. Returns false if the application does not simulate this fault.
   virtual bool flip_memory(bool /*is_in_digest*/) { return false; }
   // F-706: rolls the disk back to the image that remember_disk() saved. Returns false if there is no image. The server
   // must be down.
   bool goes_back();
-  // F-706: tries to start this server with a copy of the directory of `other`, and returns whether it served.
-  // Afterwards the server has its own directory again. It must be down.
+  // F-706: tries to start this server with a copy of the data directory of `other`, and returns whether that succeeded.
+  // The server must be down, and gets its own directory back afterwards.
   bool serves_from(const Server& other);
   // F-706: replaces the disk with a file-by-file copy of the image that remember_disk() saved. Returns false if this
   // incarnation has no image. The server must be down.
@@ -152,11 +155,12 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] bool is_of_successor() const;
   [[nodiscard]] const host::StorageService& storage() const;  // The server must be up.
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
-  // The highest feature level that its running process supports.
+  // Returns the highest feature level that the server's binary supports.
   [[nodiscard]] std::uint32_t version() const { return version_; }
-  // Describes the work that the membership policy has left, or returns an empty string. The server must be up.
+  // Describes the automatic membership changes that are still pending, or returns an empty string. The server must be
+  // up.
   [[nodiscard]] virtual std::string unfinished_membership_work() const { return {}; }
-  // The highest feature level that a process of this machine has known.
+  // Returns the highest feature level supported by any binary that has run on this machine.
   [[nodiscard]] std::uint32_t newest_version() const { return newest_version_; }
   // Returns the server lines of the deployment's file, or those of the initial file if there is no deployment.
   [[nodiscard]] std::vector<formats::ServerLine> server_lines(const std::optional<Deployment>& deployment) const;
@@ -181,7 +185,7 @@ class Server : private host::DiskEnvironment,
   // ---- Hooks for the application, in the order in which a process calls them.
   // Called when a process starts. The application may change `options`.
   virtual void boot(host::StartOptions& options, Counters& counters) = 0;
-  // Forgets what the start has loaded so far, and returns the sink for a snapshot.
+  // Discards any application state loaded so far, and returns a sink that loads a snapshot.
   virtual formats::SnapshotSink sink() = 0;
   // Called when the data has been recovered. The returned node must live until ended().
   virtual node::Node& begin(Restart restart, Counters& counters) = 0;
@@ -194,9 +198,9 @@ class Server : private host::DiskEnvironment,
   }
   // Called with each output of the node, before it is carried out.
   virtual void observe_output(const node::Output& /*output*/) {}
-  // Applies all that is committed and durable here.
+  // Applies all entries that are committed and on this server's disk.
   virtual void apply_all() = 0;
-  // `output` holds only read barriers.
+  // Answers the reads that Raft has confirmed or refused. Only `reads` and `refused_reads` are set in `output`.
   virtual void answer_reads(const node::Output& output) = 0;
   virtual void before_snapshot() {}
   // Returns the digest that the state would have without any injected bit flip.
@@ -284,7 +288,8 @@ class Server : private host::DiskEnvironment,
 
   [[nodiscard]] bool is_recalled() const { return recalled_ == incarnation_; }
   [[nodiscard]] bool may_begin_anew() const { return is_recalled() || has_found_leader_; }
-  // After an accepted loss, every start finds its cluster and is admitted by the bootstrap protocol.
+  // Returns whether an operator has accepted a data loss. From then on, servers find and join their cluster through the
+  // bootstrap protocol.
   [[nodiscard]] bool is_after_loss() const { return around_.judges.is_retired(); }
   void become(std::uint64_t incarnation);
 
@@ -301,7 +306,7 @@ class Server : private host::DiskEnvironment,
   void flush_all() override;
   // Occasionally arranges that one of the next disk operations fails, or crashes the process (F-202).
   void tempt_fate();
-  // Ends the process and returns true if the disk has reached such a crash.
+  // If an injected crash has occurred in a disk operation, ends the process and returns true.
   [[nodiscard]] bool has_met_fate();
   void fail_stop(const Error& error);
   [[nodiscard]] raft::Config config();
@@ -322,7 +327,7 @@ class Server : private host::DiskEnvironment,
   bool is_spared_ = false;
   bool is_crowded_ = false;
   std::optional<Deployment> deployment_;
-  std::uint64_t recalled_ = 0;  // This incarnation has been told to set its data aside and rejoin.
+  std::uint64_t recalled_ = 0;  // The last incarnation that was told to set its data aside and rejoin.
   unsigned priority_ = raft::priority_default;
   std::uint32_t version_ = formats::first_feature_level;
   std::uint32_t newest_version_ = 0;
@@ -333,8 +338,9 @@ class Server : private host::DiskEnvironment,
   std::unique_ptr<Process> process_;
   // The following fields describe the current incarnation.
   std::unique_ptr<WaitingStart> bootstrap_;
-  std::unique_ptr<WaitingStart> leader_wait_;  // Set while a start that has found damage waits for a leader.
-  std::optional<bool> has_found_member_;       // The answer of the check for a second cluster, for the next start.
+  // Set while a server with damaged data waits for its peers to have a leader.
+  std::unique_ptr<WaitingStart> leader_wait_;
+  std::optional<bool> has_found_member_;  // The result of host::SecondClusterCheck, kept for the next call of start().
   bool has_found_leader_ = false;
   bool has_joined_ = false;
   paxos::Cluster cluster_;

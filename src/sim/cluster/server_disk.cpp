@@ -27,12 +27,13 @@ using host::DiskThread;
 constexpr std::int64_t house_keeping_us = 2'000;
 constexpr std::int64_t snapshot_step_us = 3'000;
 constexpr std::int64_t read_us = 300;
-// Limits the delay of reads, or a leader could never catch up a follower. F-308 is only about stalled writes.
+// Caps the delay of reads on a slow disk. Otherwise a leader could never read its log fast enough for a follower to
+// catch up. The fault F-308 is meant to stall only writes.
 constexpr std::int64_t read_lag_us_max = 4'000'000;
 constexpr std::size_t snapshots_kept = 2;
 
-// Runs a task that a crash interrupts. At random it runs fully, not at all, or up to one of its first disk operations.
-// With `tears` it always stops at its sync.
+// Runs a disk task that a crash interrupts. At random, the task runs fully, not at all, or up to one of its first disk
+// operations. If `tears` is set, the crash always occurs at the task's sync.
 void run_cut_short(host::Task& task, bool tears, Prng& prng, Disk& disk, Counters& counters) {
   const std::uint64_t fate = tears ? 1 : prng.below(3);
   if (fate == 1) {
@@ -76,8 +77,8 @@ raft::Config Server::config() {
                       .codec = formats::configuration_codec()};
 }
 
-// All machines have the same file until a supervisor edits it. That file does not list the spare machines, which join
-// only on request.
+// All machines have the same configuration file until a supervisor edits it. The initial file does not list the spare
+// machines, which join only on request.
 std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deployment>& deployment) const {
   const Knobs& knobs = around_.knobs;
   std::vector<formats::ServerLine> lines;
@@ -102,8 +103,8 @@ std::vector<formats::ServerLine> Server::all_server_lines() const {
 
 void Server::restore_backup() {
   tell("copy", "of a backup");
-  // An initial member's backup gets the simulated cluster's id. Any other backup will find that cluster already
-  // running.
+  // Only an initial member can create the cluster from its backup, so only it gets the expected cluster id. Any other
+  // server gets a different id, and will find the cluster already running.
   const storage::Identity identity{.cluster_high = is_founder_ ? simulated_cluster.high : incarnation_,
                                    .cluster_low = simulated_cluster.low,
                                    .node = id_,
@@ -229,7 +230,7 @@ host::PeerOptions Server::peer_options() {
                                                     seed}[std::min(draws++, 2U)];
                                 },
                             .logger = logger()};
-  // A server needs its own line to start. If it is to leave, it drops that line later.
+  // A server cannot start unless its configuration file lists it. So add its line, even if the server is being removed.
   std::optional<Deployment> installed = deployment_;
   if (installed) {
     installed->listed.insert(id_);
@@ -279,8 +280,8 @@ void Server::begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster) {
   bootstrap_ = std::move(waiting);
 }
 
-// When the stage is over, a real start would continue. A simulated start is repeated instead, and finds the stage's
-// result on the disk or in its MachineStart.
+// When the bootstrap stage ends, a real server continues its startup. A simulated server calls start() again instead,
+// which finds the stage's result on the disk or in has_found_member_.
 void Server::after_bootstrap_turn(const Result<void>& turned) {
   if (!turned) {
     return fail_stop(turned.error());
@@ -303,7 +304,7 @@ void Server::begin_leader_wait(const storage::Identity& identity) {
   leader_wait_ = std::make_unique<WaitingStart>();
   host::PeerOptions& options = leader_wait_->options;
   options = peer_options();
-  options.cluster.servers = all_server_lines();  // An operator would bring its file up to date.
+  options.cluster.servers = all_server_lines();  // Assume that an operator has listed all servers in the file.
   host::LeaderWait& wait = leader_wait_->leader_wait.emplace(options.cluster, identity, now());
   leader_wait_->process.emplace(around_, StageProcess::Machine{id_, is_on_second_host(), clock_, paused_until_},
                                 options, wait, [this, &wait](const Result<void>& /*turned*/) {
@@ -324,7 +325,7 @@ void Server::adopt_incarnation(std::uint64_t stored) {
   }
 }
 
-// all servers have the same cluster.
+// checks that all servers agree on the cluster's id and initial members.
 void Server::judge_cluster(const host::OpenedData& data) {
   const auto seats = [](const paxos::Cluster& cluster) { return paxos::seats_of(cluster); };
   const bool is_first = std::ranges::none_of(*machines_, [](const auto& each) { return each->has_joined(); });
@@ -370,8 +371,8 @@ void Server::begin_process(host::OpenedData data) {
   process_->was_in_doubt = may_lack_last || log.loss || data.directory->is_in_doubt();
   tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(log.snapshot), log.entries.size()));
   process_->node = &begin(std::move(restart), counters_);
-  // Until healing, every second process keeps only four segments for lagging followers. Some followers then lose the
-  // entries that they need, as they do when a real server reaches its limit.
+  // During the fault phase, every second process retains only four log segments for lagging followers. This tests the
+  // case in which a server reaches its retention limit and deletes entries that a follower still needs.
   const host::StorageOptions options{.snapshots_kept = snapshots_kept,
                                      .snapshot_items_a_turn = knobs.snapshot_items,
                                      .snapshot_part_bytes = knobs.snapshot_part_bytes,
@@ -420,7 +421,8 @@ void Server::Process::cut_short(bool tears, Prng& prng, Disk& disk, Counters& co
       run_cut_short(tasks_of(thread).front(), tears && thread == DiskThread::flush, prng, disk, counters);
     }
   }
-  disk.crash_at(1, false);  // A killed process runs no destructors, so they must not change the disk.
+  // A killed process runs no destructors, but the simulator does. Make their disk operations fail.
+  disk.crash_at(1, false);
 }
 
 void Server::run_on(DiskThread thread, host::Task task) {
@@ -500,7 +502,7 @@ void Server::run_loop_tasks() {
   }
 }
 
-// The process ends afterwards, so the tasks take no time.
+// Runs the pending flush tasks at once. The process is about to exit, so their duration is not simulated.
 void Server::flush_all() {
   process_->storage->log().flush_all([this] {
     std::deque<host::Task>& tasks = process_->tasks_of(DiskThread::flush);
@@ -517,7 +519,7 @@ void Server::on_snapshot_begun(raft::LogId point) {
 }
 
 void Server::on_snapshot_installed(raft::LogId point) {
-  around_.judges.checks("R-605");  // The snapshot was verified, or on_snapshot_refused() would have been called.
+  around_.judges.checks("R-605");  // Counts a passed check. Failures go to on_snapshot_refused().
   ++counters_.snapshots_installed;
   tell("install", "snapshot at " + std::to_string(raw(point.index)));
   process_->staging.reset();
@@ -554,7 +556,8 @@ void Server::judge_files() const {
   const std::size_t spares = std::max<std::size_t>(around_.knobs.recycled_segments, 1) + 1;
   const std::size_t snapshots = std::max(snapshots_kept + 4, process_->snapshots_at_start + 2);
   around_.judges.judge_limit(id_, "snapshots", count_snapshots(disk_), snapshots);
-  // Two more sets of attachments may be held for peers. A repair also keeps one set for each salvaged snapshot.
+  // Besides each snapshot's attached files, two sets may be kept for peers, and one for each snapshot in the salvage
+  // folder.
   around_.judges.judge_limit(id_, "sets of attachments", disk_.count("data/snapshots/", ".0-"),
                              snapshots + 2 + disk_.count("data/salvage/"));
   around_.judges.judge_limit(id_, "spare segments", disk_.count("datalog/log/spare"), spares);

@@ -33,7 +33,7 @@ bool Server::agree_on_version() {
   return true;
 }
 
-// Ends the process after its member has finished. The nemesis starts the next process.
+// Ends the process after its host::Member has stopped. The nemesis restarts the server later.
 void Server::end_member() {
   const host::Member& member = *process_->member;
   if (const std::optional<Error> failure = member.disk_failure()) {
@@ -67,9 +67,10 @@ void Server::judge_handover() const {
 void Server::finish_member() {
   process_->member->finish();
   if (!process_->node->has_diverged()) {
-    around_.judges.turned(core());  // The last flush may have committed entries, and the log's mark says so.
+    around_.judges.turned(core());  // The last flush may have committed more entries, so tell the checkers.
   }
-  // Read the final mark from the disk, because the process has it in memory even if writing it failed.
+  // A clean stop writes a final storage::LogMark. Read it from the disk, because the copy in memory is updated even if
+  // the write failed.
   Disk durable = disk_.durable_copy();
   const auto directory = storage::DataDirectory::peek(format(), durable, machine_paths, NodeId{});
   const auto mark = directory && *directory ? (*directory)->mark() : std::nullopt;
@@ -92,7 +93,8 @@ void Server::judge_syncs(std::uint64_t syncs) {
   process.was_in_doubt = process.was_in_doubt && (core().is_in_doubt() || directory.is_in_doubt() || directory.loss());
 }
 
-// A disk is sound again when the log is complete, and the scrubber has passed over all files twice without a finding.
+// Tracks the repair of disk damage. The disk counts as healthy again when the log is complete, and the scrubber has
+// read all files twice without finding damage.
 void Server::watch_repair() {
   Process& process = *process_;
   const host::RepairStats& stats = process_->storage->repairs();
@@ -127,7 +129,8 @@ void Server::stop_diverged(const node::Divergence& divergence) {
   }
   ++(was_flipped ? counters_.healed_states : counters_.last_witnesses);
   tell("exits", divergence.reason);
-  // Finishing records the divergence on disk, so that the next start either refuses to run or repairs the state.
+  // finish_member() records the divergence on disk. After a restart, the server thus refuses to run or repairs its
+  // state.
   finish_member();
   const bool is_marked = process_->member->remedy().has_value();
   wear_.has_wrong_digest = false;

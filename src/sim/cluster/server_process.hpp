@@ -37,26 +37,28 @@ struct Server::Process {
   std::optional<Alarm> timer;
 
   std::vector<host::TransportEvent> events;
-  node::Output barriers;  // It holds only the read barriers that have not been delivered yet.
+  node::Output barriers;  // Confirmed and refused reads that the application has not been given yet.
   bool is_in_turn = false;
   bool has_missed_turn = false;            // New input arrived during the current turn.
-  std::optional<MonoTime> stop_requested;  // By the machine's clock.
+  std::optional<MonoTime> stop_requested;  // When a graceful stop was requested, on the machine's clock.
   bool is_second_host = false;
   std::uint32_t version = 0;
-  std::uint32_t feature_level = 0;  // The level that was in force after the last turn.
+  std::uint32_t feature_level = 0;  // The cluster's feature level after the last turn of the event loop.
   bool is_too_old = false;          // Another server uses a feature level that this version lacks.
 
   std::optional<raft::SnapshotId> staging;  // The snapshot that is being received from a peer.
   bool is_snapshot_ordered = false;
-  std::size_t snapshots_at_start = 0;  // Each crash between a snapshot and its purge may have left one more file.
+  // The number of snapshot files when the process started. Earlier crashes may have left old ones undeleted.
+  std::size_t snapshots_at_start = 0;
 
   bool is_repairing = false;
   bool was_in_doubt = false;
   std::uint64_t repaired = 0;  // These two are the scrubber's counts after the last turn.
   std::uint64_t scrub_passes = 0;
   raft::LogId staged_configuration{};
-  std::uint64_t marks_owed = 0;  // Changes of term, vote or configuration that may still cost a sync.
-  // The index that the next log mark will cover. Empty while a mark is being written.
+  // The number of pending changes of term, vote or configuration. Each may need one extra sync.
+  std::uint64_t marks_owed = 0;
+  // The durable index that the server will record in its next storage::LogMark. Empty while a mark is being written.
   std::optional<Index> next_marked;
   Index closed_through{};  // Entries up to this index are in closed log segments.
   MonoTime writes_end{};   // When all pending writes to the log or to a received snapshot will be done.

@@ -10,7 +10,8 @@
 
 namespace quorate::sim {
 
-// A simulated process that is in one stage of its start. It runs the production stage on the production peer port.
+// Simulates a process that talks to its peers during startup, before Raft runs. It drives one host::StartStage over the
+// production host::BootstrapPort.
 class StageProcess {
  public:
   struct Machine {

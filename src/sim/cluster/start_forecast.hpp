@@ -1,7 +1,7 @@
 #pragma once
 
-// StartForecast makes a dry run before a simulated start, and compares it with what the start then does. It
-// checks only that the two agree. Other checkers, which know the disk's real contents, check that the start is right.
+// Checks that a dry run predicts what a server really does at startup. Whether that behaviour is correct is
+// left to other checkers, which know the disk's real contents.
 
 #include <optional>
 #include <string>
@@ -15,11 +15,11 @@ namespace quorate::sim {
 
 class StartForecast {
  public:
-  // The dry run uses a copy of the disk, so that it uses up no fault that is meant for the start.
+  // Makes the dry run. It uses a copy of the disk, so that pending one-time faults still hit the real startup.
   StartForecast(const host::StartOptions& options, const Disk& disk);
 
-  // Call these after the start.
-  // Whether the start has met a fault that no dry run can foresee: a single failed call, a crash, or a failed write.
+  // Call these two after host::open_data() has returned `data`. was_disturbed() returns whether startup was hit by a
+  // fault that a dry run cannot predict: a one-time I/O error, a crash, or a failed write.
   [[nodiscard]] bool was_disturbed(const host::Started<host::OpenedData>& data) const;
   [[nodiscard]] std::optional<std::string> find_difference(const MachineStart& start,
                                                            const host::Started<host::OpenedData>& data) const;

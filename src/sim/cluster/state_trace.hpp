@@ -30,7 +30,7 @@ class StateTrace {
     raft::LogId last;
     Index commit{};
     Index durable{};
-    MonoTime due{};  // On the server's own clock.
+    MonoTime due{};  // The next heartbeat or election deadline, on the server's own clock.
 
     friend bool operator==(const Summary&, const Summary&) = default;
   };

@@ -32,14 +32,14 @@ struct Surroundings {
 // The statistics of one machine, including the rare states that a campaign must reach (I-505).
 struct Counters {
   std::uint64_t starts = 0;
-  std::uint64_t refused_starts = 0;      // Starts refused for damage that only peers can repair.
-  std::uint64_t resyncs = 0;             // Starts that set the data aside, and began anew.
-  std::uint64_t cuts = 0;                // Starts that went on with a part of a damaged log.
+  std::uint64_t refused_starts = 0;      // How often the server refused to start because of damage.
+  std::uint64_t resyncs = 0;             // How often the server set its data aside to resync.
+  std::uint64_t cuts = 0;                // How often the server started with only a part of a damaged log.
   std::uint64_t leaderless_repairs = 0;  // Log repairs that finished without a leader.
   std::uint64_t scrubbed = 0;            // Damaged files that a running server replaced.
   std::uint64_t healed_states = 0;       // Processes that detected a flipped bit in their state.
   std::uint64_t clean_stops = 0;
-  std::uint64_t bootstraps = 0;  // Starts that found their cluster by the bootstrap protocol.
+  std::uint64_t bootstraps = 0;  // How often the server found its cluster through the bootstrap protocol.
   std::uint64_t torn_tails = 0;
   std::uint64_t flushes = 0;
   std::uint64_t torn_flushes = 0;  // Flushes that a crash interrupted.
@@ -48,8 +48,8 @@ struct Counters {
   std::uint64_t snapshots_taken = 0;
   std::uint64_t snapshots_installed = 0;
   std::uint64_t log_reads = 0;
-  std::uint64_t cut_short = 0;             // Starts, snapshots and installations in which the process died.
-  std::uint64_t cut_short_recoveries = 0;  // Starts in which the process died (F-206).
+  std::uint64_t cut_short = 0;             // Crashes during startup, or while writing or installing a snapshot.
+  std::uint64_t cut_short_recoveries = 0;  // Crashes during startup (F-206).
   std::uint64_t changes_done = 0;
   std::uint64_t changes_failed = 0;
   std::uint64_t refused_reads = 0;
@@ -62,7 +62,7 @@ struct Counters {
   // Received Raft messages, indexed by the receiver's role and then by the kind of message.
   std::array<std::array<std::uint64_t, std::variant_size_v<raft::Message>>, 3> messages{};
   std::uint64_t raised_levels = 0;      // Increases of the feature level.
-  std::uint64_t foreign_messages = 0;   // Messages from another incarnation than the member's.
+  std::uint64_t foreign_messages = 0;   // Messages with a member's id but a different incarnation.
   std::uint64_t last_witnesses = 0;     // Exits because the other servers had lost committed entries.
   std::uint64_t refused_strangers = 0;  // Messages of another cluster.
   std::uint64_t deep_truncations = 0;   // Log truncations that reached into a closed segment.
@@ -72,10 +72,12 @@ struct Counters {
   std::uint64_t resets = 0;
   std::uint64_t reloads = 0;
   std::uint64_t relocated_rounds = 0;
-  std::uint64_t logged_address_rounds = 0;  // A member is dialed at its address in the log, not the one in the file.
+  // Rounds in which a member's address was taken from the log instead of the configuration file.
+  std::uint64_t logged_address_rounds = 0;
   std::uint64_t forming_rounds = 0;
-  std::uint64_t held_level_rounds = 0;  // The leader supports a useful feature level that is not in force.
-  std::uint64_t eviction_rounds = 0;    // Clients are disconnected because the disk is full.
+  // Rounds in which the cluster's feature level was lower than the leader could have used.
+  std::uint64_t held_level_rounds = 0;
+  std::uint64_t eviction_rounds = 0;  // Rounds in which clients were disconnected because the disk was full.
 };
 
 }  // namespace quorate::sim

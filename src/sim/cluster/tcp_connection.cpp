@@ -138,7 +138,8 @@ void TcpConnection::garble(Side side, Segment& segment, bool is_greeting) {
   byte = static_cast<char>(byte ^ static_cast<char>(prng.between(1, 255)));
   is_garbled_ = true;
   drop(side, segment.messages, "corrupt");
-  // After a damaged length the receiver waits for bytes that are not coming. That fault lasts until the link times out.
+  // A corrupted length field makes the receiver wait for bytes that never come, until the connection times out. Tell
+  // the network that this fault lasts until then.
   if (is_greeting || announces_more(segment.bytes)) {
     const host::PeerPortConfig port{.self = {}, .election_ms = around_.knobs.timing.election_us / 1000};
     const std::int64_t timeout_ms =
@@ -147,7 +148,8 @@ void TcpConnection::garble(Side side, Segment& segment, bool is_greeting) {
   }
 }
 
-// An acceptor that refuses a damaged hello sends nothing, so every first segment is a whole greeting.
+// Decodes and saves the handshake message of one side. Decoding cannot fail, because each side's first segment is a
+// whole handshake message. An acceptor that gets a corrupted hello sends nothing at all.
 void TcpConnection::note_greeting(Side side, ByteView bytes) {
   if (side == dialer) {
     const auto greeting = formats::decode_hello(bytes);
@@ -180,7 +182,7 @@ void TcpConnection::enqueue(Side side, Segment segment) {
   End& end = ends_[side];
   Network& network = around_.network;
   const NodeId to = machine(opposite(side));
-  // Where messages are reordered, MessageFaults has delayed each of them already.
+  // While reordering is on, MessageFaults has already delayed each message, so add only the minimum delay.
   std::int64_t delay_us =
       network.weather().reorders ? network.weather().delay_min_us : network.draw_delay(end.machine, to);
   if (network.draw_loss(end.machine, to)) {
@@ -291,7 +293,7 @@ void TcpConnection::tell(Side side, bool is_output) const {
   }
 }
 
-// The machine has lost its power or its address since the connection was made.
+// Returns whether this side's machine has lost power or changed its address since the connection was made.
 bool TcpConnection::is_forgotten(Side side) const {
   return ends_[side].epoch != around_.network.epoch(machine(side));
 }

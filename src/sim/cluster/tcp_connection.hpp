@@ -20,7 +20,8 @@
 
 namespace quorate::sim {
 
-// A message in the trace. It travels with the bytes that encode it, and exists only while the trace is on.
+// A copy of a message, which is passed along with the encoded bytes so that its arrival or loss can be traced. It is
+// used only while tracing is on.
 struct TracedMessage {
   std::uint32_t id = 0;
   formats::PeerMessage message;
@@ -49,7 +50,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   // ---- What the checkers see.
   [[nodiscard]] static Side opposite(Side side) { return side == dialer ? acceptor : dialer; }
   [[nodiscard]] NodeId machine(Side side) const { return ends_[side].machine; }
-  // These are the greetings as they were sent, before any damage.
+  // These return the two handshake messages as they were sent, before any corruption.
   [[nodiscard]] const std::optional<formats::Hello>& hello() const { return hello_; }
   [[nodiscard]] const std::optional<formats::HelloAnswer>& answer() const { return answer_; }
   // Returns whether both ends are open and all bytes were intact.
@@ -68,7 +69,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
     NodeId machine{};
     unsigned epoch = 0;
     std::uint32_t number = 0;
-    Notify notify;  // It is set from attach() to close().
+    Notify notify;  // The process's event callback. Empty before attach() and after close().
     bool is_closed = false;
     bool is_broken = false;
     bool has_timed_out = false;
@@ -81,7 +82,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
     std::uint64_t unacknowledged = 0;
     bool is_blocked = false;
     std::int64_t give_up_us = 60'000'000;
-    std::optional<MonoTime> stuck_since;  // When the first outgoing segment was first dropped.
+    std::optional<MonoTime> stuck_since;  // Since when the oldest outgoing segment has been undeliverable.
   };
 
   void arrive(const net::Address& address);

@@ -36,7 +36,8 @@ class Trace {
   void commit(NodeId server, Index index);
   void apply(NodeId server, raft::LogId entry);
   void answer(NodeId server, raft::LogId entry);
-  // Returns the message's id, or 0 if the trace is off. `copy_of` is the id of the message that the network duplicates.
+  // Records a sent message, and returns its id, or 0 if tracing is off. For a duplicate, `copy_of` is the original's
+  // id.
   std::uint32_t send(NodeId from, NodeId to, const formats::PeerMessage& message, std::uint32_t copy_of = 0);
   void receive(NodeId from, NodeId to, const formats::PeerMessage& message, std::uint32_t id);
   // Records that a message was lost. Does nothing for id 0.
@@ -45,7 +46,7 @@ class Trace {
   std::uint32_t send(NodeId from, NodeId to, std::string_view message, std::uint32_t copy_of = 0);
   void receive(NodeId from, NodeId to, std::string_view message, std::uint32_t id);
   void drop(NodeId from, NodeId to, std::string_view message, std::uint32_t id, std::string_view reason);
-  // The sender notices that its link broke.
+  // Records that `from` has noticed the loss of its connection to `to`.
   void lose(NodeId from, NodeId to);
   // `fields` are the members of a JSON object, without its braces.
   void state(NodeId server, std::string_view fields);

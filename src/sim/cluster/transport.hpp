@@ -21,7 +21,7 @@ namespace quorate::sim {
 // checkers, and checks that an older connection never replaces a newer one.
 class Transport final : public host::Transport {
  public:
-  // Listens on the machine's first or second host. When events are pending, `on_events` runs in a new scheduler step.
+  // Listens on one of the machine's two host names. When events are pending, `on_events` runs in a new scheduler step.
   Transport(const Surroundings& around, NodeId machine, bool is_second_host, const Clock& clock,
             std::function<void()> on_events);
   ~Transport() override;
@@ -37,7 +37,7 @@ class Transport final : public host::Transport {
   // ---- The trace.
   // The process is about to send this message.
   void trace_send(NodeId to, const formats::PeerMessage& message, std::uint32_t id);
-  // Traces as lost the messages for which the peer port had no connection.
+  // Records a loss in the trace for each message that could not be sent for lack of a connection.
   void trace_unsent();
 
   // ---- What the checkers see.
@@ -45,7 +45,7 @@ class Transport final : public host::Transport {
   [[nodiscard]] std::optional<MonoTime> last_heard(NodeId peer) const;
   // Returns the incarnation of `peer` from which the process last read Raft traffic.
   [[nodiscard]] std::uint64_t last_speaker(NodeId peer) const { return speakers_[raw(peer)]; }
-  // Returns when the process last learned that TCP had given up on `peer`, by the machine's clock.
+  // Returns when the process last saw a TCP timeout on a connection to `peer`, on the machine's clock.
   [[nodiscard]] MonoTime last_timeout(NodeId peer) const { return timeouts_[raw(peer)]; }
 
   [[nodiscard]] MonoTime now() const override { return clock_.monotonic(around_.scheduler.now()); }

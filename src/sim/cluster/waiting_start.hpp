@@ -9,7 +9,8 @@
 
 namespace quorate::sim {
 
-// Everything that a start holds while it waits for the other servers. Exactly one of the stages is set.
+// The state of a server that waits for its peers during startup. Exactly one of `search`, `check` and `leader_wait` is
+// set.
 struct WaitingStart {
   host::PeerOptions options;
   std::optional<storage::DataDirectory> directory;

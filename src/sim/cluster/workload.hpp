@@ -32,8 +32,8 @@ class Workload {
   // Describes what is still unfinished after stop(), or returns an empty string.
   [[nodiscard]] virtual std::string what_waits() const = 0;
 
-  // Returns whether a client has requested a membership change that may still take effect. No disk may be lost
-  // meanwhile, because the leader might not notice in time and make the new majority depend on it (F-004).
+  // Returns whether a client has requested a membership change that may still take effect. The nemesis must not wipe a
+  // disk meanwhile, because the new configuration might need that server for a majority (F-004).
   [[nodiscard]] virtual bool changes_members() const { return false; }
 
   // After healing, ask_all() sends a read to each member and a write to the leader (I-402). unanswered() then lists the
@@ -45,8 +45,9 @@ class Workload {
 
   // Runs the final checks, which need the history of the whole run.
   virtual void judge() = 0;
-  // Lets an operator accept a data loss after judge(). `is_needed` says that damage has stopped the cluster.
-  // Otherwise the workload may cause a loss itself. `run_for` advances the simulation by the given microseconds.
+  // Continues the run after judge() with an operator who accepts a data loss. `is_needed` is true if damage has
+  // already stopped the cluster. If it is false, the workload may cause a loss itself. `run_for` advances the
+  // simulation by the given microseconds.
   virtual void go_on_after_loss(bool /*is_needed*/, const std::function<void(std::int64_t)>& /*run_for*/) {}
   virtual void add_to(Report& report) const = 0;
 };
