@@ -36,7 +36,8 @@ CloneGreeter::CloneGreeter(const Surroundings& around, const Server& original, S
                         .is_bound = kind != Kind::image,
                         .is_copy = kind == Kind::file_copy}},
       end_(end) {
-  constexpr std::uint64_t start_offset = 1'000'000'007;  // No restart of the original gets the same start counter.
+  // So large that the original's start counter never reaches the clone's.
+  constexpr std::uint64_t start_offset = 1'000'000'007;
   hello_.sender.start += start_offset;
 }
 

@@ -12,12 +12,12 @@
 
 namespace quorate::sim {
 
-// Carries out the fault `clone` (F-706). It acts as a second machine that was started from a copy of a running server's
-// data directory, and repeatedly sends a hello to one member's peer port. It does so only while that member hears the
-// original server, because otherwise the member cannot tell a clone from a restart.
+// Carries out the fault `clone` (F-706). This class acts as a second machine that was started from a copy of a running
+// server's data directory, and repeatedly sends a hello to one member's peer port. It does so only while the member is
+// receiving messages from the original server. Otherwise the member could not tell a clone from a restart.
 //
-// The clone must never be admitted. If its hello marks it as a copy, and there is a majority without the original, it
-// must be refused at once. Otherwise it must be refused once the original has kept answering for a while.
+// The member must never admit the clone. It must refuse at once if the hello has `is_copy` set and a majority is
+// reachable without the original. Otherwise it must refuse after the original has kept answering for a while.
 class CloneGreeter {
  public:
   enum class Kind : std::uint8_t {
@@ -27,7 +27,7 @@ class CloneGreeter {
   };
   using Servers = std::vector<std::unique_ptr<Server>>;
 
-  // Greets all other servers for `for_us`. Returns false if the original does not run.
+  // Makes the clone send hellos to all other servers for `for_us`. Returns false if the original is not running.
   static bool start(const Surroundings& around, const Servers& servers, const Server& original, Kind kind,
                     std::int64_t for_us);
 
@@ -47,7 +47,7 @@ class CloneGreeter {
   std::uint64_t member_life_;
   formats::Hello hello_;
   MonoTime end_;
-  std::optional<MonoTime> heard_since_;  // The member has heard the original at every greeting since then.
+  std::optional<MonoTime> heard_since_;  // Since when the member has been in continuous contact with the original.
 };
 
 }  // namespace quorate::sim

@@ -46,8 +46,8 @@ DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
           .reach = reach};
 }
 
-// Returns whether the damage looks like writes that a crash prevented, so that no start can detect it. A start
-// must detect all other damage, and the invariant checkers verify that.
+// Returns whether the damage is undetectable, because the disk looks as if the server had crashed just before its last
+// writes. A server must detect all other damage at startup, and the invariant checkers verify that.
 bool DamageGuard::is_in_window(const Server& server, const Forecast& start) const {
   const Wear& wear = server.wear();
   const LogModel& promised = around_.judges.durable_log(server.id());
@@ -60,7 +60,7 @@ bool DamageGuard::is_in_window(const Server& server, const Forecast& start) cons
   return wear.faults.has_blank && !wear.was_stopped_cleanly && start.may_use_log && (lacks_entries || lacks_vote);
 }
 
-// The forecast comes from the production recovery code, so it is checked before the guard relies on it.
+// Checks that the forecast is plausible. It comes from the production recovery code, which is itself under test.
 void DamageGuard::judge_forecast(const Server& server, const Forecast& start) const {
   const Wear& wear = server.wear();
   const bool is_unsound = wear.faults.has_damaged_identity || wear.is_lost || start.has_lost_slot;
@@ -88,7 +88,8 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
   if (done.words.empty()) {
     return false;
   }
-  // Later snapshots inherit a damaged attachment, so the server may lose all of its data.
+  // A file attached to a snapshot is shared with later snapshots, so damaging it may ruin them all. Allow that only if
+  // the cluster could survive the loss of this whole disk.
   if (done.path.ends_with(".attached") && !is_ruthless &&
       around_.judges.spares("needed-attachment", !may_lose(server))) {
     return false;
@@ -111,7 +112,7 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
     wear.faults = before;
     return false;
   }
-  if (start.has_salvage) {  // Record how far the log went, because the damage may destroy the only evidence of that.
+  if (start.has_salvage) {  // Note the log's former last entry now, because the new damage may hide it.
     Disk so_far = server.disk().durable_copy();
     wear.reach = std::max(wear.reach, find_reach(server.format(), so_far, machine_paths));
   }
@@ -135,7 +136,7 @@ bool DamageGuard::is_lost(const raft::Member& member) const {
                                 !supervisor_.is_listed(member.id) || supervisor_.is_observer(member.id)));
 }
 
-// During a transient disk fault, the result of a start cannot be predicted.
+// Returns whether any disk has a transient fault. During such a fault, forecast() is unreliable.
 bool DamageGuard::has_passing_fault() const {
   return std::ranges::any_of(servers_, [](const auto& each) { return each->disk().passing().has_value(); });
 }
@@ -175,8 +176,9 @@ bool DamageGuard::may_lose(const Server& server) const {
   return !around_.judges.spares("needed-disk", !is_dispensable);
 }
 
-// Returns whether a majority knows where its logs ended, or true after allow_waits(). Without such a majority the
-// cluster may have to wait for the operator, which would waste the rest of the run.
+// Returns whether a majority of the voters can each tell the highest log index that they may have held. Otherwise the
+// cluster may have to wait for an operator, which would waste the rest of the run. The server `without` is not counted.
+// After allow_waits(), this always returns true.
 bool DamageGuard::has_sure_majority(const Server* without) const {
   const auto is_sure = [&](const raft::Member& member) {
     const Server& server = *servers_[raw(member.id) - 1];
@@ -192,7 +194,8 @@ bool DamageGuard::has_sure_majority(const Server* without) const {
          });
 }
 
-// Only a voter's copy counts, because a server with a shortened log may not know any other member.
+// Only copies on voters count. A server that has lost entries may not know the other members, and so could not fetch
+// entries from them.
 bool DamageGuard::has_copies(const Server* without) const {
   Copies copies;
   for (const raft::Member& member : configurations().front()->members) {
@@ -238,7 +241,8 @@ bool DamageGuard::needs_operator() const {
       return is_gone(id) || (server.core().repair().is_active() &&
                              std::min(server.core().repair().ceiling(), server.wear().reach) > longest);
     };
-    // The survey needs the answers of all voters, and a configuration that is known to be the last one.
+    // A damaged server can also end its repair by asking all voters about their logs. That works only if all of them
+    // are running and no membership change is pending.
     const bool can_survey = is_settled && std::ranges::none_of(configuration->members, is_gone, &raft::Member::id);
     return !holds_for_quorum(*configuration, std::not_fn(is_unsure)) &&
            (!can_survey || holds_for_quorum(*configuration, is_unsure));

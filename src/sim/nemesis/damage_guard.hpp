@@ -1,8 +1,8 @@
 #pragma once
 
-// DamageGuard damages disks, but withholds any damage that no cluster could survive (F-004). One good copy remains of
-// each entry that may be committed, and a majority keeps its identity, term and vote. It also never blanks the last
-// writes before a crash, because no server could detect that (the window of R-124).
+// DamageGuard damages disks, but skips any damage that no cluster could survive (F-004). Each entry that may be
+// committed keeps one intact copy, and a majority of the servers keep their identity, term and vote. The last writes
+// before a crash are never erased, because no server could detect that.
 
 #include <memory>
 #include <vector>
@@ -20,19 +20,20 @@ class DamageGuard {
               const Supervisor& supervisor)
       : around_(around), servers_(servers), workload_(workload), supervisor_(supervisor) {}
 
-  // Also allows damage after which a majority does not know where its logs ended. Only an operator can fix that
-  //
+  // Also allows damage that leaves a majority of the voters unable to tell how many entries they have lost. The cluster
+  // may then have to wait for an operator.
   void allow_waits() { allows_waits_ = true; }
-  // Returns false if nothing was damaged. With `is_ruthless`, only undetectable damage is withheld.
+  // Damages one of the server's files, and returns whether it did. With `is_ruthless`, even damage that the cluster
+  // cannot survive is allowed, provided that the server can detect it.
   bool damage(Server& server, Damage how, bool is_ruthless, Prng& prng);
   // Returns whether the cluster would survive the loss of this server's whole disk.
   [[nodiscard]] bool may_lose(const Server& server) const;
   // Returns whether every entry that may be committed has a good copy on some voter other than `without`.
   [[nodiscard]] bool has_copies(const Server* without = nullptr) const;
   [[nodiscard]] bool has_majority() const;
-  // Returns whether the cluster has to wait for the operator. That is so if too few voters can be sure that the
-  // longest log holds every entry that they acknowledged. A voter counts as unsure only if the real contents of its
-  // disk justify that. Call it when all servers that can start are running.
+  // Returns whether the cluster is right to wait for an operator. That is the case if too many voters may have
+  // lost entries that even the longest remaining log lacks. Each voter's own estimate of its loss is checked against
+  // its disk. Call this when all servers that can start are running.
   [[nodiscard]] bool needs_operator() const;
 
  private:
@@ -41,11 +42,12 @@ class DamageGuard {
     bool keeps_identity = true;
     bool may_use_log = false;
     bool has_loss = false;
-    bool has_lost_slot = false;  // A slot of the identity file is invalid, which a power loss alone can cause.
-    bool has_salvage = false;    // An earlier start set files aside for a repair that is not finished.
+    // One of the identity file's two slots is invalid. Even a plain power loss can cause that.
+    bool has_lost_slot = false;
+    bool has_salvage = false;  // The server has moved files to the salvage folder for an unfinished repair.
     bool knows_end = true;
     raft::HardState hard_state = {};
-    raft::LogId reach = {};  // The last entry of the log, or after a loss, the highest that it may have held.
+    raft::LogId reach = {};  // The log's last entry. If entries were lost, an upper bound for the former last entry.
   };
   [[nodiscard]] static Forecast forecast(const Server& server, Disk& disk);
   [[nodiscard]] bool is_in_window(const Server& server, const Forecast& start) const;

@@ -194,7 +194,7 @@ bool Nemesis::cut_for(const Fault& fault, const std::function<bool(NodeId from, 
 bool Nemesis::strike_links(const Fault& fault, Server& server) {
   const NodeId id = server.id();
   const auto side = [sides = fault.amount](NodeId of) { return (sides >> (raw(of) - 1)) & 1; };
-  // Splits the other servers in two.
+  // Assigns each server other than `id` to group 0 or 1.
   const auto half = [id](NodeId of) { return (raw(of) - (of > id ? 1U : 0U)) % 2; };
   switch (fault.kind) {
     case Fault::Kind::isolate:
@@ -351,7 +351,8 @@ void Nemesis::restart(Server& server, std::int64_t for_us) {
   server.request_stop();
 }
 
-// F-704: at first the second machine runs a server of another cluster, so the sole voter that lists it must not start.
+// F-704: runs a server of a different cluster on machine 2. Server 1, the only voter, has that machine in its
+// configuration file, and must not start while the foreign server runs there.
 void Nemesis::host_other_cluster() {
   if (servers_.size() > 1) {
     const Server& second = *servers_[1];
@@ -360,7 +361,7 @@ void Nemesis::host_other_cluster() {
   }
 }
 
-// The other cluster's server leaves when the sole voter has been seen waiting for two seconds.
+// Checks periodically that server 1 has not started. After it has waited for two seconds, stops the foreign server.
 void Nemesis::watch_sole_voter(unsigned looks_waiting) {
   constexpr std::int64_t interval_us = 500'000;
   constexpr unsigned looks_max = 4;

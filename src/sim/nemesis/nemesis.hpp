@@ -34,8 +34,9 @@ class Nemesis {
   void rest() { is_at_rest_ = true; }
 
   [[nodiscard]] const PassingFaults& passing() const { return passing_; }
-  // Returns whether damage has left the cluster without a leader for good. The last copy of an entry or the identities
-  // of a majority are lost (F-004), or the servers wait for an operator to accept a possible loss.
+  // Returns whether damage has left the cluster permanently without a leader. That happens if the last copy of an entry
+  // is lost, if a majority of the servers have lost their identity (F-004), or if the servers wait for an operator to
+  // accept a possible data loss.
   [[nodiscard]] bool is_beyond_repair() const {
     return (ruin_ > Ruin::borne || awaits_operator_) && leader() == nullptr;
   }
@@ -126,15 +127,16 @@ class Nemesis {
   bool is_at_rest_ = false;
   enum class Ruin : std::uint8_t { none, borne, entry_lost, majority_lost };
   Ruin ruin_ = Ruin::none;
-  MonoTime led_{};  // When the cluster last had a leader, or another reason not to call the operator.
+  MonoTime led_{};  // The start of the leaderless period that watch_repairs() measures.
   bool awaits_operator_ = false;
   bool has_relapsed_ = false;
-  bool may_hide_answers_ = false;          // A fault may have kept a start from hearing the other servers in time.
-  std::optional<Stranger> other_cluster_;  // A server of another cluster, which runs on the second machine.
-  std::map<NodeId, std::unique_ptr<Stranger>> twins_;  // By the id that they use.
+  // A network fault was injected, so a starting server may have missed its peers' answers.
+  bool may_hide_answers_ = false;
+  std::optional<Stranger> other_cluster_;              // A server of another cluster, which runs on the second machine.
+  std::map<NodeId, std::unique_ptr<Stranger>> twins_;  // Processes that wrongly use a server's id, keyed by that id.
   std::vector<MonoTime> down_until_;
-  // F-502: a pending fault that interrupts a membership change. It lets leaders append `steps` configurations, and
-  // strikes at the next one. It expires at `until`.
+  // F-502: a pending fault that will interrupt a membership change. The next `steps` configuration entries are appended
+  // undisturbed, and the following one triggers the fault. After `until`, the fault is no longer triggered.
   struct Ambush {
     Fault fault;
     std::uint64_t steps = 0;

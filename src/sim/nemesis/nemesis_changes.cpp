@@ -8,7 +8,7 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::int64_t patience_us = 5'000'000;  // How long a fault waits for its step of the change.
+constexpr std::int64_t patience_us = 5'000'000;  // How long an Ambush waits to be triggered.
 constexpr std::int64_t insist_us = 500;          // The interval between two requests for a change.
 constexpr std::size_t voters_left = 3;
 

@@ -10,7 +10,8 @@ namespace {
 constexpr std::int64_t look_us = 20'000;
 constexpr std::int64_t remembered_us_max = 2'500'000;  // The maximum age of a saved disk image.
 constexpr std::int64_t reunion_us_max = 10'000'000;
-constexpr std::uint64_t spread = 40;  // The range, in entries, over which relapse() varies the new log's length.
+// The width, in entries, of the random range for the log length at which relapse() ends its partition.
+constexpr std::uint64_t spread = 40;
 
 }  // namespace
 
@@ -37,7 +38,8 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
     return false;
   }
   disk_lost_ = around_.scheduler.now();
-  // Damage to a running server's files is invisible to its peers, which might make that server their only voter.
+  // Peers cannot see damage to a running server's files, so a membership change might make that server the only voter.
+  // If that could lose data, stop the server before damaging it.
   const bool may_run_on = damage && may_strike_open_file(*damage) &&
                           !around_.judges.spares("hidden-damage", around_.knobs.spares > 0 && !guard_.may_lose(server));
   if (!may_run_on || prng_.chance(1, 2)) {
@@ -47,7 +49,8 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
     return guard_.damage(server, *damage, false, prng_);
   }
   server.wipe();
-  // With spare machines a majority of the listed servers may be empty, and would elect the backup.
+  // Sometimes restore a backup onto the empty disk, but not in runs with spare machines. There, empty servers may be a
+  // majority, and would bootstrap a second cluster from the backup.
   if (prng_.chance(1, 3) && !around_.judges.spares("backup-among-empty-servers", around_.knobs.spares > 0)) {
     server.restore_backup();
   }
@@ -93,7 +96,7 @@ void Nemesis::watch_repairs() {
     led_ = now;
   } else if (elapsed_us(led_, now) > patience_timeouts * around_.knobs.timing.election_us && guard_.needs_operator()) {
     awaits_operator_ = true;
-    // A good copy of every entry is left, so the log that the operator would keep must have them all.
+    // Every committed entry still has an intact copy, so by now some server must have collected them all.
     const raft::LogId committed = around_.judges.committed_id(around_.judges.committed());
     const auto has_all = [committed](const auto& each) {
       return each->is_serving() && each->core().log().last() >= committed;
@@ -105,11 +108,12 @@ void Nemesis::watch_repairs() {
   }
 }
 
-// Rolls back all servers except `witness`, which then has committed entries that the others lack. It stays cut off
-// until they have written about as many entries as they lost. The new leader's log may then be shorter or longer than
-// the witness's, or be compacted past the fork.
+// Rolls back all servers except `witness`, which thus has committed entries that the others lack. The witness stays cut
+// off until the others have written about as many entries as they lost. By then, the new leader's log may be shorter or
+// longer than the witness's, or be compacted beyond the point where the two diverge.
 bool Nemesis::relapse(Server& witness) {
-  // A rollback past an election could reuse a term for other entries. Only the replica's digests could detect that.
+  // Do not roll back to before the latest election. The servers could reuse its term for different entries, which only
+  // a comparison of state digests would detect.
   const MonoTime since = around_.judges.reign(around_.judges.newest_reign()).since;
   const bool may_count_terms_twice = elapsed_us(since, around_.scheduler.now()) < remembered_us_max;
   if (!witness.is_serving() || around_.knobs.servers < 3 ||

@@ -12,7 +12,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t supervision_us = 200'000;
-// The mean number of checks until a removed server that is needed is wiped.
+// If the configuration lists a removed server's id again, the server is wiped after this many checks on average.
 constexpr std::uint64_t awaited_looks = 10;
 
 }  // namespace
@@ -76,7 +76,8 @@ bool Nemesis::edit_files(const Fault& fault) {
          supervisor_.edit(leading->core().configuration(), static_cast<std::uint64_t>(fault.amount), fault.for_us);
 }
 
-// A rolling update of pods without volumes, from machine `id` on. It stops where the cluster could not spare the disk.
+// Simulates a rolling update of pods without persistent volumes, by wiping one machine after another from `id` on. The
+// update stops at the first disk whose loss the cluster could not survive.
 bool Nemesis::roll_empty(std::uint32_t id, std::int64_t pace_us) {
   while (id <= servers_.size() && !supervisor_.is_listed(NodeId{id})) {
     ++id;
@@ -88,8 +89,8 @@ bool Nemesis::roll_empty(std::uint32_t id, std::int64_t pace_us) {
   return true;
 }
 
-// The operator asks for the server's new address, and moves the server once that is committed. The other servers' files
-// stay as they are.
+// Requests a reconfig that changes the server's address, and moves the server once the change is committed. The other
+// servers' configuration files are not updated.
 void Nemesis::relocate(Server& server) {
   if (Server* leading = leader(); leading != nullptr && is_settled(leading->core())) {
     const raft::Configuration& committed = leading->core().configuration();
@@ -144,7 +145,7 @@ bool Nemesis::lose_joiner(const Fault& fault) {
   return false;
 }
 
-// F-706: starts a server with another server's data directory. It must notice the wrong id and refuse to run.
+// F-706: starts a server with another server's data directory, and checks that it refuses to run.
 bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
   const Server* other = find(neighbour(server.id(), 1));
   if (other == nullptr || other == &server || !other->is_serving() || other->is_in_doubt() || server.is_out() ||
@@ -158,8 +159,8 @@ bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
   return true;
 }
 
-// F-706: restores a server from an older copy of its directory. It forgets votes and entries, so this is done only if
-// the cluster can do without that server (docs/backups.md).
+// F-706: restores a server from an older copy of its directory. The server loses votes and entries, so this is done
+// only if the cluster could survive the loss of that disk (docs/backups.md).
 bool Nemesis::put_back(const Fault& fault, Server& server) {
   const Server* leading = leader();
   const bool has_doubt = std::ranges::any_of(
@@ -283,7 +284,7 @@ void Nemesis::clear_removed() {
     const bool is_gone = was_removed(now, *server);
     const bool is_awaited = member != nullptr && raft::is_awaited(*member);
     const bool is_another = member != nullptr && member->incarnation_high != server->incarnation();  // F-702.
-    // F-504: a removed server may keep running for long, unless the configuration lists its id again.
+    // F-504: a removed server may be left running for a long time. It is wiped sooner if its id is a member again.
     const std::uint64_t looks = is_awaited || is_another ? awaited_looks : around_.knobs.removed_looks;
     if ((member == nullptr || is_awaited || is_another) && is_gone && prng_.chance(1, looks) && !server->is_paused()) {
       // A removed machine can rejoin only with an empty disk.

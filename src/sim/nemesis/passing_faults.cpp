@@ -28,8 +28,8 @@ Disk::Passing draw_passing(const Fault& fault, Prng& prng) {
   return passing;
 }
 
-// Returns whether the server is repairing its log. During a repair, the identity file records how far the log went.
-// Afterwards only the newest segment shows that.
+// Returns whether the server is repairing its log. If so, its identity file records the log's former end, and hiding
+// the newest segment does not destroy that information.
 bool is_repairing(Server& server) {
   const auto directory = storage::DataDirectory::peek(server.format(), server.disk(), machine_paths, NodeId{});
   return directory && *directory && (*directory)->loss();
@@ -70,7 +70,8 @@ bool PassingFaults::begin(const Fault& fault, Prng& prng) {
 }
 
 void PassingFaults::end() {
-  std::erase_if(struck_, [](const Server* server) { return !server->disk().passing(); });  // Skip new incarnations.
+  // Skip servers whose data was replaced meanwhile, because that has already ended their fault.
+  std::erase_if(struck_, [](const Server* server) { return !server->disk().passing(); });
   for (Server* const server : struck_) {
     failed_calls_ += kind_ == Fault::Kind::bad_call && server->disk().passing()->call == 0 ? 1U : 0U;
     server->disk().set_passing(std::nullopt);
@@ -83,8 +84,8 @@ void PassingFaults::end() {
   struck_.clear();
 }
 
-// Mounts the log volumes again. That hides whatever was written to the mount points meanwhile, such as new entries or
-// the end of a repaired log. If it would hide the last copy of an entry, the volumes stay unmounted (F-004).
+// Mounts the log volumes again, which hides any log files that were written to the bare mount points meanwhile. If
+// those files hold the last copy of an entry, the volumes stay unmounted (F-004).
 void PassingFaults::mount_volumes() {
   const auto exchange = [](Server* server) { server->disk().exchange(machine_paths.log, unmounted_directory); };
   std::ranges::for_each(struck_, exchange);

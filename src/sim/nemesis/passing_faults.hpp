@@ -25,7 +25,7 @@ class PassingFaults {
   // Starts the fault. Returns false if no server was affected.
   bool begin(const Fault& fault, Prng& prng);
   void end();
-  // How many single calls have failed.
+  // Returns how many disk calls the fault `bad_call` has made fail.
   [[nodiscard]] std::uint64_t failed_calls() const { return failed_calls_; }
 
  private:
@@ -38,7 +38,8 @@ class PassingFaults {
   Fault::Kind kind_{};
   std::vector<Server*> struck_;
   std::uint64_t failed_calls_ = 0;
-  std::uint64_t leaders_ = 0;  // The number of past leaders when the fault began, without the current one.
+  // The number of leaders elected before the fault began, not counting a leader that was still in office.
+  std::uint64_t leaders_ = 0;
 };
 
 }  // namespace quorate::sim

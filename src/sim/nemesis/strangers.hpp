@@ -16,7 +16,8 @@ namespace quorate::sim {
 // verdict, or nothing if its process has ended meanwhile.
 [[nodiscard]] std::optional<formats::Verdict> greet(Server& member, const formats::Hello& hello);
 
-// F-111: a server of another cluster with the same ids dials this member, which has to refuse it.
+// F-111: sends `member` a hello with the server id of `namesake` but a different cluster id. Checks that the member
+// refuses it.
 void greet_from_other_cluster(const Surroundings& around, Server& member, const Server& namesake);
 
 // A server that speaks only the bootstrap protocol. It runs until it is destroyed.

@@ -20,7 +20,8 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   Prng prng(seed);
   const bool edits_roles = observers_.size() > 0 || (seed % 4 == 1 && listed_.size() > 2);
   is_reloading_ = seed % 3 == 0 && !edits_roles;
-  // In a reload, unlisted servers keep running and voting until they are removed, so even a majority may be unlisted.
+  // Normally only a minority may be removed, because those servers are switched off. With a reload they keep voting
+  // until their removal commits, so all but one may be removed.
   const unsigned removals_max = is_reloading_ ? listed_.size() - 1 : (listed_.size() - 1) / 2;
   const std::optional<MachineSet> next =
       edits_roles ? listed_ : draw_listing(listed_, static_cast<unsigned>(servers_.size()), removals_max, prng);
@@ -55,8 +56,8 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   return true;
 }
 
-// Draws the observers, and leaves at least two voters. Half of the draws promote all existing observers, because the
-// other kinds of edit happen only while there are none.
+// Draws a new set of observers that leaves at least two voters. If there are observers now, the new set is empty at
+// least half of the time, because the other kinds of edit need a cluster without observers.
 MachineSet Supervisor::draw_observers(Prng& prng) const {
   MachineSet observers;
   if (observers_.size() > 0 && prng.chance(1, 2)) {
@@ -86,7 +87,8 @@ void Supervisor::take_step() {
   if (is_reloading_) {
     around_.trace.event(step.server, "files", "edited without a restart");
     off_.erase(step.server);
-    // An edited line needs a restart. A machine that has been outside the cluster may have missed a move.
+    // A changed address cannot be reloaded, so it needs a restart. This happens if a server moved while this machine
+    // was outside the cluster.
     const bool has_edited_line = server.deployment().value_or(Deployment{}).moved != moved_;
     server.deploy({.listed = listed_, .moved = moved_, .is_reloaded = true});
     if (has_edited_line) {

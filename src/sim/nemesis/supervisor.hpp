@@ -1,10 +1,11 @@
 #pragma once
 
-// A chart or supervisor that manages a simulated cluster by its configuration files (F-507). It edits the server lines,
-// restarts the servers one at a time, moves some to another host, and switches off the machines that are no longer
-// listed. It never talks to the cluster, so the run converges only if the leader retires those machines by itself.
-// Some edits restart no member and switch nothing off, because the servers reload their lines. Others
-// change only which servers are observers.
+// Simulates a Helm chart or supervisor that manages a cluster through its configuration files (F-507). It edits the
+// `server.N` lines, restarts the servers one at a time, moves some to another host, and switches off the machines that
+// are no longer listed. It never sends a reconfig, so the leader has to remove those members by itself.
+//
+// There are two other kinds of edit. In one, the servers keep running and reload their files. The other changes
+// only which servers are observers.
 
 #include <cstdint>
 #include <functional>
@@ -54,7 +55,7 @@ class Supervisor {
   MachineSet moved_;
   MachineSet observers_;
   MachineSet off_;
-  bool is_reloading_ = false;  // The edit under way restarts no member.
+  bool is_reloading_ = false;  // The servers reload the current edit without a restart.
   std::vector<Step> steps_;    // The remaining steps in reverse order, so the next one is at the back.
 };
 
