@@ -37,7 +37,7 @@ std::vector<std::string> Tally::shortfalls(bool judges_goals) const {
   if (undecided_histories > 0) {
     lines.push_back(fmt::format("I-503: {} histories were too hard to judge", undecided_histories));
   }
-  // A single late run is always tolerated, because it is not significant in a small campaign.
+  // One run with a late election is always tolerated, because in a small campaign it may be mere bad luck.
   if (late_runs > std::max<std::uint64_t>(1, runs / 1000)) {
     lines.push_back(fmt::format("I-401: in {} of {} runs a healed cluster had no leader in time", late_runs, runs));
   }

@@ -1,6 +1,7 @@
 #pragma once
 
-// Sums up the results of many runs, and shrinks a failing run. This code is pure, and the caller executes the runs.
+// A campaign is a series of simulated runs with different seeds. This file sums up their results, and reduces a failing
+// run to a smaller one that still fails. Executing the runs is left to the caller.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,10 +28,12 @@ struct Tally {
   CheckCounts checks;
 
   void add(const Report& report);
-  // Goals that no run reached (I-505).
+  // Returns the coverage goals that no run has reached. A goal is a rare state that a campaign should exercise (I-505).
   [[nodiscard]] std::vector<std::string> missed() const;
-  // Returns one line for each reason why a campaign without violations is inconclusive: undecided histories (I-503),
-  // late elections in more than one run in a thousand (I-401) and, if `judges_goals` is set, missed coverage goals.
+  // A campaign can be inconclusive even without a violation. Returns one line for each of these reasons that applies:
+  // - The consistency checker gave up on a history (I-503).
+  // - More than one run in a thousand elected a leader late (I-401).
+  // - A coverage goal was missed. This counts only if `judges_goals` is set.
   [[nodiscard]] std::vector<std::string> shortfalls(bool judges_goals) const;
 };
 

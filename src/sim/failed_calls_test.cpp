@@ -1,5 +1,6 @@
-// Makes each disk call fail in turn on all members, and then restarts them without the fault. The
-// invariant checkers verify that no acknowledged write is lost. StorageJournal has the same test for the history.
+// These tests repeat a run many times, and each time make a different disk call fail on all members. The members then
+// restart without the fault, and the invariant checkers verify that no acknowledged write is lost. The
+// StorageJournal tests do the same for the history journal.
 
 #include <cstdlib>
 #include <gtest/gtest.h>
@@ -12,8 +13,8 @@
 namespace quorate::sim {
 namespace {
 
-// A plan for three members with snapshots and a compacted log. The fault `cause` stops all of them together, and each
-// then restarts and scrubs its files.
+// Returns a plan for three members with snapshots and a compacted log. A fault of the kind `cause` stops all members at
+// once. Each member then restarts and scrubs its files.
 Plan plan_of_restart(std::uint64_t seed, Fault::Kind cause) {
   Plan plan{.seed = seed, .profile = "disks", .knobs = {}, .servers = 3, .safety_us = 1'500'000, .faults = {}};
   plan.knobs.shorten_logs();
@@ -27,8 +28,9 @@ Plan plan_of_restart(std::uint64_t seed, Fault::Kind cause) {
 }
 
 void fail_each_call(Plan plan) {
-  const std::size_t stride = std::getenv("QUORATE_EVERY_CALL") != nullptr ? 1 : 13;  // `./check --long crash` sets it.
-  std::set<ErrorCode> tried;  // EACCES and EMFILE map to the same ErrorCode.
+  // By default only every 13th call is tested. `./check --long crash` sets this variable to test them all.
+  const std::size_t stride = std::getenv("QUORATE_EVERY_CALL") != nullptr ? 1 : 13;
+  std::set<ErrorCode> tried;  // Each ErrorCode is tested only once. EACCES and EMFILE map to the same one.
   for (std::size_t error = 0; error < passing_errnos.size(); ++error) {
     if (!tried.insert(storage::code_of_errno(passing_errnos.at(error))).second) {
       continue;

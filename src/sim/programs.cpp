@@ -1,5 +1,5 @@
-// The programs that `quorate sim` runs in a World. They are kept out of world.cpp, so that quorate::rsm can use World
-// without linking them.
+// Selects the workload for `quorate sim --program`. This code is kept out of world.cpp, so that quorate::rsm can use
+// World without linking these workloads.
 
 #include <memory>
 #include <utility>

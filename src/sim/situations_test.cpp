@@ -1,5 +1,5 @@
-// Situations that random faults rarely produce, and in which the simulator's operators or checkers must not report a
-// false alarm. Each is written as a list of faults, so that it does not depend on what a seed draws.
+// Tests that the simulator raises no false alarm in situations that random faults rarely produce. Each test lists its
+// faults explicitly, so that the situation arises with any seed.
 
 #include <gtest/gtest.h>
 #include <string>

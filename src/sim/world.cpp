@@ -19,9 +19,11 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t converge_step_us = 100'000;
-constexpr std::int64_t elections_max = 50;       // A leader must emerge within this many election timeouts (I-401).
-constexpr std::int64_t elections_usual = 10;     // The tighter limit, which only one run in a thousand may exceed.
-constexpr std::int64_t catch_up_max = 10;        // Election timeouts in which a lagging member must advance (I-404).
+constexpr std::int64_t elections_max = 50;  // A leader must emerge within this many election timeouts (I-401).
+// A leader that takes more election timeouts than this is late. Only one run in a thousand may have a late leader.
+constexpr std::int64_t elections_usual = 10;
+// A lagging member must make progress within this many election timeouts (I-404).
+constexpr std::int64_t catch_up_max = 10;
 constexpr std::uint64_t installations_max = 10;  // The most snapshots that a member may install to catch up.
 constexpr std::int64_t quiet_us = 5'000'000;     // How long the cluster must stay idle at the end (I-405).
 
@@ -38,8 +40,8 @@ std::vector<raft::Member> founders(const Knobs& knobs) {
   return members;
 }
 
-// a server with committed entries that the leader has lost cannot follow that leader. It must report the
-// divergence instead of lagging forever.
+// after most disks were rolled back, the leader may lack entries that one server has committed. That server
+// cannot follow the leader, and must report the divergence instead of lagging forever.
 void judge_loss(const Server* leading, const std::vector<std::unique_ptr<Server>>& servers, Judges& judges) {
   constexpr std::uint64_t under_way_max = 100;  // The tolerated lag in entries, about one second of writes.
   for (const auto& server : servers) {
@@ -157,11 +159,11 @@ void World::heal() {
   leaders_before_healing_ = judges_.leaders();
   nemesis_->heal();
   judges_.excuses("I-401", unless("faulty-minority", plan_.knobs.outcasts != 0));
-  // The deadline allows for pauses that are still in progress, plus fifty of the longest election timeouts (I-401). The
-  // leader may also be waiting for a joining server that has lost its disk.
+  // The deadline allows fifty elections of up to 2 * election_us each (I-401). It is extended below by the remaining
+  // pause of each server, and by the time that the leader may wait for a joining server that has lost its disk.
   std::int64_t deadline_us = 100 * plan_.knobs.timing.election_us + 10'000'000;
   deadline_us += plan_.knobs.spares > 0 ? plan_.knobs.timing.catch_up_us : 0;
-  // A client's reconfig may be queued behind the leader's wait for a joining server, and then wait for it again.
+  // That wait can happen twice, because a client's reconfig may be queued behind it and wait for the same server.
   deadline_us += workload_->changes_members() ? plan_.knobs.timing.catch_up_us : 0;
   constexpr std::int64_t asking_us = 3'000'000;  // A server that is not a member asks to join within this time.
   MonoTime awake{};
@@ -172,7 +174,8 @@ void World::heal() {
     }
   }
   const std::vector<std::uint64_t> installed = installations();
-  // Links deliver in order, so the network counts as healed only when all delayed messages have arrived.
+  // Links deliver in order, so a delayed message holds up all later ones. The network therefore counts as healed only
+  // when the delayed messages have arrived.
   healed_ = std::max(scheduler_.now(), network_.empty_at());
   led_ = scheduler_.now();
   const MonoTime settled = std::max(after_us(scheduler_.now(), 2 * plan_.knobs.timing.election_us), healed_);
@@ -201,7 +204,8 @@ void World::heal() {
     const Server* leading = nemesis_->leader();
     if (leading != nullptr && leading->core().configuration_id().index > members_changed) {
       members_changed = leading->core().configuration_id().index;
-      awake = std::max(awake, after_us(scheduler_.now(), asking_us));  // Another server may be waiting to join.
+      // Now that the membership has changed, give the next waiting server time to ask to join.
+      awake = std::max(awake, after_us(scheduler_.now(), asking_us));
     }
   }
   is_ended_ = nemesis_->is_beyond_repair();
@@ -247,8 +251,8 @@ bool World::is_sound(const Server& server) const {
   return server.is_serving() && !server.is_paused() && !server.waits_for_disk() && !plan_.knobs.is_outcast(server.id());
 }
 
-// Returns whether the healthy servers can elect a leader. They must form a quorum in the newest configuration that any
-// of them has, and also in the configuration that each healthy member of it is using.
+// Returns whether the healthy servers can elect a leader. Servers may disagree on the configuration, so the healthy
+// members of the newest configuration must form a quorum both there and in each of their own configurations.
 bool World::may_elect() const {
   const auto is_well = [this](NodeId id) {
     const Server& server = *servers_[raw(id) - 1];
@@ -330,7 +334,8 @@ void World::judge_installations(const std::vector<std::uint64_t>& before) {
   }
 }
 
-// Once the members have caught up, this also stops the simulated operators from replacing any more servers.
+// Returns whether all members have caught up and no membership change is pending. As a side effect, once the members
+// have caught up, it stops the simulated operators from replacing any more servers.
 bool World::has_converged() {
   if (!why_not_converged().empty()) {
     return false;
@@ -365,7 +370,8 @@ std::string World::why_not_converged() const {
     if (!server.is_serving()) {
       return fmt::format("server {} is down", raw(member.id));
     }
-    if (server.is_paused()) {  // A paused leader may find itself deposed when it resumes.
+    // Wait for the server to resume. If it is the leader, it may then find that it has been deposed.
+    if (server.is_paused()) {
       return fmt::format("server {} is paused", raw(member.id));
     }
     if (!server.takes_clients()) {
@@ -422,7 +428,7 @@ void World::judge_quiet() {
   // Allow time for the last commits to reach all members, and for heartbeats to detect lost messages.
   judges_.excuses("I-405", unless("last-answers", true));
   run_for(3 * plan_.knobs.timing.heartbeat_us + plan_.knobs.answer_max_us());
-  // A newly admitted member needs a read index before it serves clients, and retries if its request was refused.
+  // Wait until newly admitted members serve clients. Each needs a read index first, and may have to ask for it again.
   const auto is_starting = [](const auto& server) {
     return server->is_serving() && server->core().leader() != NodeId{} && !server->takes_clients();
   };
@@ -439,7 +445,7 @@ void World::judge_quiet() {
   judges_.expect_quiet(company());
   run_for(quiet_us);
   judges_.expect_quiet({});
-  // A postponed snapshot may have begun during the idle period.
+  // A postponed snapshot may have begun during the idle period. Let it finish before checking for leftover work.
   run_while(walk_us, [this] {
     return nemesis_->leader() != nullptr &&
            judges_.excuses("I-405", unless("slow-snapshot", disk_work().ends_with("writes a snapshot")));
@@ -529,9 +535,9 @@ Report World::report() {
 
 void World::count_faults(Report& report) const {
   for (std::size_t kind = 0; kind < nemesis_->counts().size(); ++kind) {
-    // Skip the faults that this program never has. In `registers`, clients need no file descriptors, and servers are
-    // not admitted on request. In the other programs, restoring old disks (`relapse`) would invalidate the reference
-    // model.
+    // Each kind of fault is a coverage goal, so skip the kinds that this program never injects. The `registers` program
+    // has no faults that involve clients' file descriptors or requests to join. The other programs have neither `flip`
+    // nor `relapse`, which restores old disks and would invalidate their reference model.
     const auto fault = static_cast<Fault::Kind>(kind);
     const bool is_for_replicas = fault == Fault::Kind::crowded || fault == Fault::Kind::twin ||
                                  (fault >= Fault::Kind::edit_files && fault <= Fault::Kind::relocate);

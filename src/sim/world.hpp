@@ -80,12 +80,12 @@ class World {
     MonoTime moved{};
   };
   std::vector<CatchUp> catch_ups_;  // One element per server.
-  MonoTime healed_{};               // The time by which all messages that faults delayed have arrived.
-  MonoTime led_{};                  // The last time at which there was a leader, or none was required (I-401).
+  MonoTime healed_{};               // The time by which every message delayed by a fault has arrived.
+  MonoTime led_{};                  // When the cluster last had a leader, or was excused from having one (I-401).
   std::size_t leaders_before_healing_ = 0;
   bool is_led_late_ = false;
   bool is_ended_ = false;        // Damage beyond repair has stopped the cluster.
-  std::size_t successions_ = 0;  // The number of leader changes before the latest fault of `episodes` (I-403).
+  std::size_t successions_ = 0;  // The total of leader changes at the last call of judge_episode() (I-403).
 };
 
 // Runs a plan from its beginning to its end.

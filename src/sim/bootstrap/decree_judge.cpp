@@ -74,8 +74,8 @@ void DecreeJudge::send(const Seats& seats, const paxos::Message& message) {
   }
 }
 
-// L-106, R-118: a reply must belong to the bootstrap attempt that asked for it. A server that has moved to another
-// attempt, or has lost its disk, no longer takes part in the old one.
+// L-106, R-118: a reply must answer a ballot that was sent in the same bootstrap attempt. A server that has moved to
+// another attempt, or has lost its disk, no longer takes part in its old attempt.
 void DecreeJudge::judge_answer(const std::set<Ballot>& asked, Ballot ballot) {
   if (checks("L-106") && !asked.contains(ballot)) {
     violate("L-106", fmt::format("ballot {} is answered in a bootstrap attempt that never used it", name_of(ballot)));
@@ -98,7 +98,8 @@ void DecreeJudge::judge_proposal(const Seats& seats, const paxos::Proposal& prop
     }
   }
   std::ranges::sort(before, {}, &std::pair<Ballot, Blob>::first);
-  // After sorting, an element is the newest of some majority if at least (majority - 1) elements precede it.
+  // The proposer may have heard from any majority, and must use the newest value in that majority. After sorting, an
+  // element can be the newest of a majority if at least (majority - 1) elements precede it.
   const auto others = static_cast<std::ptrdiff_t>(std::min(majority_of(seats) - 1, before.size()));
   const bool is_safe = std::any_of(before.begin() + others, before.end(),
                                    [&proposal](const auto& newest) { return newest.second == proposal.value; });

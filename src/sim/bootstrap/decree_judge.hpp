@@ -1,7 +1,8 @@
 #pragma once
 
 // DecreeJudge checks the bootstrap protocol against the rules of Basic Paxos (L-104 to L-106), using only the servers'
-// disks and messages. It checks every step, because even a broken implementation very rarely chooses two values.
+// disks and messages. Checking only the outcome would miss most bugs, because even a broken implementation rarely
+// chooses two values. So it checks every step.
 
 #include <map>
 #include <optional>
@@ -18,12 +19,12 @@ class DecreeJudge : public CheckCounter {
   // `world` must outlive this object.
   explicit DecreeJudge(const paxos::FoundingWorld& world) : world_(world) {}
 
-  // Call it for every event of the world, starting with the first.
+  // Checks one event. The caller must pass every event of the world, from the very first.
   void see(const paxos::FoundingEvent& event);
   [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
 
  private:
-  // Everything that one server has ever stored for a decree.
+  // Everything that one server has ever stored as an acceptor in one Paxos instance.
   struct Acceptor {
     paxos::Ballot promised;
     std::map<paxos::Ballot, Blob> accepted;
@@ -43,7 +44,8 @@ class DecreeJudge : public CheckCounter {
 
   const paxos::FoundingWorld& world_;
   std::map<paxos::Seats, Decree> decrees_;  // One per bootstrap attempt, keyed by its participants.
-  std::set<paxos::ClusterId> restored_;     // Clusters that restored servers created by election, without Paxos.
+  // The clusters that were formed from backups. Their servers hold an election instead of running Paxos.
+  std::set<paxos::ClusterId> restored_;
   std::optional<Violation> violation_;
 };
 

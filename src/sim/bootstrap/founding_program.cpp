@@ -42,7 +42,8 @@ class FoundingTale {
     if (!trace_.is_on()) {
       return;
     }
-    if (event.kind != Kind::send) {  // A message is sent in the step that causes it.
+    // Each event advances the trace by one step, except a send, which belongs to the step that caused it.
+    if (event.kind != Kind::send) {
       clock_.at(world_.now(), [] {});
     }
     while (clock_.step(world_.now())) {
@@ -88,7 +89,8 @@ class FoundingTale {
   }
 
  private:
-  // The ids of equal messages on one link. They cannot be told apart, so the oldest counts as the one that arrives.
+  // The trace ids of identical messages on one link. Such messages cannot be told apart, so each arrival is matched
+  // with the oldest id in flight.
   struct Sent {
     std::vector<std::uint32_t> in_flight;
     std::uint32_t last = 0;
@@ -107,7 +109,7 @@ class FoundingTale {
       sent.in_flight.push_back(sent.last);
       return;
     }
-    if (sent.in_flight.empty()) {  // The network has duplicated it.
+    if (sent.in_flight.empty()) {  // There are more arrivals than sends, so the network has duplicated the message.
       sent.in_flight.push_back(trace_.send(from, to, message, sent.last));
     }
     const std::uint32_t id = sent.in_flight.front();

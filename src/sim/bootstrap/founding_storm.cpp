@@ -34,8 +34,8 @@ std::uint64_t FoundingStorm::amount_of(Kind kind) const {
   return newest == lasting_.rend() ? 0 : static_cast<std::uint64_t>(newest->amount);
 }
 
-// Returns the target of a fault. If the plan names no server, this picks the first one that belongs to a cluster,
-// because the others may depend on it to learn of that cluster.
+// Returns the server that a fault strikes. An `id` of 0 leaves the choice open. In that case this picks the first
+// server that already belongs to a cluster, because the others may need that server to learn of the cluster.
 NodeId FoundingStorm::chosen(NodeId id) const {
   if (raw(id) != 0) {
     return id;

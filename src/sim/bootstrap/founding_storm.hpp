@@ -19,7 +19,7 @@ namespace quorate::sim {
 
 class FoundingStorm {
  public:
-  // Draws the rate of each kind of event. `world` and `trace` must outlive this object.
+  // Chooses a random rate for each kind of event. `world` and `trace` must outlive this object.
   FoundingStorm(paxos::FoundingWorld& world, const Plan& plan, Trace& trace);
 
   // Injects the faults that are due, and then executes one random event or a small burst of them.

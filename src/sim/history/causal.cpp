@@ -11,8 +11,9 @@
 namespace quorate::sim {
 namespace {
 
-// A vector clock for each event. For each chain, it counts that chain's events up to and including this event. It can
-// represent any partial order that contains the order within every chain.
+// Stores a vector clock for each event, with one component per chain (one client's sequence of events). A component
+// counts the events of that chain that are ordered at or before the event. The clocks can represent any partial order
+// that respects the order within each chain.
 class Clocks {
  public:
   Clocks(std::size_t events, std::size_t chains) : chains_(chains), counts_(events * chains) {}
@@ -23,7 +24,7 @@ class Clocks {
   [[nodiscard]] std::span<const std::uint32_t> of(EventId event) const {
     return std::span(counts_).subspan(std::to_underlying(event) * chains_, chains_);
   }
-  // Merges the clock of `cause` into that of `event`, and returns whether that has changed.
+  // Merges the clock of `cause` into the clock of `event`. Returns whether the clock of `event` has changed.
   bool join(EventId event, EventId cause) {
     bool has_grown = false;
     const std::span<std::uint32_t> mine = of(event);
@@ -74,7 +75,7 @@ class Judge {
     std::uint32_t chain = 0;
     std::vector<EventId> list;
   };
-  // An order of two writes that a client's reads imply. In the opposite order, a read would have seen `earlier`.
+  // Two writes whose order follows from a read. Both precede the read, and the read saw the value of `later`.
   struct Implied {
     EventId earlier{};
     EventId later{};
@@ -164,8 +165,9 @@ class Judge {
     return has_grown;
   }
 
-  // Looks for WriteCOInitRead and WriteCORead. It checks only each chain's latest write before the read. If an earlier
-  // write lies between the source and the read, then so does the latest.
+  // Looks for the patterns WriteCOInitRead and WriteCORead, in which `read` saw a value that was already overwritten.
+  // It is enough to check each chain's latest write before the read. If an earlier write of the chain came after the
+  // value that was read, then so did the latest.
   bool check_causes(EventId read) {
     const EventId source = at(read).source;
     for (const Writes& writes : writes_[std::to_underlying(at(read).key)]) {
@@ -183,8 +185,8 @@ class Judge {
     return true;
   }
 
-  // Returns the reads in the chain that ends at `last`. For a branch, that includes the client's reads before the
-  // branch.
+  // Returns the reads in the chain that ends at `last`. If the chain branched off from a client's main chain, the reads
+  // before the branch point are included.
   [[nodiscard]] std::vector<EventId> reads_before(EventId last) const {
     std::vector<EventId> reads;
     for (EventId event = last; event != no_event; event = at(event).before) {
@@ -271,7 +273,8 @@ class Judge {
 
   CausalEvents events_;
   Clocks causes_;
-  Clocks view_;  // Equal to `causes_` between two calls of check_view().
+  // The causal order plus the order that one client's reads imply. check_view() resets it to `causes_` afterwards.
+  Clocks view_;
   WorkBudget* work_;
   std::vector<std::vector<Writes>> writes_;  // Indexed by key.
   std::vector<EventId> order_;

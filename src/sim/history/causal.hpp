@@ -25,16 +25,16 @@ enum class CausalPattern : std::uint8_t {
   none,
   thin_air_read,  // A read saw a value that was never written.
   cyclic_causes,  // CyclicCO: an operation is its own cause.
-  // WriteCOInitRead: a read saw the initial value, although one of its causes had overwritten it.
+  // WriteCOInitRead: a read saw the initial value, although a causally earlier write had replaced that value.
   write_causes_initial,
-  write_between,  // WriteCORead: a read saw a written value, although one of its causes had overwritten it.
-  // WriteHBInitRead: a read saw the initial value, although its client's reads imply that a write came before it.
+  write_between,  // WriteCORead: a read saw a written value, although a causally earlier write had replaced that value.
+  // WriteHBInitRead: a read saw the initial value, although the same client's reads imply an earlier write.
   write_seen_initial,
   cyclic_view,  // CyclicHB: one client's reads imply that a write came before itself.
 };
 
 struct CausalConsistency {
-  Verdict verdict = Verdict::holds;             // It is `gave_up` if the values are not unique or a limit was reached.
+  Verdict verdict = Verdict::holds;  // `gave_up` if the written values are not unique or a limit was reached.
   CausalPattern pattern = CausalPattern::none;  // The pattern that was found, if the verdict is `broken`.
   History::Position operation = 0;              // The offending read, or an operation in the cycle.
   std::optional<History::Position> source;      // The write that the read saw.

@@ -26,7 +26,8 @@ bool may_write(const Operation& operation) {
   std::unreachable();
 }
 
-// Returns the value that the operation found in the register if it took effect, or nothing if it reveals none.
+// Returns the value that the register must have held when the operation took effect. Returns nothing if the operation
+// does not reveal that value.
 std::optional<std::int64_t> found_value(const Operation& operation) {
   if (operation.kind == Kind::read && operation.outcome == Outcome::done) {
     return operation.result;
@@ -73,8 +74,8 @@ class Builder {
     return true;
   }
 
-  // Selects the operations that took effect. These are the completed ones, and any call with an unknown outcome whose
-  // value a selected operation saw. Returns false if a value was read but never written.
+  // Selects the operations that took effect. Completed operations did. A call with an unknown outcome did too, if a
+  // selected operation saw the value that it wrote. Returns false if a value was read but never written.
   bool choose() {
     std::vector<Position> fresh;
     for (Position position = 0; position < operations_.size(); ++position) {
@@ -134,7 +135,7 @@ class Builder {
     }
   }
 
-  // A compare-and-set that succeeded reads, and then writes.
+  // Appends the operation's events to `chain`. A successful compare-and-set becomes a read followed by a write.
   void append(Position position, Chain& chain) {
     if (operations_[position].kind != Kind::write) {
       append_event(position, chain, false);
@@ -158,7 +159,7 @@ class Builder {
   std::span<const Operation> operations_;
   std::map<std::pair<KeyId, std::int64_t>, Position> writers_;
   std::vector<bool> is_chosen_;
-  std::vector<EventId> write_of_;  // Indexed by position in the history.
+  std::vector<EventId> write_of_;  // The write event of each operation, indexed by position in the history.
   CausalEvents events_;
 };
 

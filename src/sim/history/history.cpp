@@ -17,7 +17,7 @@ using Outcome = Operation::Outcome;
 // In the order of Operation::Kind.
 constexpr std::array<std::string_view, 3> kind_words{"read", "write", "cas"};
 
-// The words of one line, taken from the front.
+// Splits one line into words, which the caller consumes from left to right.
 class Words {
  public:
   explicit Words(std::string_view line) : rest_(line.substr(0, line.find('#'))) { skip(); }

@@ -33,8 +33,8 @@ struct Operation {
   };
   enum class Outcome : std::uint8_t {
     unknown,  // There was no conclusive answer. The call may take effect once, at any time after it was made, or never.
-    done,     // Took effect at one moment from `invoked` to `returned`, both included, with `result`.
-    failed,   // It certainly had no effect, so the checkers ignore it.
+    done,     // The call took effect at one moment in [invoked, returned], and produced `result`.
+    failed,   // The call certainly had no effect, so the checkers ignore it.
   };
 
   ClientId client{};
@@ -93,7 +93,7 @@ Result<History> parse_history(std::string_view text);
 enum class Verdict : std::uint8_t {
   holds,    // An order that explains the history exists.
   broken,   // No such order exists.
-  gave_up,  // The check exceeded its limit on steps or memory. A test treats this as a fault of the test (I-503).
+  gave_up,  // The check exceeded its limit on steps or memory. That is a flaw of the test, not of the system (I-503).
 };
 
 }  // namespace quorate::sim

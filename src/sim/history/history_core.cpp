@@ -23,9 +23,9 @@ class CoreSearch {
              WorkBudget* work)
       : operations_(operations), positions_(std::move(positions)), is_broken_(is_broken), work_(work) {}
 
-  // A removal must not create a new inconsistency. Removing a read is always safe. Removing a value with all its writes
-  // and reads does not affect the reads of other values, but a refused compare-and-set may then find the value that it
-  // expected. So values are removed only if all refused compare-and-sets can be removed first.
+  // A removal must not create a new inconsistency. Removing a read is always safe. Removing all writes and reads of one
+  // value is safe for the other reads, but not for a refused compare-and-set, which may have been refused because of
+  // that value. So values are removed only if the history stays inconsistent without any refused compare-and-set.
   std::vector<Position> find() {
     std::vector<Position> without_refusals;
     std::ranges::copy_if(positions_, std::back_inserter(without_refusals),
@@ -74,11 +74,11 @@ class CoreSearch {
     return groups;
   }
 
-  // Removes as many groups as possible. It tries all of them at once, then halves, and then ever smaller runs.
+  // Removes as many groups as possible. It tries all of them at once, then halves, then quarters, and so on.
   void leave_out(std::vector<Group> groups) {
     for (std::size_t run = groups.size(); run > 0; run /= 2) {
       for (std::size_t start = 0; start < groups.size();) {
-        // Setting up a search sorts its operations several times.
+        // Charge the budget for setting up the search below, which sorts the operations several times.
         if (!spend(work_, 4 * sorting_work * positions_.size())) {
           return;
         }

@@ -11,13 +11,14 @@
 
 namespace quorate::sim {
 
-// Returns true if these operations alone are certainly inconsistent. The model must require one total order, as
-// linearizability and sequential consistency do, so that a valid order of a history also orders its subsets.
+// A callback that returns true if the given operations, taken alone, are certainly inconsistent. Its consistency model
+// must require one total order, as linearizability and sequential consistency do. Shrinking relies on that, because a
+// total order of a history also orders every subset.
 using IsBroken = std::function<bool(std::span<const History::Position>)>;
 
-// Removes operations from the inconsistent set `positions` as long as it stays inconsistent, and keeps their order. It
-// tries to remove single reads, and all writes and reads of one value unless a compare-and-set uses that value. It
-// stops when `work` is used up.
+// Removes operations from `positions` for as long as the rest stays inconsistent, and returns the rest in its original
+// order. Two kinds of removal are tried: a single read, and all writes and reads of a value that no compare-and-set
+// uses. The search stops when `work` is used up.
 std::vector<History::Position> find_core(std::span<const Operation> operations,
                                          std::vector<History::Position> positions, const IsBroken& is_broken,
                                          WorkBudget* work);

@@ -29,7 +29,7 @@ std::vector<std::vector<Position>> split_by_key(const History& history) {
   return split;
 }
 
-// Looks for the reason why one register's operations fit no order.
+// Finds out why one register's operations are not linearizable.
 class Diagnosis {
  public:
   Diagnosis(const History& history, const SearchLimits& limits, std::span<const Position> positions)
@@ -51,7 +51,8 @@ class Diagnosis {
   }
 
  private:
-  // Returns false also if the search gives up, so true is always certain.
+  // Returns true if these operations are proven non-linearizable. Returns false if they are linearizable or the search
+  // gives up.
   [[nodiscard]] bool is_broken(std::span<const Position> positions) const {
     RegisterSearch search(operations_, positions);
     return search.run(limits_) == Verdict::broken;
@@ -75,8 +76,8 @@ class Diagnosis {
     return known;
   }
 
-  // Finds the first answer that does not fit. Binary search works, because every prefix of a linearizable history is
-  // linearizable.
+  // Finds the first answer that makes the history non-linearizable. Binary search works, because every prefix of a
+  // linearizable history is linearizable.
   void find_prefix() {
     std::vector<Position> answers;
     std::ranges::copy_if(positions_, std::back_inserter(answers),
@@ -102,7 +103,7 @@ class Diagnosis {
     operations_ = std::move(cut);
   }
 
-  // The whole history. find_prefix() removes the answers after the first one that does not fit.
+  // A copy of the whole history. find_prefix() erases the answers that follow the first non-linearizable one.
   std::vector<Operation> operations_;
   SearchLimits limits_;
   std::vector<Position> positions_;

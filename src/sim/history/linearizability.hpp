@@ -3,10 +3,10 @@
 // Checks whether a history is linearizable, which means that every operation takes effect at one moment between its
 // call and its answer (CONS-04, I-503). It uses Wing and Gong's search with Lowe's memoisation. Each register is
 // checked separately, because linearizability is a local property (Herlihy and Wing 1990).
-// A memoised search state (a "configuration") stores only the calls that are open at the earliest answer not yet
-// ordered, so its size is the number of calls in flight. The check needs under 200 bytes for each operation on the
-// busiest register, and 8 bytes for each other operation. Configurations take at most SearchLimits::seen_bytes, and
-// about 50 bytes per write in a linearizable history.
+// Memory use: the check needs under 200 bytes for each operation on the busiest register, and 8 bytes for each other
+// operation. The memoised search states ("configurations") add about 50 bytes per write if the history is linearizable,
+// and are limited by SearchLimits::seen_bytes. They are small because each stores only the calls that were in flight at
+// the time of the earliest answer still to be ordered.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,9 +22,9 @@ namespace quorate::sim {
 // Explains why a register's operations have no valid order.
 struct Misfit {
   KeyId key{};
-  std::size_t fitting = 0;              // How many answers, in order of time, still have a valid order.
-  History::Position operation = 0;      // The operation whose answer is the first that does not fit.
-  std::vector<History::Position> core;  // A few operations, including that one, that have no valid order by themselves.
+  std::size_t fitting = 0;              // The number of answers in the longest prefix that is still linearizable.
+  History::Position operation = 0;      // The operation whose answer first makes the history non-linearizable.
+  std::vector<History::Position> core;  // A few operations, including `operation`, that already contradict each other.
 };
 
 struct Linearizability {

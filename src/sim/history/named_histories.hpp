@@ -10,7 +10,7 @@ namespace quorate::sim {
 
 struct NamedHistory {
   std::string_view name;
-  std::string_view says;  // What it shows, in a sentence.
+  std::string_view says;  // One sentence on what this history demonstrates.
   std::string_view text;  // In the format of parse_history().
   bool is_linearizable = false;
   bool is_sequential = false;

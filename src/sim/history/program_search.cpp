@@ -10,7 +10,7 @@ namespace quorate::sim {
 
 ProgramSearch::ProgramSearch(std::span<const Operation> history, std::span<const History::Position> positions)
     : OrderSearch(history, positions) {
-  // `steps_` is in the order of calls, so each program is too.
+  // `steps_` is sorted by call time, so this loop appends each client's steps in program order.
   std::map<ClientId, std::uint32_t> known;
   for (std::uint32_t index = 0; index < steps_.list.size(); ++index) {
     const Operation& operation = history[steps_.list[index].position];
@@ -72,7 +72,8 @@ bool ProgramSearch::settle() {
   return remaining_ == 0;
 }
 
-// Omits the register values and optional steps that no remaining step could observe.
+// Encodes the search state for memoisation. Register values and optional steps that no remaining step could observe are
+// left out, so that equivalent states compare equal.
 void ProgramSearch::write_configuration(std::vector<std::uint32_t>& words) const {
   for (const Program& program : programs_) {
     words.push_back(static_cast<std::uint32_t>(program.next));
@@ -109,8 +110,8 @@ bool ProgramSearch::offer_steps() {
   return true;
 }
 
-// Returns the earliest answer time that shows the step has taken effect. That is its own answer, or the answer of a
-// step that needs its value.
+// Returns the time by which the step appears to have taken effect. This is the time of the step's own answer or, if
+// earlier, the answer of a waiting step that saw the value written.
 std::int64_t ProgramSearch::due_time(std::uint32_t who) const {
   std::int64_t due = answered_[index_of(who)];
   for (const auto& [value, since] : awaited_) {
@@ -119,7 +120,8 @@ std::int64_t ProgramSearch::due_time(std::uint32_t who) const {
   return due;
 }
 
-// Tries steps in the order of due_time(), because reads are often stale, but writes seldom take effect late.
+// Lists the steps that may come next, sorted by due_time(). That order is usually right, because writes seldom take
+// effect late, even though reads are often stale.
 void ProgramSearch::list_candidates() {
   const std::size_t begin = candidates_.size();
   if (!offer_steps()) {

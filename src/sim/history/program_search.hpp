@@ -6,7 +6,8 @@
 
 namespace quorate::sim {
 
-// A choice is the index of a client's program, and means its next step. Higher numbers stand for the optional steps.
+// The numbers that OrderSearch calls choices are named `who` here. A number below programs_.size() selects the next
+// step of that client. Higher numbers select an element of `optional_`.
 class ProgramSearch final : public OrderSearch {
  public:
   ProgramSearch(std::span<const Operation> history, std::span<const History::Position> positions);
@@ -23,7 +24,7 @@ class ProgramSearch final : public OrderSearch {
     std::size_t after = 0;
     bool is_placed = false;
   };
-  // A value that a client's next step needs, and that its register does not hold now.
+  // A value that some client's next step must find in a register, while the register still holds another value.
   struct Awaited {
     ValueId value{};
     std::int64_t since = 0;  // When that step was answered.

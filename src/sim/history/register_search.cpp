@@ -14,8 +14,8 @@ RegisterSearch::RegisterSearch(std::span<const Operation> history, std::span<con
   link_events(history);
 }
 
-// Nodes are numbered by time. At equal times calls come before answers, so that the two operations count as concurrent
-// (I-503).
+// Builds the linked list of calls and answers in order of time. If a call and an answer have the same time, the call
+// comes first, so that their operations count as concurrent (I-503).
 void RegisterSearch::link_events(std::span<const Operation> history) {
   const auto count = static_cast<std::uint32_t>(steps_.list.size());
   call_.resize(count);
@@ -59,7 +59,8 @@ std::uint32_t RegisterSearch::take(std::uint32_t step) {
   if (steps_.list[step].is_optional) {
     is_placed_[step] = true;
   } else {
-    // Unlink the answer first, so that the call's `next_` stays valid for a loop that is positioned on the call.
+    // settle() calls this while it iterates over the list, and continues from the call node's `next_`. Unlink the
+    // answer first, so that this link never points to the removed answer.
     for (const Node node : {answer_[step], call_[step]}) {
       next_[previous_[node]] = next_[node];
       previous_[next_[node]] = previous_[node];
@@ -79,7 +80,7 @@ void RegisterSearch::put_back(std::uint32_t step) {
   }
 }
 
-// Also updates `first_answer_` and `open_`.
+// Besides placing steps as OrderSearch::settle() requires, this recomputes `first_answer_` and `open_`.
 bool RegisterSearch::settle() {
   open_.clear();
   for (Node node = next_[0]; node != 0; node = next_[node]) {
@@ -117,7 +118,8 @@ void RegisterSearch::write_configuration(std::vector<std::uint32_t>& words) cons
   for_each_open_optional([&words](std::uint32_t step) { words.push_back(step); });
 }
 
-// Steps that the next answer depends on are tried first. The rest follow in call order, with optional steps last.
+// Lists the steps that may come next. First come the step with the earliest answer and the steps that write the value
+// it needs. The rest follow in call order, with optional steps last.
 void RegisterSearch::list_candidates() {
   const std::size_t begin = candidates_.size();
   const std::uint32_t due = owner_[first_answer_];

@@ -6,7 +6,7 @@
 
 namespace quorate::sim {
 
-// A choice is the index of a step.
+// In this subclass, the number that OrderSearch calls a choice is simply an index into steps_.list.
 class RegisterSearch final : public OrderSearch {
  public:
   // `positions` must be the operations on one key, in the order of their calls.
@@ -29,12 +29,13 @@ class RegisterSearch final : public OrderSearch {
 
   std::vector<Node> next_;
   std::vector<Node> previous_;
-  std::vector<std::uint32_t> owner_;  // Each node's step.
-  // Each step's call node. An optional step is not in the list, so this is the node after which it may be placed.
+  std::vector<std::uint32_t> owner_;  // For each node, the index of the step that it belongs to.
+  // For each step, the node of its call. An optional step has no node of its own, so its element is the last node
+  // before its call.
   std::vector<Node> call_;
   std::vector<Node> answer_;             // Each step's answer node. An optional step has none.
   std::vector<std::uint32_t> optional_;  // The optional steps, in the order of their calls.
-  std::vector<bool> is_placed_;          // Used only for optional steps.
+  std::vector<bool> is_placed_;          // For each step, whether it is placed. Only kept for optional steps.
   Node first_answer_ = 0;                // The earliest answer of an unplaced step.
   std::vector<std::uint32_t> open_;      // The unplaced steps that were called before `first_answer_`.
 };

@@ -17,8 +17,9 @@ namespace quorate::sim {
 
 // A search gives up when it exceeds a limit. It may use up to twice the memory limit, because buffers grow by doubling.
 struct SearchLimits {
-  std::uint64_t steps = 20'000'000;  // Placements of operations, including those that are undone.
-  // The memory for memoised configurations, the only part that can grow fast.
+  // How often the search may place an operation, counting placements that it later undoes.
+  std::uint64_t steps = 20'000'000;
+  // The memory limit for memoised search states. No other data of the search can grow fast.
   std::size_t seen_bytes = std::size_t{256} << 20U;
   WorkBudget* work = nullptr;  // Shared by all searches of a check. Null means no limit.
 };
@@ -31,11 +32,11 @@ inline constexpr ValueId no_value{0xFFFF'FFFF};
 // condition holds, because it does not affect other steps.
 struct Step {
   History::Position position = 0;
-  std::uint32_t place = 0;     // The index of its register, counted from 0.
+  std::uint32_t place = 0;     // The index of the register that the step accesses, counted from 0.
   ValueId needs = no_value;    // The value that the register must hold.
   ValueId refuses = no_value;  // The value that the register must not hold.
   ValueId sets = no_value;     // The register's new value, or `no_value` if it is unchanged.
-  bool is_optional = false;    // Its outcome is unknown, so it may be omitted.
+  bool is_optional = false;    // The operation's outcome is unknown, so the order may omit this step.
 
   [[nodiscard]] bool fits(ValueId state) const {
     return (needs == no_value || needs == state) && (refuses == no_value || refuses != state);
@@ -51,7 +52,7 @@ struct Steps {
 // `positions` are distinct indexes into `history`.
 Steps make_steps(std::span<const Operation> history, std::span<const History::Position> positions);
 
-// Counts how many unplaced steps need, refuse or set each value.
+// Counts, for each value, the unplaced steps that require it, forbid it or write it. The search prunes by these counts.
 class Demand {
  public:
   explicit Demand(const Steps& steps);
@@ -59,17 +60,17 @@ class Demand {
   void add(const Step& step) { count(step, 1); }
   void remove(const Step& step) { count(step, -1); }
 
-  // Returns true if the step can never be placed, because it needs another value than `state` and no unplaced step sets
-  // it.
+  // Returns true if `step` can never be placed. That is the case if the value it needs is neither in the register now
+  // (`state`) nor written by any unplaced step.
   [[nodiscard]] bool is_lost(const Step& step, ValueId state) const {
     return step.needs != no_value && step.needs != state && counts(step.needs).setters == 0;
   }
-  // Returns true if `step` would overwrite `state`, although a mandatory step still needs it and no step can restore
-  // it.
+  // Returns true if `step` would overwrite the register's value (`state`) too early: a mandatory step still needs that
+  // value, and no unplaced step writes it again.
   [[nodiscard]] bool would_strand(const Step& step, ValueId state) const;
   // Returns whether any unplaced step could observe the effect of `step`.
   [[nodiscard]] bool is_wanted(const Step& step) const { return is_asked_for(step.place, step.sets); }
-  // Returns whether any unplaced step depends on whether the register holds this value.
+  // Returns whether it matters to any unplaced step that register `place` holds `value`.
   [[nodiscard]] bool is_asked_for(std::uint32_t place, ValueId value) const {
     return counts(value).needs > 0 || refusals_[place] > 0;
   }
@@ -91,7 +92,7 @@ class Demand {
   std::vector<std::int32_t> refusals_;
 };
 
-// A hash set of search states ("configurations"). Each is a row of words and is compared in full, not just by hash.
+// A hash set of search states ("configurations"). Each is an array of 32-bit words, and is compared in full.
 class SeenConfigurations {
  public:
   SeenConfigurations();
@@ -106,8 +107,9 @@ class SeenConfigurations {
   [[nodiscard]] bool is_at(std::uint32_t start, std::span<const std::uint32_t> configuration) const;
   void grow();
 
-  std::vector<std::uint32_t> words_;  // All rows, each preceded by its length.
-  // Each slot is a row's offset plus one, or 0 if free. The size is a power of two, and at most half is used.
+  std::vector<std::uint32_t> words_;  // All configurations back to back, each preceded by its length.
+  // The hash table. A slot holds an offset into `words_` plus one, or 0 if it is free. The number of slots is a power
+  // of two, and at most half of them are in use.
   std::vector<std::uint32_t> slots_;
   std::size_t rows_ = 0;
 };
@@ -128,8 +130,9 @@ class OrderSearch {
 
   Steps steps_;
   Demand demand_;
-  std::vector<ValueId> state_;             // The current value of each register.
-  std::vector<std::uint32_t> candidates_;  // The choices of all frames, with those of the newest frame at the end.
+  std::vector<ValueId> state_;  // The current value of each register.
+  // The candidate choices of all elements of `frames_`, concatenated in the same order.
+  std::vector<std::uint32_t> candidates_;
 
  private:
   // The record for undoing a placed step.
@@ -140,19 +143,20 @@ class OrderSearch {
   };
   // One level of the search's stack, with the choices that remain to be tried there.
   struct Frame {
-    std::size_t placed = 0;      // The length of `placed_`.
+    std::size_t placed = 0;      // The length of `placed_` when this frame was opened.
     std::size_t candidate = 0;   // The index in `candidates_` of the next choice to try.
     std::size_t candidates = 0;  // The end of this frame's choices in `candidates_`.
   };
 
-  // Removes a choice from what remains, and returns the index of its step. put_back() undoes the newest one.
+  // take() marks the step selected by `choice` as placed, and returns its index. put_back() undoes the latest take().
   virtual std::uint32_t take(std::uint32_t choice) = 0;
   virtual void put_back(std::uint32_t choice) = 0;
-  // Places all steps that fit and assign nothing. Returns true if all mandatory steps are now placed.
+  // Places all read-only steps whose condition holds now. Returns true if no mandatory step remains unplaced.
   virtual bool settle() = 0;
-  // Appends what may come next to `candidates_`, in the order in which it is tried.
+  // Appends the possible next choices to `candidates_`, in the order in which they should be tried.
   virtual void list_candidates() = 0;
-  // Appends words that are equal for two configurations only if the same orders can follow them.
+  // Appends an encoding of the current search state to `words`, for memoisation. Two states may have the same encoding
+  // only if the order can be continued from both in the same ways.
   virtual void write_configuration(std::vector<std::uint32_t>& words) const = 0;
   // Returns the cost, in WorkBudget units, of a round that has placed `placed` steps and listed `listed` candidates.
   [[nodiscard]] virtual std::uint64_t work_of(std::size_t placed, std::size_t listed) const = 0;

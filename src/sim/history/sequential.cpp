@@ -13,8 +13,8 @@ namespace {
 
 using Position = History::Position;
 
-// The step limit while shrinking a history to its core. It is low, because that takes many searches and only improves
-// the report.
+// The step limit of each search that find_core() runs. The limit is low, because find_core() runs many searches and
+// only serves to shorten the report.
 constexpr std::uint64_t core_steps = 100'000;
 
 }  // namespace

@@ -4,8 +4,8 @@
 // preserves the order of each client's calls, regardless of real time. Registers that are each sequentially consistent
 // need not be so together, so the search covers all of them at once. It may need exponential time, because the problem
 // is NP-complete (Gibbons and Korach 1997).
-// A call with an unknown outcome is ordered after its client's earlier operations. The client did not wait for it, so
-// later operations are not ordered after it.
+// A call with an unknown outcome must come after its client's earlier operations. It need not come before that client's
+// later operations, because the client did not wait for the answer.
 
 #include <cstddef>
 #include <cstdint>

@@ -9,7 +9,7 @@
 
 namespace quorate::sim {
 
-// The base class of clients that alternate between a pause and an action. It has the steps that several roles share.
+// The base class of simulated clients that alternate between a pause and an action, with helpers for its subclasses.
 class HistoryActor : public Role {
  public:
   HistoryActor(HistoryStage& stage, client::Session& session, Prng prng) : stage_(stage), prng_(prng), scope_(session) {
@@ -31,10 +31,10 @@ class HistoryActor : public Role {
     };
   }
 
-  // Makes a random write within `top`. The paths are taken from the committed tree, so that most writes succeed.
+  // Makes a random write in the subtree at `top`. Paths are taken from the committed tree, so that most writes succeed.
   void write_below(const std::string& top, bool with_ephemerals);
-  // Reads the changes after `zxid` into `changes_`, at least up to `through`, and calls `done`. If the server lacks
-  // some of them, it calls pause() instead.
+  // Reads the changes after `zxid` into `changes_`, at least up to the zxid `through`, and calls `done`. If the server
+  // lacks some of the changes, pause() is called instead of `done`.
   void read_changes(const std::string& top, std::int64_t zxid, std::int64_t through, client::Task done);
   [[nodiscard]] std::int64_t draw_past();
   [[nodiscard]] std::string draw_data();

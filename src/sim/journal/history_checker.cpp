@@ -34,7 +34,8 @@ zk::ZnodeImage image_of_model(const tree::testing::ModelZnode& znode) {
   return image;
 }
 
-// The sequence counter is not compared, because other changes of the same transaction may have advanced it.
+// Returns whether the znode that a server has shown matches the model's znode. The sequence counter is not compared,
+// because other changes of the same transaction may have advanced it.
 bool shows_image(const std::optional<zk::ZnodeImage>& shown, const zk::ZnodeImage* truth) {
   if (!shown || truth == nullptr) {
     return !shown && truth == nullptr;
@@ -48,7 +49,7 @@ bool shows_image(const std::optional<zk::ZnodeImage>& shown, const zk::ZnodeImag
     expected.is_null = shown->is_null;
     expected.data_length = shown->data_length;
     if (shown->acl.empty() && shown->data_length == 0) {
-      expected.acl.clear();  // The ACL is withheld, along with the data and its length (H-413).
+      expected.acl.clear();  // The server has hidden the ACL, data and length from this client (H-413).
     }
   }
   for (std::size_t i = 0; i < std::min(expected.acl.size(), shown->acl.size()); ++i) {
@@ -161,8 +162,8 @@ bool HistoryChecker::is_true(const zk::Change& change) {
          truth.is_cleanup == (change.cause == zk::ChangeCause::cleanup) && has_true_images(change);
 }
 
-// The model has no states inside a transaction. So only the image before a znode's first change in the transaction, and
-// the one after its last change, can be checked.
+// Checks the znode's state before and after `change`. The model knows only the states between transactions. So if one
+// transaction changes a znode several times, only the first `before` and the last `after` are checked.
 bool HistoryChecker::has_true_images(const zk::Change& change) const {
   const auto [zxid, ordinal] = change.position;
   const std::vector<Change>& all = entry(zxid).changes;
@@ -258,7 +259,8 @@ void HistoryChecker::check_erasures(const zk::ChangePage& page, std::int64_t app
   }
 }
 
-// A query by time may start anywhere between the last change up to that time and the first change after it.
+// Checks where the page starts. For a query by time, any position is right that lies between the last change up to that
+// time and the first change after it.
 void HistoryChecker::check_start(const zk::ChangeQuery& query, const zk::ChangePage& page, std::int64_t applied) {
   bool is_right = !query.from || page.start == *query.from;
   for (std::int64_t zxid = 1; !query.from && zxid <= applied; ++zxid) {
@@ -272,8 +274,8 @@ void HistoryChecker::check_start(const zk::ChangeQuery& query, const zk::ChangeP
   }
 }
 
-// Old data may be shown only if three ACLs allow it: the ACL at the time of the change, the last ACL of that znode, and
-// the ACL of the znode that has the path now.
+// A client may see old data only if three ACLs allow it: the znode's ACL at the time of the change, the same znode's
+// latest ACL, and, if the znode was deleted and recreated, the ACL of the new znode at that path.
 void HistoryChecker::check_permissions(const zk::Change& change, tree::CredentialsView credentials,
                                        std::int64_t applied) {
   for (const std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {

@@ -20,22 +20,23 @@ class HistoryChecker {
  public:
   HistoryChecker(Judges& judges, const Chronicle& chronicle);
 
-  // Call it after Chronicle has applied the entry.
+  // Records the changes of a committed entry. The reference model must already have applied the entry.
   void committed(const raft::Entry& entry, const Written& written);
 
-  // Checks a page that a server is about to send. The server has applied everything up to `applied`.
+  // Checks a page of changes that a server is about to send. `applied` is the last zxid that the server has applied.
   void check_page(const wire::ChangesRequest& request, const zk::ChangePage& page, tree::CredentialsView credentials,
                   std::int64_t applied);
-  // `changes` must be all changes that match the request from `start` to just before `end`, oldest first.
+  // Checks that `changes` holds exactly the changes in [start, end) that match the request, oldest first.
   void check_all(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                  zk::Position start, zk::Position end);
-  // `subtree` must have the znodes, data, ACLs and kinds that `top` had at `zxid`. Its sequence counters may be higher.
+  // Checks that `subtree` equals the subtree at the path `top` as of `zxid`, in znodes, data, ACLs and kinds. Only the
+  // sequence counters in `subtree` may be higher.
   void check_subtree(RuleId rule, const history::Subtree& subtree, const std::string& top, std::int64_t zxid);
 
   [[nodiscard]] std::int64_t last() const { return static_cast<std::int64_t>(entries_.size()) - 1; }
   [[nodiscard]] std::int64_t time_of(std::int64_t zxid) const { return entry(zxid).time; }
   [[nodiscard]] history::Subtree subtree_at(const std::string& top, std::int64_t zxid) const;
-  // The zxid of the newest change within `top`, or 0.
+  // Returns the zxid of the newest change in the subtree at `top`, or 0 if there is none.
   [[nodiscard]] std::int64_t last_change(std::string_view top) const;
   // Whether a server has deleted a container or a TTL znode within `top` after `zxid`.
   [[nodiscard]] bool has_cleaned_up(std::string_view top, std::int64_t zxid) const;
@@ -43,8 +44,8 @@ class HistoryChecker {
   struct Change {
     zk::ChangeType type{};
     std::string path{};
-    // Whether the change's position within its entry is known. The end of a session deletes its ephemerals in any
-    // order, so the first server that reports them fixes the order.
+    // Whether the change's position within its entry is known. When a session ends, its ephemerals may be deleted in
+    // any order, so the checker adopts the order from the first server that reports these deletes.
     bool has_place = true;
   };
   struct Entry {
@@ -58,12 +59,14 @@ class HistoryChecker {
   [[nodiscard]] const zk::ZnodeImage* image_at(const std::string& path, std::int64_t zxid) const;
 
  private:
-  using Versions = std::map<std::int64_t, std::optional<zk::ZnodeImage>>;  // Keyed by each version's first zxid.
+  // The versions of one znode, keyed by the zxid at which each version began.
+  using Versions = std::map<std::int64_t, std::optional<zk::ZnodeImage>>;
 
   void remember(const std::string& path);
   [[nodiscard]] bool is_true(const zk::Change& change);
   [[nodiscard]] bool has_true_images(const zk::Change& change) const;
-  // Describes the first matching change in the range that `changes` lacks. Returns an empty string if none is missing.
+  // Describes the first change in [start, end) that matches the request but is missing from `changes`. Returns an empty
+  // string if none is missing.
   [[nodiscard]] std::string find_missing(const wire::ChangesRequest& request, std::span<const zk::Change> changes,
                                          zk::Position start, zk::Position end) const;
   void check_changes(RuleId rule, const wire::ChangesRequest& request, std::span<const zk::Change> changes,
@@ -74,8 +77,9 @@ class HistoryChecker {
 
   Judges& judges_;
   const Chronicle& chronicle_;
-  std::vector<Entry> entries_;                     // Indexed by zxid.
-  std::map<std::int64_t, std::int64_t> erasures_;  // Maps the zxid of each erasure to its cutoff time.
+  std::vector<Entry> entries_;  // Indexed by zxid.
+  // The requests to erase history. Maps the zxid of each request to the time before which it erases changes.
+  std::map<std::int64_t, std::int64_t> erasures_;
   std::map<std::string, Versions> znodes_;
 };
 

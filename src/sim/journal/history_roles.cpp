@@ -31,7 +31,8 @@ class PastReader final : public HistoryActor {
   using HistoryActor::HistoryActor;
 
  private:
-  // The current tree is taken from the model, because only rewinding it is under test.
+  // Reconstructs a past state by rewinding the current tree. Only the rewinding is under test, so the current tree
+  // comes from the reference model instead of a server.
   void act() override {
     const std::int64_t now = stage_.checker.last();
     const std::int64_t past = draw_past();
@@ -45,7 +46,8 @@ class PastReader final : public HistoryActor {
   }
 };
 
-// This client is the only writer of /own, apart from the servers' cleanup of containers and TTL znodes.
+// Writes below /own, and sometimes undoes its writes. Nothing else changes /own, except that the servers delete empty
+// containers and expired TTL znodes.
 class Undoer final : public HistoryActor, private subtree::Host {
  public:
   using HistoryActor::HistoryActor;
@@ -56,7 +58,7 @@ class Undoer final : public HistoryActor, private subtree::Host {
       write_below(own_top, false);
       return;
     }
-    // After the sync, no earlier write of this session is still on its way.
+    // Sync first, so that no earlier write of this session can commit while the undo is being planned.
     scope_.sync("/", [this](const zk::Result<client::Synced>& synced) {
       if (!synced) {
         pause();
@@ -147,7 +149,8 @@ class FeedFollower final : public Role {
         scope_.after(delay, [this] { ask(); });
         return;
       }
-      // After a gap, resume from the present, as a real application would after rereading the tree.
+      // The server no longer has the next changes. Skip to the present, as an application would after rereading the
+      // tree.
       if (batch.error().code == zk::Code::history_gap) {
         stage_.count(HistoryGoal::feed_gap);
         bookmark_ = zk::Position{stage_.checker.last() + 1};

@@ -40,7 +40,8 @@ inline constexpr std::array history_goal_names{"pages read from journal files",
                                                "restarts after the history was off",
                                                "entries stored in parts"};
 
-inline constexpr std::string_view tenant_secret = "tenant:password";  // Some ACLs allow only this login.
+// The login of an unprivileged user. Some of the random ACLs grant access to this user only.
+inline constexpr std::string_view tenant_secret = "tenant:password";
 
 enum class SubtreeGoal : std::uint8_t {
   copied,
@@ -65,9 +66,9 @@ inline constexpr std::array subtree_goal_names{"subtrees copied",
                                                "undos beside another writer",
                                                "subtree operations that lost a reply"};
 
-// The state that the subtree operator and its competitor share.
+// The state shared by the client that runs subtree operations and the client that makes conflicting writes.
 struct SubtreeStage {
-  std::vector<std::string> busy{};  // The subtrees of the operation that is under way.
+  std::vector<std::string> busy{};  // The paths that the running operation works on.
   std::array<std::uint64_t, subtree_goal_names.size()> goals{};
 
   void count(SubtreeGoal goal) { ++goals.at(std::to_underlying(goal)); }
@@ -77,7 +78,7 @@ struct SubtreeStage {
 struct HistoryStage {
   Surroundings around;
   HistoryChecker& checker;
-  bool is_over = false;  // No new work begins, and no journal's disk fails any more.
+  bool is_over = false;  // The run is ending, so clients start no new work and journals get no more disk faults.
   std::uint64_t answered = 0;
   std::uint64_t unanswered = 0;
   std::array<std::uint64_t, history_goal_names.size()> goals{};

@@ -70,8 +70,9 @@ void HistoryWorkload::start(Client& client) {
   client.driver.turn();
 }
 
-// Injects a client fault. The undoer never crashes, because a write of its old session could commit during an undo by
-// its new session. The subtree operator never crashes either, because it checks its writes when an operation ends.
+// Crashes a client or cuts off its network. Two roles never crash. After a crash of the `undoer`, a write of its old
+// session could commit in the middle of an undo. The `subtree_operator` must survive to the end of each operation,
+// because that is when it checks the operation's writes.
 void HistoryWorkload::strike(Client& client) {
   if (stage_.is_over) {
     return;

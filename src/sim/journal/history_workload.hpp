@@ -12,9 +12,9 @@
 
 namespace quorate::sim {
 
-// A workload that runs the full replica with a journal on each server. Clients of the real library write, follow a
-// feed, read past states and undo changes, while they pause, crash and lose replies. A run ends when every feed has
-// reached the last change.
+// A workload that runs the full replica with a history journal on each server. Its clients use the real client library
+// to write, follow a change feed, read past states and undo changes. Meanwhile they suffer network outages, crashes and
+// lost replies. A run ends when every feed has reached the last change.
 class HistoryWorkload final : public Workload {
  public:
   HistoryWorkload(const Surroundings& around, std::uint64_t seed);

@@ -32,8 +32,8 @@ void JournalHost::start(replica::Replica& replica, const formats::StreamId& proc
   const std::int64_t kept = replica.core().repair().is_active() ? journal::Journal::keep_all : log_end;
   const Result<std::optional<wire::JournalSpan>> stored = journal_.emplace(disk_, journal_config_).recover(kept);
   const std::int64_t reached = stored && *stored ? (*stored)->last : 0;
-  // The journal may rightly be empty if all synced blocks were erased or have expired, and the Raft log has lost the
-  // entries of the later blocks.
+  // Synced blocks must survive a restart, unless the disk was damaged or recovery has dropped blocks that reach beyond
+  // the Raft log. The latter can even empty the journal, if all older blocks were erased or have expired.
   if (stage_.around.judges.checks("H-302", unless("damaged-disk", !stored || is_damaged_),
                                   unless("journal-beyond-log", std::max(durable_, oldest_block_end_) > kept)) &&
       reached < durable_) {
@@ -196,8 +196,8 @@ zk::ChangePage JournalHost::find(const wire::ChangesRequest& request, tree::Cred
   zk::ChangePage page = is_in_files ? (journal_ ? *journal_ : unusable).find(request, recorder_->file_bounds())
                                     : recorder_->find(request);
   page.cluster_id = std::string(32, '1');
-  // A real server always hides erased changes. This host hides them only until they are deleted, so that the checker
-  // notices any that the deletion has missed.
+  // A real server always filters erased changes out of its replies, which would mask an incomplete deletion. So filter
+  // only until erase() has run. After that, the checker notices any change that was not deleted.
   if (erased_ != replica_->erasure()) {
     history::hide_erased(page, request.query.backwards, replica_->erasure());
   }

@@ -12,10 +12,11 @@
 
 namespace quorate::sim {
 
-// JournalHost runs the real recorder and journal of one machine, on a separate disk that fills up, fails and is
-// damaged. Blocks, files and limits are small, so that even a short run has many boundaries and deletes old files. The
-// host itself queries pages at those boundaries (H-702), and passes every page to the checker. It sometimes starts with
-// the history off, and sometimes proposes an erasure.
+// JournalHost runs one machine's real history recorder and journal. They get a simulated disk of their own, which fills
+// up, fails and corrupts data. Blocks, files and limits are small, so that even a short run crosses many block and file
+// boundaries and deletes old files. JournalHost queries the history at those boundaries (H-702), and has the checker
+// verify every page of results. It sometimes starts with recording turned off, and sometimes asks the cluster to erase
+// history.
 class JournalHost final : public HistoryHost {
  public:
   JournalHost(HistoryStage& stage, Prng prng);
@@ -41,22 +42,24 @@ class JournalHost final : public HistoryHost {
   Disk disk_;
   journal::JournalConfig journal_config_;
   history::RecorderConfig recorder_config_;
-  std::uint64_t fault_odds_ = 0;       // One in this many ticks injects a disk fault. 0 means never.
-  bool is_damaged_ = false;            // A disk fault has occurred, so synced data may be lost.
-  std::int64_t durable_ = 0;           // The journal reached this zxid when it was last synced.
-  std::int64_t oldest_block_end_ = 0;  // The last zxid of the oldest block when the previous process ended.
-  std::uint64_t erasure_odds_ = 0;     // One in this many ticks proposes an erasure. 0 means never.
+  std::uint64_t fault_odds_ = 0;  // Each tick injects a disk fault with probability 1 / fault_odds_. 0 means never.
+  bool is_damaged_ = false;       // A disk fault has occurred, so synced data may be lost.
+  std::int64_t durable_ = 0;      // The last zxid that the journal has synced to disk.
+  // The zxid at which the journal's oldest block ended, as of the last exit of the server's process.
+  std::int64_t oldest_block_end_ = 0;
+  // Each tick proposes erasing history with probability 1 / erasure_odds_. 0 means never.
+  std::uint64_t erasure_odds_ = 0;
   bool is_off_at_times_ = false;
-  std::int64_t reached_ = 0;  // The highest zxid that has been offered to the journal.
-  // The zxid ranges (first to last) that were first applied while the history was off.
+  std::int64_t reached_ = 0;  // The highest applied zxid at any call of write_blocks().
+  // The ranges of zxids that were applied for the first time while recording was off. Maps range start to range end.
   std::map<std::int64_t, std::int64_t> unrecorded_;
 
-  replica::Replica* replica_ = nullptr;      // The fields from here on belong to the running process.
-  std::optional<journal::Journal> journal_;  // Empty if it could not be opened.
+  replica::Replica* replica_ = nullptr;      // This field and those below it are the state of the running process.
+  std::optional<journal::Journal> journal_;  // Empty if the journal could not be opened.
   std::optional<history::Recorder> recorder_;
   std::optional<history::ReplayGuard> guard_;
   bool is_off_ = false;
-  wire::Erasure erased_;  // The last erasure that was carried out in the files and the recorder.
+  wire::Erasure erased_;  // The last request to erase history that erase() has completed.
   std::uint64_t blocks_written_ = 0;
   zk::Position border_{};  // The end of the last page that audit() read.
 };

@@ -44,7 +44,8 @@ history::Subtree SubtreeChecker::written_within(RuleId rule, const std::string& 
     } else if (image == nullptr) {
       written.erase(path);
     } else if (const auto [known, is_new] = written.try_emplace(path, *image); type == zk::ChangeType::acl_changed) {
-      known->second.acl = image->acl;  // Another client may have set the data since the create.
+      // Copy only the ACL. The data in `image` may come from another client's write, not from this operation.
+      known->second.acl = image->acl;
     } else if (type == zk::ChangeType::data_changed) {
       known->second.data = image->data;
       known->second.is_null = image->is_null;

@@ -69,7 +69,8 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
     }
   }
 
-  // Usually picks the largest subtree. A random znode is mostly a leaf, which would always move in one transaction.
+  // Picks the subtree to move, usually the largest. Most znodes are leaves, so a random pick would rarely exercise a
+  // move that takes several transactions.
   [[nodiscard]] std::string draw_source(const history::Subtree& present, const std::string& otherwise) {
     std::map<std::string, std::size_t> sizes;
     for (const std::string& path : std::views::keys(present) | std::views::drop(1)) {
@@ -99,7 +100,7 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
     };
   }
 
-  // After a sync, no earlier write of this client is still on its way.
+  // Runs `check` after a sync, which guarantees that none of this client's writes is still in flight.
   void check_when_quiet(const Check& check, bool has_succeeded, std::uint32_t attempt) {
     scope_.sync("/", [this, check, has_succeeded, attempt](const zk::Result<client::Synced>& synced) {
       if (!synced) {
@@ -215,8 +216,8 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
   std::shared_ptr<void> machine_;
 };
 
-// Writes within the subtrees of the running operation. Most of its writes recreate a znode or set an ACL. They leave
-// the data version at 0, so ZooKeeper's version checks cannot detect them.
+// A client that interferes with the running subtree operation by writing to the same znodes. It mostly recreates a
+// znode or sets an ACL. Neither raises the data version, so ZooKeeper's version checks can miss the conflict.
 class Competitor final : public HistoryActor {
  public:
   Competitor(HistoryStage& stage, client::Session& session, Prng prng) : HistoryActor(stage, session, prng) {
@@ -227,7 +228,7 @@ class Competitor final : public HistoryActor {
   void act() override {
     const std::vector<std::string>& busy = stage_.subtrees.busy;
     if (busy.empty() || prng_.chance(1, 2)) {
-      // These occasional writes also remove znodes that the subtree operator has no permission to delete.
+      // Now and then, write anywhere below /work. This also cleans up znodes that SubtreeOperator may not delete.
       if (prng_.chance(static_cast<std::uint64_t>(pause_ms_max_), 1000)) {
         write_below(work_top, false);
       } else {

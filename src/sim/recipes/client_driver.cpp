@@ -104,7 +104,7 @@ void ClientDriver::carry_out(const client::SessionAction& action) {
   }
 }
 
-// Like a real socket, this buffers the bytes while the network is silent.
+// Sends the session's output to the server. While the network is blocked, the bytes are buffered, as in a real socket.
 void ClientDriver::send_output() {
   for (ByteView bytes = session_->output(); !bytes.empty() && connection_ != ConnectionId{};
        bytes = session_->output()) {
@@ -129,7 +129,8 @@ void ClientDriver::break_connection() {
   has_input_ended_ = true;
 }
 
-// While the network is silent, the server does not see the close. It closes its own end when the session ends or moves.
+// Closes the connection. If the network is blocked, the server does not notice, and keeps its end open until the
+// session ends or moves to another connection.
 void ClientDriver::hang_up() {
   if (connection_ != ConnectionId{} && !is_silent()) {
     server_->hang_up(connection_);

@@ -1,7 +1,8 @@
 #pragma once
 
-// Runs the real client::Session over simulated connections, as the socket driver does over real ones. It also injects
-// the faults of a client's machine: pauses, a silent network, and connections that break around a request.
+// Runs the real client::Session over simulated connections, taking the place of the production socket driver. It also
+// injects faults of the client's machine: pauses, a network that passes no data ("silence"), and connections that break
+// just before or after a request arrives.
 
 #include <cstdint>
 #include <memory>
@@ -16,7 +17,7 @@ namespace quorate::sim {
 // Servers keep a reference to the driver, so it lives for the whole run, across restarts of the client's process.
 class ClientDriver final : public ClientEnd {
  public:
-  // A server's host name is "s" followed by its id.
+  // The session addresses `servers` by the host names "s1", "s2" and so on.
   ClientDriver(Scheduler& scheduler, const std::vector<ReplicaServer*>& servers, Prng prng)
       : scheduler_(scheduler), servers_(servers), prng_(prng) {}
 
@@ -25,16 +26,18 @@ class ClientDriver final : public ClientEnd {
   // Ends the process without closing its session. With `closes_socket`, the machine stays up and its kernel closes the
   // connection.
   void crash(bool closes_socket);
-  // Lets the session do its work, unless it is paused. Call it after using the session from outside its callbacks.
+  // Lets the session do its pending work, unless the process is paused. Code that uses the session outside the
+  // session's own callbacks must call turn() afterwards.
   void turn();
 
   void pause(std::int64_t microseconds);
-  // Blocks the network in both directions. Data that was sent arrives afterwards, if the connection is still open.
+  // Blocks the network in both directions for this long. Data that is sent meanwhile arrives afterwards, if the
+  // connection is still open.
   void silence(std::int64_t microseconds);
-  // Sets how many of 1,000 socket writes break the connection, before either the request or its reply arrives.
+  // Sets how many of 1,000 socket writes break the connection. Each break loses either the request or its reply.
   void set_breaks_per_mille(std::uint64_t breaks) { breaks_per_mille_ = breaks; }
 
-  [[nodiscard]] client::Session* session() const { return session_.get(); }  // Null between two processes.
+  [[nodiscard]] client::Session* session() const { return session_.get(); }  // Null while the process is down.
   [[nodiscard]] bool is_paused() const { return is_paused_; }
   [[nodiscard]] std::uint64_t lost_replies() const { return lost_replies_; }
 
@@ -59,7 +62,7 @@ class ClientDriver final : public ClientEnd {
   ReplicaServer* server_ = nullptr;
   ConnectionId connection_{};  // 0 while there is no connection.
   std::string input_;
-  std::string output_;  // Held back by a silent network.
+  std::string output_;  // Outgoing bytes that wait while the network is blocked.
   bool has_input_ended_ = false;
   bool loses_next_reply_ = false;
 

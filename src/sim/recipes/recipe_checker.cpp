@@ -55,7 +55,8 @@ void RecipeChecker::created(const std::string& path) {
   }
 }
 
-// No client deletes another's znodes in these runs, so a holder's right must have ended before its znode is deleted.
+// Checks that no client still relies on the deleted znode for a resource that it holds. The recipes can guarantee this
+// here, because the simulated clients never delete each other's znodes.
 void RecipeChecker::deleted(const std::string& path, const Written& written) {
   ephemerals_.erase(path);
   for (const auto& [id, right] : rights_) {
@@ -104,7 +105,8 @@ RecipeChecker::RightId RecipeChecker::granted(Right right) {
   return last_right_;
 }
 
-// T-22: a reply may extend a deadline only if its server had every entry that was committed when the request was sent.
+// T-22: a reply may extend a holder's deadline only if the replying server was up to date. That server must have had
+// every entry that was committed before the request was sent.
 void RecipeChecker::moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at, std::int64_t seen) {
   constexpr std::int64_t rounding_us = 10;
   Right& right = rights_.at(id);
@@ -167,7 +169,8 @@ void RecipeChecker::completed_item(const std::string& data, std::int64_t session
   item.completing.erase(session);
 }
 
-// An item may leave the queue only when its consumer completes it, or when it is set aside after its last attempt.
+// An item may leave the queue only if its consumer has completed it, or if it has used up its delivery attempts and is
+// moved to /failed/entries.
 void RecipeChecker::deleted_item(const std::string& name, const Written& written) {
   const std::string data = queued_[name];
   queued_.erase(name);

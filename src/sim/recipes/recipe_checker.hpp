@@ -30,18 +30,19 @@ inline constexpr std::uint32_t semaphore_slots = 2;
 inline constexpr std::uint32_t double_barrier_members = 3;
 inline constexpr std::uint32_t queue_attempts_max = 3;
 
-// A client's belief that it holds a resource. It lasts from the grant until the client releases the resource, or until
-// the client has been told of a loss and its deadline has passed. For a paused or crashed client it ends at the
-// deadline, when a watchdog would kill the process.
+// A Right records that a client believes it holds a resource, such as a lock. It begins with the grant and normally
+// ends with the release. It also ends at the deadline `end_at` if the client has been told that it lost the resource,
+// has crashed, or is paused. (A watchdog would kill a paused process at the deadline.)
 struct Right {
   unsigned client = 0;
-  std::string resource;  // A lock's path, or an item's name.
+  std::string resource;  // The path of a lock, or the name of a queue item.
   std::string znode;
   std::int64_t fence = 0;
   bool is_shared = false;
   std::uint32_t slots = 0;  // The semaphore's number of slots, or 0 for other resources.
   MonoTime end_at{};
-  // Returns whether the client is running. It is reset when the client crashes or is told of a loss.
+  // Returns whether the client is still acting as the holder, which it does unless it is paused. The function is null
+  // once the client has crashed or has been told that it lost the resource.
   std::function<bool()> is_unaware;
 };
 
@@ -51,19 +52,20 @@ class RecipeChecker {
 
   RecipeChecker(const Surroundings& around, const Chronicle& chronicle) : around_(around), chronicle_(chronicle) {}
 
-  // Call it for each log entry when it is committed.
+  // Must be called for each log entry when that entry is committed.
   void committed(const Written& written);
 
   RightId granted(Right right);
-  // `seen` is the newest zxid that the client has seen.
+  // Records and checks a holder's new deadline. `seen` is the newest zxid that the client has seen.
   void moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at, std::int64_t seen);
-  // Call it when the client was told of its loss or has crashed. The right then ends at its deadline.
+  // Records that the client has crashed, or was told that it lost the resource. The Right now ends at its deadline.
   void stops(RightId id) { rights_.at(id).is_unaware = nullptr; }
   void released(RightId id) { rights_.erase(id); }
 
-  // Checks the leader that an election observer reports. `earlier_fence` is the fence of the previous leader it saw.
+  // Checks the leader that an election observer reports. `fence` is that leader's fencing token, and `earlier_fence` is
+  // the token of the previous leader that the observer reported.
   void saw_leader(const std::string& znode, std::int64_t fence, std::int64_t earlier_fence);
-  // The fence of the election's first contender; 0 if there is none.
+  // Returns the fencing token of the true leader, which is the oldest contender, or 0 if there is no contender.
   [[nodiscard]] std::int64_t leader_fence() const;
 
   // Queue items are identified by their data, which is unique.
@@ -75,11 +77,12 @@ class RecipeChecker {
   [[nodiscard]] std::uint64_t items_set_aside() const { return items_set_aside_; }
 
   [[nodiscard]] bool is_barrier_open() const { return !exists(recipe_paths::barrier); }
-  // Call it when a wait at the barrier begins, and pass the result to passed_barrier().
+  // Returns a token to take when a client starts waiting at the barrier. passed_barrier() uses the token to check that
+  // the barrier was open at some time during the wait.
   [[nodiscard]] std::uint64_t barrier_mark() const { return barrier_openings_ - (is_barrier_open() ? 1U : 0U); }
   void passed_barrier(std::uint64_t mark);
 
-  // Returns the members' znodes of the double barrier round that this session has entered.
+  // Checks that this session is part of a round of the double barrier, and returns the znodes of that round's members.
   [[nodiscard]] std::vector<std::string> entered_round(std::int64_t session);
   void left_round(const std::vector<std::string>& members);
 
@@ -92,7 +95,7 @@ class RecipeChecker {
     std::int64_t newest_exclusive = 0;
   };
   struct Item {
-    std::set<std::int64_t> completing;         // The sessions that asked to complete it.
+    std::set<std::int64_t> completing;         // The sessions that have asked to complete the item.
     std::optional<std::int64_t> completed_by;  // The completing session, or 0 if the item was set aside as failed.
   };
 
@@ -110,14 +113,15 @@ class RecipeChecker {
   std::map<std::int64_t, MonoTime> changed_at_;  // When each change of the tree was committed, by zxid.
   std::map<RightId, Right> rights_;
   RightId last_right_ = 0;
-  std::map<std::string, Fences> fences_;       // By resource.
+  std::map<std::string, Fences> fences_;       // The newest fencing tokens granted for each resource.
   std::map<std::string, Item> items_;          // All items that were ever added, keyed by their data.
   std::map<std::string, std::string> queued_;  // Maps the name of each queued item to its data.
   std::uint64_t items_set_aside_ = 0;
   std::set<std::string> refused_items_;
   std::uint64_t barrier_openings_ = 1;
   std::uint32_t barrier_entries_ = 0;  // Arrivals at the double barrier since its last round began.
-  std::map<std::int64_t, std::vector<std::string>> rounds_;  // The last round of each session.
+  // For each session, the members' znodes in its latest round of the double barrier.
+  std::map<std::int64_t, std::vector<std::string>> rounds_;
 };
 
 }  // namespace quorate::sim

@@ -82,7 +82,8 @@ void RecipeWorkload::add_machines(std::initializer_list<RoleKind> kinds) {
   }
 }
 
-// Some clients know only one server, so they cannot move away when it is cut off from the leader (T-22).
+// Some clients get the address of only one server. They are stuck with that server if it is cut off from the leader,
+// which tests T-22.
 zk::Options RecipeWorkload::draw_options(Machine& machine) {
   zk::Options options;
   machine.knows_one_server = prng_.chance(1, 5) && !stage_.is_over;
@@ -112,7 +113,8 @@ void RecipeWorkload::start(Machine& machine) {
   machine.driver.turn();
 }
 
-// As in a real crash, the requests that the recipes' destructors make are never sent.
+// Ends the client's process and restarts it after `down_us`. The recipes' destructors still queue cleanup requests, but
+// these are never sent, so the servers see a real crash.
 void RecipeWorkload::crash(Machine& machine, std::int64_t down_us) {
   tell(machine, "ends");
   machine.role.reset();
@@ -147,13 +149,15 @@ void RecipeWorkload::stop() {
   stage_.is_over = true;
   for (const auto& machine : machines_) {
     machine->driver.set_breaks_per_mille(0);
-    if (machine->role && machine->knows_one_server) {  // That server may have been removed.
+    // The client's only server may have been removed from the cluster, so restart the client with all addresses.
+    if (machine->role && machine->knows_one_server) {
       crash(*machine, 0);
     }
   }
 }
 
-// Restarts the processes whose session has ended, and closes all once their work is done.
+// Runs periodically. It restarts any client whose session has ended, and closes all sessions once the run's work is
+// done.
 void RecipeWorkload::supervise() {
   is_closing_ = stage_.is_over && unfinished_work().empty();
   for (const auto& machine : machines_) {

@@ -44,7 +44,7 @@ constexpr std::array role_goal_names{"grants",
                                      "double barriers left",
                                      "members lost inside a double barrier"};
 
-// The base class of clients that alternate between a random pause, think(), and an action.
+// The base class of clients that alternate between a random pause in think() and an action in act().
 class Actor : public Role {
  public:
   Actor(RecipeStage& stage, ClientDriver& driver, unsigned client, Prng prng)
@@ -84,7 +84,8 @@ class Actor : public Role {
   }
   void count(RoleGoal goal) { ++stage_.goals[role_goal_names.at(std::to_underlying(goal))]; }
 
-  // Draws whether the next acquisition blocks. A blocking one may get a timeout, which calls `give_up`.
+  // Randomly decides whether the next acquisition blocks. If it blocks, this may also start a timer that calls
+  // `give_up`.
   recipes::Blocking draw_patience(std::function<void(const zk::Error&)> give_up) {
     const std::uint64_t choice = stage_.is_impatient ? prng_.below(6) : 2;
     if (choice == 1) {
@@ -99,7 +100,7 @@ class Actor : public Role {
     return choice == 0 ? recipes::Blocking::no : recipes::Blocking::yes;
   }
 
-  // G-5: a recipe must tolerate all faults except those that end the session or fill a disk.
+  // Checks that `error` is legitimate. A recipe may fail only for faults that end the session or fill a disk (G-5).
   void failed(const zk::Error& error) {
     const zk::Code code = error.code;
     const bool is_expected = code == zk::Code::cancelled || code == zk::Code::lost || session().has_ended();
@@ -136,7 +137,7 @@ class Actor : public Role {
   std::string doing_;
 };
 
-// A client that holds a resource for a while. If it loses the resource, it stops by its deadline at the latest.
+// A client that holds a resource for a while. After losing the resource, it stops working no later than its deadline.
 class Holder : public Actor {
  public:
   using Actor::Actor;
@@ -233,8 +234,8 @@ class Locker final : public Holder {
     });
   }
 
-  // The identifier stays the same across restarts, like a host name. `renew_at` is low, so that the parent znode's
-  // sequence counter reaches it within a run (T-08).
+  // Creates the lock. Its identifier stays the same across restarts, as a host name would. The recipe replaces the
+  // parent znode when the sequence counter reaches `renew_at`. That limit is low here, so that a run reaches it (T-08).
   void make_lock() {
     recipes::LockSettings settings{
         .identifier = fmt::format("client{}", client_), .events = events(), .limits = {.renew_at = 20}};

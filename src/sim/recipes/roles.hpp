@@ -15,7 +15,7 @@
 namespace quorate::sim {
 
 enum class RoleKind : std::uint8_t {
-  locker,  // Takes one path as a mutex, a reader or a writer.
+  locker,  // Locks /lock, as a mutex, a read lock or a write lock.
   candidate,
   observer,
   semaphore_user,
@@ -33,7 +33,7 @@ struct RecipeStage {
   bool is_impatient = false;  // Some acquisitions are non-blocking or have a timeout.
   bool is_over = false;       // The run is ending. No new work begins, and waits no longer time out.
   std::uint64_t last_item = 0;
-  std::uint32_t entering = 0;  // Clients in DoubleBarrier::enter().
+  std::uint32_t entering = 0;  // The number of clients that are waiting in DoubleBarrier::enter().
   std::uint64_t answered = 0;
   std::uint64_t unanswered = 0;
   std::map<std::string, std::uint64_t> goals = {};
@@ -54,7 +54,7 @@ class Role {
 [[nodiscard]] std::unique_ptr<Role> make_role(RoleKind kind, RecipeStage& stage, ClientDriver& driver, unsigned client,
                                               Prng prng);
 
-// Lists every goal that the roles count, so that a campaign notices those that it never reached (I-505).
+// Adds each coverage goal of the roles to `goals` with a count of 0, so that unreached goals are reported (I-505).
 void list_role_goals(std::map<std::string, std::uint64_t>& goals);
 
 }  // namespace quorate::sim

@@ -93,7 +93,8 @@ void Clients::watch(std::size_t number) {
   });
 }
 
-// Every attempt gets a new mark, so that the checker can verify that a refused attempt is not in the log (I-204).
+// Sends the client's current call. Every attempt gets a new id (`mark`), so that the checker can verify that a refused
+// attempt never reaches the log (I-204).
 void Clients::attempt(std::size_t number) {
   Client& client = clients_[number];
   client.write.mark = ++last_mark_;

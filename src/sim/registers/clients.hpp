@@ -15,10 +15,10 @@
 
 namespace quorate::sim {
 
-// The consistency of a group's reads. Each group of clients has registers of its own.
+// The consistency level at which a group of clients reads. Each group has registers of its own.
 enum class ReadLevel : std::uint8_t {
   linearizable,  // Each read waits for a read index.
-  sequential,    // Reads use the server's applied state, if it is at least as new as any that the client has seen.
+  sequential,    // A read uses the server's applied state, which must not be older than any state the client has seen.
 };
 
 struct Group {
@@ -27,7 +27,7 @@ struct Group {
   std::uint32_t first_key = 0;
   unsigned keys = 0;
   std::int64_t requests_per_second = 0;
-  std::uint64_t first_mark = 0;  // Marks are unique ids of writes. Each group uses its own range, starting here.
+  std::uint64_t first_mark = 0;  // The start of this group's range of write ids (RegisterWrite::mark).
 };
 
 class Clients {
@@ -41,7 +41,8 @@ class Clients {
   void stop() { stopped_ = true; }
   [[nodiscard]] std::size_t waiting() const;
   [[nodiscard]] const History& history() const { return history_; }
-  // Returns the history's operations in log order. A checker whose search gives up can verify this order instead.
+  // Returns the history's operations in the order of the Raft log. If the search for a valid order gives up, this order
+  // is tried as a candidate.
   [[nodiscard]] std::vector<History::Position> logged_order() const;
   [[nodiscard]] std::uint64_t answered() const { return answered_; }
   [[nodiscard]] std::uint64_t unanswered() const { return unanswered_; }
@@ -60,7 +61,7 @@ class Clients {
     History::Position position = 0;
     std::vector<std::int64_t> seen;  // The value that this client last read or wrote, by key.
     Index known{};                   // The highest log index of any reply to this client.
-    Index floor{};                   // The value of Replay::floor() when the current call began.
+    Index floor{};  // The highest log index that any client had observed when the current call began (Replay::floor()).
   };
 
   // An answered call, and the log index of the state that its reply came from.
@@ -68,7 +69,7 @@ class Clients {
     Index index{};
     History::Position position = 0;
   };
-  // A write that got no reply, and the mark of its last attempt.
+  // A write that got no reply. `mark` is the unique id of its last attempt.
   struct Lost {
     std::uint64_t mark = 0;
     History::Position position = 0;

@@ -26,7 +26,8 @@ bool RegisterServer::flip_memory(bool is_in_digest) {
   return true;
 }
 
-// Undoes the flip. Otherwise it might be detected much later, when the healed cluster must be idle.
+// Undoes the bit flip of flip_memory(). Otherwise the server might detect the flip much later, and repair itself at a
+// time when the healed cluster must be idle.
 void RegisterServer::mend_memory() {
   if (registers_) {
     registers_->mend();

@@ -24,7 +24,8 @@ class RegisterServer final : public Server {
   template <class Call>
   void after_pause(Call call);
   [[nodiscard]] const formats::ContentFormat& format() const override { return register_format; }
-  // A sole voter must not wait for the other listed voters, because nothing in this program adds them.
+  // Starts the server as if with --found. Without that, a sole voter would wait for the other voters in its
+  // configuration file, which this program never adds.
   void boot(host::StartOptions& options, Counters& /*counters*/) override { options.cluster.is_told_to_found = true; }
   formats::SnapshotSink sink() override;
   node::Node& begin(Restart restart, Counters& counters) override;

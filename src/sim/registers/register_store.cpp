@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::size_t write_bytes = 8 + 4 + 1 + 8 + 8;
 
-// An item of a snapshot is a key and a value. The first three have these keys, and the registers follow.
+// A snapshot is a list of key-value items. It starts with three metadata items, which have the negative keys below. One
+// item per register follows.
 constexpr std::size_t item_bytes = 8 + 8;
 constexpr std::int64_t time_key = -1;
 constexpr std::int64_t log_digest_key = -2;

@@ -30,12 +30,14 @@ struct RegisterWrite {
   friend bool operator==(const RegisterWrite&, const RegisterWrite&) = default;
 };
 
-// The format of the registers' log entries and snapshots. A term's first entry has one byte: whether leases are on.
+// The format of the registers' log entries and snapshots. The payload of a term's first entry is a single byte, which
+// tells whether leases are on.
 extern const formats::ContentFormat register_format;
 
 // Encodes the body of a command. `padding` bytes are added to give it a realistic size.
 [[nodiscard]] std::string encode(const RegisterWrite& write, std::size_t padding);
-// Returns nothing if the entry is not a write, or is void, for example as a duplicate.
+// Returns the write in a committed entry. Returns nothing if the entry is not a write, or must be skipped (is "void"),
+// for example because it is a duplicate.
 [[nodiscard]] std::optional<RegisterWrite> decode_register_write(const node::Committed& committed);
 
 class RegisterStore final : public node::DetachedState {
@@ -46,7 +48,7 @@ class RegisterStore final : public node::DetachedState {
     RegisterWrite write;
     bool took_effect = true;  // False if a compare-and-set found another value than it expected.
   };
-  // Returns the result if the entry is a write that is not void. Other entries change only the time and the digest.
+  // Applies an entry, and returns the result if it executed a write. Other entries change only the time and the digest.
   std::optional<Applied> apply(const node::Committed& committed);
 
   [[nodiscard]] std::int64_t value(std::uint32_t key) const { return values_[key]; }
@@ -65,7 +67,7 @@ class RegisterStore final : public node::DetachedState {
   std::vector<std::int64_t> values_;
   WallTime time_{};
   std::uint64_t digest_ = 0;         // A running hash of the applied entries.
-  std::uint64_t values_digest_ = 0;  // The sum of the values' hashes, so a write updates only one summand.
+  std::uint64_t values_digest_ = 0;  // The sum of the hashes of all values. A sum is cheap to update on a write.
   // These are used while a snapshot is loaded.
   std::size_t loaded_ = 0;
   std::uint64_t expected_digest_ = 0;

@@ -58,7 +58,8 @@ std::string RegisterWorkload::what_waits() const {
   return std::ranges::any_of(clients_, [](const auto& group) { return group->waiting() > 0; }) ? "clients wait" : "";
 }
 
-// Returns the reply callback for a call of ask_all(). For a read, `floor` is the lowest index that it may read from.
+// Returns the callback that checks the reply to a call made by ask_all(). For a read, `floor` is the log index of the
+// oldest state that the read may return.
 Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> floor) {
   open_.insert(call);
   return [this, call, floor](const Answer& answer) {
@@ -73,7 +74,8 @@ Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> 
   };
 }
 
-// The write is a compare-and-set that always fails, so it need not be recorded in the histories.
+// Sends a read to every member and a write to the leader. The write is a compare-and-set that never matches. It changes
+// nothing, so it need not be recorded in the histories.
 void RegisterWorkload::ask_all(NodeId leader, const std::vector<NodeId>& members) {
   for (const NodeId id : members) {
     servers_[raw(id) - 1]->read(0, answer_to(fmt::format("a read at server {}", raw(id)), replay_.floor()));

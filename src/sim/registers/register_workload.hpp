@@ -1,6 +1,7 @@
 #pragma once
 
-// The `registers` program. One group of clients reads linearizably, and the other reads a server's applied state.
+// The workload of `--program registers`. It has two groups of clients. One makes linearizable reads, and the other
+// reads a server's local state, which may be stale.
 
 #include <cstdint>
 #include <memory>

@@ -18,8 +18,9 @@ Registers::Registers(RegisterStore store, Restart restart, const Surroundings& a
 
 // ---- The clients' side.
 
-// A follower forwards half of the writes and redirects the client to the leader for the rest, so both paths are tested.
-// A server that stays faulty forwards nothing, because its writes could arrive when the cluster must be idle (I-405).
+// A follower forwards half of the writes, and redirects the client to the leader for the rest, so both paths are
+// tested. A server whose faults are never healed (an "outcast") always redirects. A write that it forwarded could be
+// delayed until the end of the run, when the cluster must be idle (I-405).
 bool Registers::write(const RegisterWrite& write, bool is_full, Reply reply) {
   const raft::Core& core = node_.core();
   const bool leads = core.role() == raft::Role::leader;
@@ -118,7 +119,7 @@ bool Registers::execute(const node::Committed& committed) {
   return true;
 }
 
-// After a bit flip in the state, this writes a snapshot that fails to load.
+// A simulated bit flip (`state_flips_`) is carried into the snapshot, which then fails to load.
 void Registers::begin_snapshot(formats::ItemWriter write) {
   store_.write_items(write, state_flips_);
   (void)step_check(0);

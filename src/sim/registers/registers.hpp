@@ -1,7 +1,7 @@
 #pragma once
 
-// Registers is a minimal application of the replicated log. It lets clients read and write through the production code
-// that lies below the data tree.
+// Registers is a minimal application of the replicated log. It exercises the production replication code without
+// ZooKeeper's data tree on top.
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
@@ -47,7 +47,7 @@ class Registers final : private node::Application {
   void flip(bool is_in_digest) { (is_in_digest ? digest_flips_ : state_flips_) ^= 1U; }
   void mend() { digest_flips_ = state_flips_ = 0; }
   [[nodiscard]] std::uint64_t true_digest() const { return store_.digest(); }
-  // Traces the writes that the output proposes.
+  // Adds a trace event for each write that `output` proposes for the log.
   void note_proposals(const node::Output& output);
 
  private:
@@ -79,7 +79,7 @@ class Registers final : private node::Application {
   std::uint64_t digest_flips_ = 0;
   bool is_flip_found_ = false;
   node::Node node_;
-  boost::unordered_flat_map<std::uint64_t, WaitingWrite> writes_;  // By mark.
+  boost::unordered_flat_map<std::uint64_t, WaitingWrite> writes_;  // Keyed by RegisterWrite::mark.
   boost::unordered_flat_map<std::uint64_t, WaitingRead> reads_;
   std::uint64_t last_read_ = 0;
 };

@@ -1,7 +1,7 @@
 #pragma once
 
-// A canonical encoding for the states of the exhaustive search. States with equal bytes behave identically from then
-// on.
+// Serializes a state of the exhaustive search to bytes, so that states can be compared and hashed. Two states that have
+// the same bytes must have the same future behaviour.
 
 #include <concepts>
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace quorate::sim::search {
 
 class Code {
  public:
-  // Appends the values in order. A list is written after its length, and an optional value after a flag.
+  // Appends the values in order. A list is prefixed with its length, and an optional with a flag for its presence.
   template <class... Values>
   void put(const Values&... values) {
     (put_one(values), ...);

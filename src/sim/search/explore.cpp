@@ -41,7 +41,7 @@ class Search {
   search::World world_;
   search::KeyIndex seen_;
   std::vector<Origin> origins_;
-  std::vector<std::uint32_t> frontier_;  // The states of the current depth, as push() serializes them.
+  std::vector<std::uint32_t> frontier_;  // The states at the current depth, serialized by push().
   std::vector<std::uint32_t> next_;
   std::vector<Action> actions_;
   State successor_;

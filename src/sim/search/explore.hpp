@@ -18,14 +18,15 @@
 
 namespace quorate::sim {
 
-// Limits how often each kind of event may happen along one path. Messages are not limited. Each may be lost, or be
-// delivered any number of times at any later moment.
+// A scope bounds the search by limiting how often each kind of event may happen along one path. Messages are not
+// limited. Any message may be lost, or delivered any number of times at any later moment.
 struct Scope {
   std::string_view name;
   std::string_view words;
-  std::vector<NodeId> founders = {NodeId{1}, NodeId{2}, NodeId{3}};  // The initial voters. Ids above 3 never run.
+  // The initial voters. The search runs only servers 1 to 3, so a voter with a higher id is always down.
+  std::vector<NodeId> founders = {NodeId{1}, NodeId{2}, NodeId{3}};
   std::vector<NodeId> observers = {};
-  // The search starts with server 1 leading term 1, its no-op committed everywhere, and nothing in flight.
+  // If set, the search starts with server 1 leading term 1, its no-op committed everywhere, and nothing in flight.
   bool has_leader = false;
   Term term_max{1};  // A server that has reached this term does not campaign.
   std::uint32_t time_outs = 0;
@@ -33,7 +34,7 @@ struct Scope {
   std::uint32_t crashes = 0;
   std::uint32_t changes = 0;
   std::uint32_t damages = 0;  // Crashes after which a log lacks its last one or two entries.
-  // How often refused appends may make a leader back up for one follower. No scope reaches the default.
+  // How often a leader may rewind its next index for one follower after a refused append. The default is never reached.
   std::uint32_t refusals = 255;
   std::vector<std::vector<NodeId>> targets = {};  // The possible sets of voters after a membership change.
   bool has_pre_vote = true;
@@ -41,12 +42,14 @@ struct Scope {
   bool has_heartbeats = true;    // Without heartbeats, lost messages are not resent.
   bool disk_is_instant = false;  // If false, completing a disk write is a separate step.
   bool disk_lies = false;  // A planted bug that the search must find: a crash loses even the durable term and vote.
-  // A planted bug that the search must find: damage is treated as a torn write, which loses a write.
+  // A planted bug that the search must find: a server mistakes damage for a torn write, and so loses an entry.
   bool trusts_timeout = false;
-  // Enables early commits, as if every follower's clients waited for every entry.
+  // Lets followers commit an entry before the leader reports it committed. Production does that only for
+  // entries that the follower's clients wait for, but here it applies to every entry.
   bool has_early_commit = false;
-  bool has_leases = false;    // A leader may read at its commit index.
-  bool is_symmetric = false;  // The servers are interchangeable, so only server 1 may time out first.
+  bool has_leases = false;  // Turns on leases, with which a leader serves reads at its commit index.
+  // Only server 1 may time out first. This loses nothing if the servers are interchangeable.
+  bool is_symmetric = false;
 };
 
 [[nodiscard]] std::span<const Scope> scopes();
@@ -54,8 +57,8 @@ struct Scope {
 
 struct SearchBounds {
   std::size_t states_max = 100'000'000;
-  // As a self-check, every n-th state is replayed from the start with real cores and no caches, and must come out the
-  // same. 0 turns that off.
+  // A self-check of the search. For every n-th state, the path to that state is replayed without the caches, and must
+  // lead to the same state. 0 turns the check off.
   std::size_t replay_every = 0;
   // Called now and then with the number of states and the depth.
   std::function<void(std::size_t, std::size_t)> progress = nullptr;
@@ -70,7 +73,7 @@ struct SearchReport {
   std::size_t states = 0;     // Distinct states.
   std::size_t steps = 0;      // Transitions between states, except those that change nothing.
   std::size_t depth = 0;      // Steps from the start to the farthest state.
-  std::size_t leaders = 0;    // States that have a leader.
+  std::size_t leaders = 0;    // The number of states in which some server is the leader.
   std::size_t committed = 0;  // The most entries that any state has committed.
   std::size_t server_states = 0;
   std::size_t messages = 0;  // Distinct messages.
@@ -80,7 +83,7 @@ struct SearchReport {
 };
 
 // Runs the search, which is deterministic. It stops at the first violated invariant, when the scope is exhausted, or at
-// bounds.states_max. If an assertion in the core fails, the path to it is printed before the process ends.
+// bounds.states_max. If an assertion in raft::Core fails, the steps that led there are printed before the process ends.
 [[nodiscard]] SearchReport explore(const Scope& scope, const SearchBounds& bounds);
 
 }  // namespace quorate::sim

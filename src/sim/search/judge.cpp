@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::uint32_t servers_max = 5;
 
-// An entry that was lost to damage still counts, because the server had acknowledged it.
+// Returns whether the server has the entry on disk, or had it before the disk was damaged. The latter counts because
+// the server's acknowledgement was honest when it was sent.
 bool has_held(const View& view, std::size_t place, std::uint64_t chain) {
   const auto holds = [place, chain](const std::vector<Mark>& log) {
     return place < log.size() && log[place].chain == chain;
@@ -26,7 +27,7 @@ std::uint32_t disks_with(std::span<const View* const> views, std::size_t place, 
   return servers;
 }
 
-// The servers that neither hold the entry nor know that they may have lost it.
+// Returns a bit mask of the servers that lack the entry and do not suspect that they have lost any entries.
 std::uint32_t forgetful(std::span<const View* const> views, std::size_t place, std::uint64_t chain) {
   std::uint32_t servers = 0;
   for (const View* view : views) {
@@ -36,7 +37,7 @@ std::uint32_t forgetful(std::span<const View* const> views, std::size_t place, s
   return servers;
 }
 
-// Returns the voters whose quorum can commit the uncommitted entry at `index` of this server's log.
+// Returns the voters of the configuration that is in force at the uncommitted `index` of this server's log.
 const Voters& voters_at(const Memory& memory, const View& view, Index index) {
   const Voters* voters = &memory.configuration;
   for (const auto& [from, configuration] : view.configurations) {
@@ -90,7 +91,8 @@ std::optional<std::string> judge_commit(Memory& memory, const View& before, cons
     if (after.log[raw(after.commit) - 1].term != before.term) {
       return "I-104: an entry of an older term is committed by counting (R-310)";
     }
-    // A step that appends a configuration may already commit with that configuration's quorum.
+    // A configuration takes effect when it is appended. If this step appended one, the commit may rest on
+    // either the old voters or the new ones.
     const std::uint32_t holders = disks_with(views, place, mark.chain);
     const Voters& voters = is_early                            ? voters_at(memory, after, after.commit)
                            : before.voters.has_quorum(holders) ? before.voters
@@ -131,7 +133,7 @@ bool has_prefix(const Memory& memory, const std::vector<Mark>& log, Index up_to)
   if (count == 0) {
     return true;
   }
-  // The chained hash of the last entry covers all earlier entries.
+  // Comparing the last entry is enough, because its hash covers all earlier entries.
   return count <= log.size() && count <= memory.committed.size() &&
          log[count - 1].chain == memory.committed[count - 1].mark.chain;
 }
@@ -174,7 +176,7 @@ const char* judge_progress(const View& leader, std::span<const View* const> view
   for (const auto& [peer, match] : leader.matches) {
     const auto found = std::ranges::find(views, peer, &View::id);
     if (found == views.end() || (*found)->disk_term > leader.term || match == Index{}) {
-      continue;  // A newer leader may have changed that log since.
+      continue;  // Nothing to check, or a newer leader may have overwritten the follower's log.
     }
     const std::size_t place = raw(match) - 1;
     if (!has_held(**found, place, leader.log[place].chain)) {

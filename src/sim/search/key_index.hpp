@@ -1,6 +1,7 @@
 #pragma once
 
-// Numbers 128-bit keys in the order of their insertion. The search uses it as its table of visited states.
+// Assigns consecutive numbers to 128-bit keys as they are inserted. The search uses this as its table of visited
+// states.
 
 #include <array>
 #include <cstddef>
@@ -19,7 +20,7 @@ using Key = std::array<std::uint64_t, 2>;
 
 class KeyIndex {
  public:
-  // The key's number, and whether it is new.
+  // Inserts the key if it is absent. Returns the key's number, and whether it was inserted.
   std::pair<std::uint32_t, bool> insert(const Key& key);
   [[nodiscard]] std::size_t size() const { return keys_.size(); }
   [[nodiscard]] const Key& at(std::uint32_t number) const { return keys_[number]; }
@@ -29,7 +30,8 @@ class KeyIndex {
   void grow();
 
   std::vector<Key> keys_;
-  // Each slot is a key's number plus one, or 0 if free. The size is a power of two, and at most half is used.
+  // The hash table. A slot holds an index into `keys_` plus one, or 0 if it is free. The number of slots is a power of
+  // two, and at most half of them are in use.
   std::vector<std::uint32_t> slots_;
 };
 

@@ -115,7 +115,7 @@ std::vector<Scope> damage() {
   Scope timeout = lost_end;
   timeout.name = "doubt-timeout";
   timeout.words = "lost-end, with a timeout that ends the doubt: has to be found";
-  timeout.term_max = Term{2000};  // A server that trusts the timeout skips a thousand terms.
+  timeout.term_max = Term{2000};  // With this bug a server skips a thousand terms, so the limit must be high.
   timeout.time_outs = 3;
   timeout.trusts_timeout = true;
   Scope elections = lost_end;
@@ -131,7 +131,8 @@ std::vector<Scope> damage() {
   return {lost_end, timeout, elections, two};
 }
 
-// Each of these is the smallest scope in which one condition of R-321 matters.
+// R-321 lets a follower commit early only under several conditions. For each condition, this list has the smallest
+// scope that exercises it.
 std::vector<Scope> early_commits() {
   const Scope early = {.name = "early-commit",
                        .words = "followers commit early; one leader, two proposals, one crash",

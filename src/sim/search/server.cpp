@@ -16,8 +16,9 @@
 namespace quorate::sim::search {
 namespace {
 
-// These are so far apart that the heartbeats of a path never add up to an election timeout, and its timeouts never add
-// up to the limit for a stalled disk or a learner's catch-up.
+// These durations are far apart, so that many short ones never add up to a longer one. Heartbeats never cause an
+// election timeout, and election timeouts never reach `never_us`, the limit for disk stalls and for a learner's
+// catch-up.
 constexpr std::int64_t beat_us = 1;
 constexpr std::int64_t time_out_us = 1'000'000'000'000;
 constexpr std::int64_t never_us = std::numeric_limits<std::int64_t>::max() / 4;
@@ -71,8 +72,8 @@ std::vector<Mark> marks_of(std::span<const raft::Entry> entries) {
   return marks;
 }
 
-// These return the sequence of the newest append, and of the first append whose refusal still counts. Progress exposes
-// neither, so they probe a copy.
+// The next two functions return the sequence number of the newest append, and of the oldest append whose refusal the
+// leader would still act on. raft::Progress has no getters for these, so the functions call its mutators on a copy.
 std::uint64_t newest_sequence(raft::Progress peer) {
   return peer.sent(previous(peer.next_index()), 0) - 1;
 }
@@ -122,7 +123,8 @@ void Server::pass(std::int64_t microseconds) {
   collect();
 }
 
-// Advances the clock by half a timeout at a time, because a larger jump would count as a pause of this server.
+// Advances the clock until the server starts an election. Each step is half a timeout, because the core would take a
+// larger jump for a pause of its own process.
 void Server::time_out() {
   time_outs_in_doubt_ += disk_.may_lack_last ? 1U : 0U;
   const std::optional<std::uint64_t> before = view().campaign;
@@ -150,7 +152,8 @@ bool Server::propose(char command) {
 }
 
 bool Server::change(const std::vector<NodeId>& voters) {
-  // The change is forced, because the health check depends on time, which is not part of the state.
+  // Force the change, to skip the check that the members are healthy. That check depends on time, which the search does
+  // not model.
   const bool is_taken = core_.change_members(members_of(voters), true).has_value();
   collect();
   return is_taken;
@@ -210,7 +213,8 @@ std::vector<Packet> Server::take_sent() {
   return std::exchange(sent_, {});
 }
 
-// Converts a message from canonical form, by restoring the sequence number that the core expects.
+// Prepares a stored message for delivery. depart() has renumbered the appends, so a refusal needs its sequence number
+// translated back to one that the core knows.
 raft::Message Server::concrete(const Packet& packet) const {
   raft::Message message = packet.message;
   auto* reply = std::get_if<raft::AppendReply>(&message);
@@ -227,7 +231,7 @@ raft::Message Server::concrete(const Packet& packet) const {
 // ---- Output.
 
 void Server::collect() {
-  // Only a leader has leases on, so that followers never delay their votes.
+  // Turn leases on only in the leader. A follower with leases on would delay its votes.
   core_.set_leases(settings_.has_leases && core_.role() == raft::Role::leader);
   for (const raft::Progress& peer : settings_.has_early_commit ? core_.peers() : std::span<const raft::Progress>()) {
     core_.await_commit(peer.id());
@@ -282,8 +286,8 @@ void Server::obey(raft::Output& output) {
   }
 }
 
-// A write without data is merged into the previous write. Otherwise each repeated vote request would add another
-// pending write.
+// Queues a disk write. A write that carries no data is merged into the previous one. Otherwise each duplicate of a vote
+// request would lengthen the queue, and so produce yet another state.
 void Server::queue(Write&& write) {
   if (!write.hard_state && write.append.empty() && !writes_.empty()) {
     Write& newest = writes_.back();
@@ -293,7 +297,7 @@ void Server::queue(Write&& write) {
   }
   if (!write.append.empty()) {
     for (Write& earlier : writes_) {
-      // Overwritten entries no longer count as durable.
+      // The new write overwrites entries, which must not count as durable when an earlier write completes.
       earlier.last = std::min(earlier.last, previous(write.append.front().index));
     }
   }
@@ -352,7 +356,7 @@ const Server::Course* Server::find_course(NodeId peer) const {
   return course == courses_.end() ? nullptr : &*course;
 }
 
-// Converts an outgoing message to canonical form, and appends it to `into`.
+// Appends an outgoing message to `into`, after replacing its counters by canonical values (see server.hpp).
 void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
   if (std::holds_alternative<raft::ReadRequest>(envelope.message) || raw(envelope.to) > servers_count) {
     return;
@@ -362,7 +366,7 @@ void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
   if (append != nullptr && append->sequence != 0) {
     const Course* course = find_course(packet.to);
     if (course == nullptr) {
-      append->sequence = 1;  // The leader has just stepped down, so it will ignore the reply.
+      append->sequence = 1;  // Any number will do: this server has just stepped down, and will ignore the reply.
     } else {
       ensure(append->sequence >= course->first_valid || course->changes > 0, "an append belongs to some course");
       append->sequence = course->changes + (append->sequence >= course->first_valid ? 1 : 0);
@@ -413,7 +417,7 @@ void Server::judge_message(const Packet& packet) {
   }
 }
 
-// Gives the core an input, and compares its state with the one before.
+// Runs `input` on the core, and checks the invariants that relate the state before to the state after.
 template <class Input>
 void Server::take_judged_step(Input input) {
   const Term term = core_.term();

@@ -1,20 +1,21 @@
 #pragma once
 
-// One server of the exhaustive search: the real core, a simulated disk, and the pending writes. It is a value type, so
-// the search tries an input on a copy.
+// One server of the exhaustive search: the real raft::Core, a simulated disk, and the pending writes. Server is a value
+// type, so the search can try each input on a copy.
 //
-// Time is not part of its state. A timeout is an input that advances this server's clock until its core acts. No other
-// input moves the clock far, because heartbeats are a microsecond apart and timeouts take days. The core's time-based
-// decisions are modelled as follows:
-//   - Leader stickiness has always expired when a vote request reaches a follower. Ignoring the request would
-//     be the same as losing the message, which the search covers anyway.
-//   - In a repair, a timeout expires all reports and the fetch. A server that may have lost entries does not
-//     ask its leader which ones it needs, so only its log or the survey of its peers can end that doubt.
-//   - CheckQuorum is a separate input, which makes a leader step down.
+// Time is not part of the search state. Instead, a timeout is an input, which advances this server's clock until the
+// core reacts. Other inputs cannot trigger a timeout by accident, because the heartbeat interval is a microsecond and
+// the election timeout is days. The core's other uses of time are modelled as follows:
+// - A follower never ignores a vote request because it has recently heard from a leader. Ignoring the request
+//   would be the same as losing the message, which the search covers anyway.
+// - While a server repairs its log, a timeout discards its peers' reports and any fetch in progress.
+// - A server that may have lost entries never asks the leader which entries it needs. It trusts its log again only on
+//   the evidence of the log itself or of its peers' reports.
+// - CheckQuorum is a separate input, which makes a leader step down.
 //
-// Messages are stored in a canonical form, which replaces counters by small equivalent numbers. A heartbeat's round
-// becomes 0, because no scope has reads. An append's sequence becomes Course::changes plus one, except that 0, which
-// asks for no reply, stays 0.
+// Ever-growing counters in messages would make equivalent states differ, so messages are stored in a canonical form. A
+// heartbeat's round becomes 0, because only reads need it and the search has none. An append's sequence number becomes
+// Course::changes plus one. The sequence number 0 means that no reply is wanted, and is left unchanged.
 
 #include <cstdint>
 #include <deque>
@@ -57,7 +58,7 @@ struct Voters {
   std::uint32_t incoming = 0;  // Bit n is set if server n is a voter.
   std::uint32_t outgoing = 0;  // The old voters of a joint configuration, otherwise 0.
 
-  // Whether `servers` holds a majority of each set.
+  // Returns whether the bit mask `servers` has a majority of `incoming` and, in a joint configuration, of `outgoing`.
   [[nodiscard]] bool has_quorum(std::uint32_t servers) const;
   friend bool operator==(const Voters&, const Voters&) = default;
 };
@@ -72,15 +73,15 @@ struct View {
   Index applied{};
   Index durable{};
   Index term_start{};                    // On a leader, the first index of its term.
-  std::optional<Index> read_point = {};  // On a leader, the lowest index that a read would get now.
+  std::optional<Index> read_point = {};  // On a leader, the lowest read index that it would hand out now.
   Index leader_flushed{};                // On a follower, the index that the leader has announced as flushed.
   bool is_in_doubt = false;
-  std::vector<Mark> log = {};                                 // The log in the core's memory.
-  std::vector<Mark> disk = {};                                // The log that would survive a crash.
-  std::vector<std::vector<Mark>> former = {};                 // What the disk held before each damage.
+  std::vector<Mark> log = {};                  // The log in the core's memory.
+  std::vector<Mark> disk = {};                 // The log that would survive a crash.
+  std::vector<std::vector<Mark>> former = {};  // For each time the disk was damaged, the log just before.
   std::vector<std::pair<Index, Voters>> configurations = {};  // The configurations in the log, in order.
-  Voters voters;                                              // In force at this server.
-  std::uint64_t refusals = 0;                          // On a leader, the highest Course::changes of any follower.
+  Voters voters;                                              // The voters in this server's current configuration.
+  std::uint64_t refusals = 0;  // On a leader, the most times that it has restarted replication to any one follower.
   std::vector<std::pair<NodeId, Index>> matches = {};  // On a leader, each follower's match index.
   std::optional<std::uint64_t> campaign = {};          // On a candidate, the id of its campaign.
 };
@@ -92,8 +93,8 @@ class Server {
   // ---- Inputs. take_sent() returns the messages that they produce.
   void time_out();             // The election timer runs out.
   void lose_quorum();          // A leader hears from no peer for an election timeout.
-  void beat();                 // A leader's heartbeat is due, or the next step of a repair.
-  bool propose(char command);  // Returns false if the core refuses it.
+  void beat();                 // Triggers a leader's heartbeat, or the next step of a log repair.
+  bool propose(char command);  // Returns false if the core refuses the proposal.
   bool change(const std::vector<NodeId>& voters);
   void finish_write();  // The oldest pending write becomes durable.
   void crash();         // The server loses all that is not durable, and restarts at once.
@@ -103,7 +104,7 @@ class Server {
   void deliver(const Packet& packet);
 
   [[nodiscard]] std::vector<Packet> take_sent();
-  // The invariant that broke inside this server, if one did, with its id.
+  // Returns the id and text of the first invariant that this server has violated, if any.
   [[nodiscard]] const std::optional<std::string>& broken() const { return broken_; }
 
   [[nodiscard]] NodeId id() const { return self_; }
@@ -118,7 +119,8 @@ class Server {
     std::vector<raft::Entry> entries;
     std::optional<raft::Loss> loss;
     bool may_lack_last = false;
-    std::vector<std::vector<raft::Entry>> former;  // The log before each damage, for the invariant checkers.
+    // Copies of the log from before each damage(). Only checkers read them.
+    std::vector<std::vector<raft::Entry>> former;
   };
   struct Write {
     raft::PersistToken token{};
@@ -128,8 +130,8 @@ class Server {
     raft::Entries append;
     std::vector<Packet> then_send;
   };
-  // Counts how often a leader has restarted replication to a peer, which is called a change of course. After each
-  // change, refusals of earlier appends are ignored.
+  // Tracks a leader's replication to one peer. `changes` counts how often the leader has restarted that replication.
+  // After a restart, the leader ignores refusals of appends whose sequence number is below `first_valid`.
   struct Course {
     NodeId peer{};
     Term term{};
@@ -165,7 +167,8 @@ class Server {
   std::deque<Write> writes_;
   std::vector<Course> courses_;
   unsigned time_outs_in_doubt_ = 0;
-  std::uint64_t last_campaign_ = 0;  // The latest campaign since the last restart.
+  // The id of the latest election that this server has started since its last restart.
+  std::uint64_t last_campaign_ = 0;
   std::vector<Packet> sent_;
   std::optional<std::string> broken_;
 };

@@ -1,6 +1,8 @@
-// The canonical encoding of one server. It omits clocks, deadlines and the random source, and the numbers of tokens,
-// heartbeat rounds and appends (see server.hpp for their replacements). It also omits the in-flight windows, which
-// never fill here, and the quota, electorate and configurations, which follow from the log and the commit index.
+// Serializes one server's state for the exhaustive search. So that equivalent states compare equal, it leaves out:
+// - clocks, deadlines and the random generator;
+// - the counters of persist tokens, heartbeat rounds and appends (server.hpp describes what replaces them);
+// - the windows of in-flight appends, which never fill up in the search;
+// - the quota, electorate and configurations, which can be derived from the log and the commit index.
 
 #include <algorithm>
 #include <set>

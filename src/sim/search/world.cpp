@@ -188,7 +188,7 @@ bool World::step(const State& state, const Action& action, State& into) {
     return false;
   }
   if (views_[effect.after].refusals > scope_.refusals) {
-    return false;  // Beyond the scope.
+    return false;  // The step exceeds the scope's limit, so it is not explored.
   }
   into = state;
   into.servers[action.server] = effect.after;
@@ -206,7 +206,7 @@ bool World::step(const State& state, const Action& action, State& into) {
   return broken_ || into.servers != state.servers || into.messages != state.messages;
 }
 
-// Checks a step and records it in the checkers' Memory, which is copied only if there is something new to record.
+// Checks a step, and records its new votes, leaders and commits. Most steps have none, and skip copying the Memory.
 void World::note(const State& before, const Action& action, State& after, std::span<const Vote> votes) {
   const Memory& memory = memories_[before.memory];
   const View& view = views_[after.servers[action.server]];
@@ -219,9 +219,9 @@ void World::note(const State& before, const Action& action, State& after, std::s
   after.memory = number_memory(richer);
 }
 
-// Returns true if the message can never have an effect again. This relies on three facts. A durable term never
-// decreases, a finished campaign or leadership never resumes, and a server in the scope's last term cannot learn of a
-// later one.
+// Returns true if the message can never have an effect again, so that the search can drop it. This relies on three
+// facts: a durable term never decreases, a finished campaign or leadership never resumes, and no server gets beyond the
+// term scope_.term_max.
 bool World::is_dead(const Facts& message, const State& state) const {
   const View& to = views_[state.servers[message.to]];
   const View& from = views_[state.servers[message.from]];
@@ -259,8 +259,8 @@ std::optional<std::string> World::judge(const State& state) const {
   return judge_state(memories_[state.memory], views_of(state));
 }
 
-// Makes server 1 the leader of the start state. It times out, all messages are delivered once and in order, and all
-// writes complete at once, until nothing is in flight.
+// Advances the start state until server 1 is the leader. Server 1 times out, and then the cluster runs without faults
+// until no message is in flight. Messages arrive once and in order, and disk writes complete immediately.
 void World::settle_first_leader() {
   const auto apply = [this](const Action& action) {
     State after;

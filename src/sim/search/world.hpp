@@ -1,7 +1,8 @@
 #pragma once
 
-// The states of a scope and the steps between them. Each distinct server state and message gets a number, so a state of
-// the whole cluster is just a few numbers. The effect of an input on a server state is computed once and cached.
+// The state graph that the exhaustive search explores. Each distinct server state and each distinct message is stored
+// once and given an id, so a state of the whole cluster is just a few ids. The effect of an input on a server state is
+// computed once and cached.
 
 #include <array>
 #include <cstddef>
@@ -24,8 +25,9 @@ enum class Act : std::uint8_t { time_out, lose_quorum, beat, propose, change, fi
 struct Action {
   Act act = Act::beat;
   std::uint32_t server = 0;  // The index of the acting server, from 0. For `deliver`, it is the receiver.
-  // For `deliver`, `propose` and `change`, the number of the message, proposal or target. For `damage`, twice the
-  // number of lost entries, plus one if the server knows where its log ended.
+  // The action's argument: the message id for `deliver`, the proposal's number for `propose`, and an index into
+  // Scope::targets for `change`. For `damage` it is twice the number of lost entries, plus one if the server knows
+  // where its log had ended.
   std::uint32_t detail = 0;
 
   [[nodiscard]] std::uint32_t packed() const;
@@ -33,10 +35,12 @@ struct Action {
 };
 
 struct Budget {
-  std::uint32_t time_outs = 0;  // Each field counts the events so far. The first three must be below 256.
+  // Each field counts the events of its kind on the path so far. To fit into packed(), the first three must stay below
+  // 256, and the last two below 16.
+  std::uint32_t time_outs = 0;
   std::uint32_t proposals = 0;
   std::uint32_t crashes = 0;
-  std::uint32_t changes = 0;  // This field and the next must be below 16.
+  std::uint32_t changes = 0;
   std::uint32_t damages = 0;
 
   [[nodiscard]] std::uint32_t packed() const {
@@ -52,10 +56,10 @@ struct Budget {
 };
 
 struct State {
-  std::array<std::uint32_t, servers_count> servers{};  // The number of each server's state.
-  std::uint32_t memory = 0;                            // The number of the invariant checkers' Memory.
+  std::array<std::uint32_t, servers_count> servers{};  // The id of each server's state.
+  std::uint32_t memory = 0;                            // The id of the checkers' record of past events (Memory).
   Budget budget;
-  std::vector<std::uint32_t> messages;  // The messages that may still have an effect, sorted by number.
+  std::vector<std::uint32_t> messages;  // The sorted ids of the sent messages that can still have an effect.
 };
 
 class World {
@@ -64,7 +68,8 @@ class World {
 
   [[nodiscard]] const State& start() const { return start_; }
   void list_actions(const State& state, std::vector<Action>& into) const;
-  // Performs `action` in `state`. Returns false if that changes nothing. Sets broken() if it violates an invariant.
+  // Performs `action` on `state`, and stores the result in `into`. Returns false if the action changes nothing. If the
+  // action violates an invariant, broken() reports that afterwards.
   bool step(const State& state, const Action& action, State& into);
   // Checks the invariants that must hold in every state. Returns the violated one, if any.
   [[nodiscard]] std::optional<std::string> judge(const State& state) const;

@@ -1,5 +1,5 @@
-// Tests those rules of the host's startup and disk classes that simulated runs rarely exercise, because they need a
-// coincidence. One machine runs the production classes. The test acts as its peers, and decides which disk thread
+// Tests the startup and disk code of src/host in situations that random simulated runs rarely produce. One simulated
+// machine runs the production classes. The test plays that machine's peers, and decides which of its disk threads
 // stalls.
 
 #include <algorithm>
@@ -117,7 +117,7 @@ class HostMachine final : private host::DiskEnvironment {
       settle();
     }
   }
-  // The record has several blocks, and is padded with 'x'.
+  // Writes `value`. The command is padded with 'x', so that its log record spans several disk blocks.
   void write(std::int64_t value) {
     member->writes().enqueue({}, formats::opaque_kind, encode(RegisterWrite{.value = value}, 3 * host_block_bytes));
     settle();
@@ -169,14 +169,15 @@ class HostMachine final : private host::DiskEnvironment {
   std::deque<std::pair<std::optional<host::DiskThread>, host::Task>> tasks_;
 };
 
-// Server 2 of three, which has acknowledged the start of term 1 and then one write.
+// Returns server 2 of a cluster of three. It has acknowledged two entries: the no-op of term 1, and one write.
 std::unique_ptr<HostMachine> follower_with_a_write() {
   HostMachine leader(1, 1, 1);
   leader.write(7);
   auto follower = std::make_unique<HostMachine>(2, 3, 3);
   raft::LogId before;
   for (raft::Entry entry : {leader.appended.front(), leader.appended.back()}) {
-    entry.index = next(before.index);  // Skip the configuration entry between them, which names only one voter.
+    // Renumber the entries, because the leader's single-voter configuration entry between them is left out.
+    entry.index = next(before.index);
     follower->receive(
         NodeId{1},
         raft::AppendRequest{
@@ -297,7 +298,8 @@ TEST(HostRules, the_leaders_snapshot_is_not_used_while_the_log_has_no_space) {  
   joiner.receive(NodeId{1}, raft::AppendRequest{.term = point.term, .previous = {}, .entries = {}});
   joiner.stalled = host::DiskThread::flush;
   joiner.receive(NodeId{1}, whole);
-  // The snapshot is stored. The log now finds no spare segment, and no space for a new one.
+  // The snapshot is now on disk. Delete the spare log segments and fill the disk, so that the log cannot start a
+  // segment.
   const std::string folder = joiner.files->directory().log_directory();
   const std::vector<std::string> names = joiner.disk.list(folder).value();
   for (const std::string& name : names) {

@@ -29,7 +29,7 @@ class StorageJournal : public ::testing::Test {
     return std::ranges::all_of(recorder.take_blocks(),
                                [&](const auto& block) { return journal->append(*block).has_value(); });
   }
-  // Splits an entry into three parts, and writes only the first `parts` of them.
+  // Splits one entry across three journal blocks, and appends only the first `parts` of those blocks.
   bool append_parts(std::int64_t zxid, std::size_t parts) {
     history::Recorder recorder({.part_bytes = 1}, Zxid{zxid - 1}, WallTime{(zxid - 1) * 1000}, std::nullopt);
     history::testing::record_deletes(recorder, zxid, 3, "value");
@@ -46,8 +46,8 @@ class StorageJournal : public ::testing::Test {
   std::optional<journal::Journal> journal;
 };
 
-// H-703: after a power loss at any disk operation, the entries that were synced before a snapshot survive, and the
-// later ones have no gap.
+// H-703: whichever disk operation a power loss interrupts, all synced entries survive. Later entries may be lost from
+// the end, but not from the middle.
 TEST_F(StorageJournal, a_power_loss_at_any_operation_keeps_what_was_synced) {
   for (std::uint64_t operation = 1; operation < 60; ++operation) {
     disk.replace();
@@ -100,7 +100,8 @@ TEST_F(StorageJournal, packs_blocks_and_finds_a_quiet_path_without_their_entries
   }
   EXPECT_TRUE(find("/app/secret", false).is_incomplete);
 
-  // The entries of the last block are destroyed, and a search for another path does not notice.
+  // Corrupt the entries of the last block. A search for a path that is not in that block must skip it unread, and so
+  // find no gap.
   const std::string file = "/history/" + disk.list("/history").value().back();
   disk.corrupt(file, disk.contents(file).size() - 10, 1);
   EXPECT_EQ(find("/app", false).changes.size(), 1U);
@@ -133,7 +134,8 @@ TEST_F(StorageJournal, packs_nothing_while_more_than_its_rate_is_recorded) {
   EXPECT_LT(stored_bytes_at(12'000), 1000U);
 }
 
-// H-302: the journal must remember its end, or replaying the log would record expired or dropped changes again.
+// H-302: the journal must remember its last zxid even when all its changes are gone. Otherwise replaying the Raft log
+// would record expired or erased changes again.
 TEST_F(StorageJournal, a_power_loss_after_expiry_keeps_the_end) {
   for (std::uint64_t seed = 1; seed < 60; ++seed) {
     disk.replace();
@@ -178,7 +180,8 @@ TEST_F(StorageJournal, no_failed_call_of_a_start_costs_history) {
   const auto start_with = [this](const Disk::Passing& fault) {
     disk.set_passing(fault);
     if (journal.emplace(disk, config).recover(12)) {
-      std::ignore = journal->load_index(-50'000);  // A server without its snapshot does not know the time yet.
+      // The time is wrong on purpose: a server that has not loaded its snapshot does not know the time yet.
+      std::ignore = journal->load_index(-50'000);
       std::ignore = journal->expire(12'000);
     }
     const bool has_failed = disk.passing()->call == 0;
@@ -215,7 +218,7 @@ TEST_F(StorageJournal, the_files_of_another_cluster_are_never_shown) {
   EXPECT_EQ(journal->summary().other_files, 1U);
 }
 
-// H-702: a query at the oldest retained position is answered in full, and never in part.
+// H-702: a query that starts at the oldest retained position returns every change from there on.
 TEST_F(StorageJournal, the_oldest_position_is_whole_after_each_expiry) {
   open();
   ASSERT_TRUE(append(1, 30));
@@ -234,7 +237,7 @@ TEST_F(StorageJournal, what_was_dropped_stays_gone_after_a_restart) {
   EXPECT_EQ(open(), 30);
   EXPECT_EQ(journal->summary().oldest.value().first, 10);
   ASSERT_TRUE(journal->erase({.until = 30, .before_ms = INT64_MAX}));
-  EXPECT_EQ(open(), 30);  // The end is kept, so replaying the log does not record the erased changes again.
+  EXPECT_EQ(open(), 30);  // The last zxid is kept, so replaying the log does not record the erased changes again.
   EXPECT_FALSE(journal->summary().oldest);
 }
 

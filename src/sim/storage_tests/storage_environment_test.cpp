@@ -1,5 +1,5 @@
-// An environmental error must be neither treated as damage nor ignored, and a diagnosis of damage must be
-// reversible.
+// Tests errors that come from the environment rather than from the data, such as a missing permission. They must be
+// neither treated as damage nor ignored. What a server does after diagnosing damage must be reversible.
 
 #include <cerrno>
 #include <gtest/gtest.h>
@@ -97,7 +97,8 @@ storage::LogCut planned_cut(Disk& disk) {
   return storage::plan_cut(directory, storage::recover(directory, {}, {}).value()).value().value();
 }
 
-// The log holds a vote that was never sent. While the log was unavailable, the server cast another vote in that term.
+// The log holds a vote that was never sent. While the log was unavailable, the server cast another vote in the same
+// term. That second vote must stand when the log becomes available again.
 TEST(StorageEnvironment, a_log_that_returns_changes_no_vote) {
   Disk disk;
   Promises promises;

@@ -92,7 +92,7 @@ void CappedNeighbour::change_caps() {
   }
 }
 
-// The rates are low enough to be reached, and high enough for all clients to finish before the run's deadline.
+// Picks rate limits that are low enough to throttle clients, but high enough to let all of them finish in time.
 replica::CapRates CappedNeighbour::draw_rates(replica::CapScope scope) {
   const std::uint64_t requests = 50 + prng_.below(150);
   const std::uint64_t kind = prng_.below(3);
@@ -128,7 +128,7 @@ void CappedNeighbour::take(ByteView payload) {
   const std::int32_t xid = wire::Reader(payload).read_int();
   if (!unanswered_.empty() && xid == unanswered_.front()) {
     unanswered_.pop_front();
-    // The margin of 10 covers the logins and cap changes that precede the pipeline.
+    // Require 10 extra replies, because the connection starts with up to 10 logins and changes of rate limits.
     was_served_ = was_served_ || ++answers_ > neighbour_requests_max + 10;
   } else if (society_.around.judges.checks("I-202", unless("unasked-ping", xid == wire::ping_xid))) {
     society_.around.judges.violate("I-202", fmt::format("a capped client gets the reply to {} out of order", xid));

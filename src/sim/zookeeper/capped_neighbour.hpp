@@ -12,14 +12,14 @@
 
 namespace quorate::sim {
 
-// A client that sets and removes rate caps that apply to all other clients. It competes with them for the caps' tokens
-// (S-216, S-217) and for the write window (S-210).
+// A "noisy neighbour" client. It sets and removes rate limits ("caps") that apply to all clients, and competes with the
+// other clients for the allowed rate (S-216, S-217) and for the server's window of in-flight writes (S-210).
 //
-// It keeps many requests in flight, with the caps in force, until the last other client is done. If a client starves,
-// the run therefore never finishes, which violates I-402. It also checks the order of its own replies (I-202).
+// It keeps up this load until all other clients are done. So if the server starves another client, the run never
+// finishes, which is reported as I-402. This client also checks that its own replies arrive in order (I-202).
 class CappedNeighbour final : public ClientEnd {
  public:
-  // The longest time by which the caps can delay a Visitor in an otherwise idle cluster.
+  // The longest time by which the rate limits can delay the final liveness probe (a Visitor) in an idle cluster.
   static constexpr std::int64_t visitor_delay_us = 1'000'000;
   [[nodiscard]] static bool is_in_run(std::uint64_t seed) { return seed % 7 == 3; }
 
@@ -27,7 +27,7 @@ class CappedNeighbour final : public ClientEnd {
 
   void receive(ConnectionId connection, ByteView bytes) override;
   void hung_up(ConnectionId connection) override;
-  // Returns whether this client has finished. Having no session does not imply that, as it may be about to reconnect.
+  // Returns whether this client has disconnected for good, as opposed to being between two connections.
   [[nodiscard]] bool has_left() const { return has_left_; }
 
  private:
@@ -46,7 +46,9 @@ class CappedNeighbour final : public ClientEnd {
   ConnectionId connection_{};
   bool has_session_ = false;
   std::size_t answers_ = 0;  // The number of replies on the current connection.
-  bool was_served_ = false;  // A whole pipeline was answered on one connection. The client stays until then.
+  // Whether a full batch of pipelined requests has been answered on one connection. The client does not finish before
+  // that.
+  bool was_served_ = false;
   bool has_left_ = false;
   std::string unread_;
   std::int32_t last_xid_ = 0;

@@ -111,7 +111,7 @@ void Chronicle::configure(const raft::Entry& entry, Written& written) {
   end_change(step.end, written);
 }
 
-// If this entry ends a membership change, records the reply to the earlier reconfig request that began it.
+// If the entry completes or aborts a membership change, records the reply that the client's reconfig request must get.
 void Chronicle::end_change(const std::optional<MembersModel::End>& end, Written& written) {
   if (end) {
     written.is_void = false;
@@ -191,8 +191,9 @@ void Chronicle::clean_up(const std::string& path, Written& written) {
   written.is_void = false;
 }
 
-// each server numbers its writes, and a write takes effect only if it has the next number. The numbers begin at
-// 1 after a restart or with a new incarnation. Writes from non-members have no effect.
+// Returns whether the command may take effect. Each server gives its writes consecutive sequence numbers, and
+// only the write with the next number takes effect. The numbers start again at 1 when the server restarts or gets a new
+// disk. Writes from non-members have no effect.
 bool Chronicle::is_next_in_stream(const wire::Command& command) {
   const formats::StreamId& id = command.stream;
   if (!members_.configuration().members.empty()) {
@@ -214,7 +215,7 @@ bool Chronicle::is_next_in_stream(const wire::Command& command) {
 void Chronicle::request(const wire::Command& command, Written& written) {
   const ModelSession* session = find_session(command.session);
   if (session != nullptr && session->generation != command.generation) {
-    return;
+    return;  // The write was sent before the session's latest reconnect, so it has no effect.
   }
   written.is_void = false;
   if (session != nullptr) {
@@ -230,7 +231,8 @@ void Chronicle::request(const wire::Command& command, Written& written) {
   }
 }
 
-// an older server could not apply Keeper's operations.
+// ClickHouse Keeper's operations may be logged only after the feature level has been raised, because an older
+// server could not apply them.
 void Chronicle::check_level(Written& written) {
   written.is_extension =
       wire::is_keeper_opcode(written.opcode) || std::ranges::any_of(written.opcodes, wire::is_keeper_opcode);
@@ -240,7 +242,8 @@ void Chronicle::check_level(Written& written) {
   }
 }
 
-// I-202, I-205: a session's xids must increase in the log, because the simulated clients never reset them on reconnect.
+// Checks that a session's writes are executed in order and only once (I-202, I-205). Comparing xids is enough, because
+// the simulated clients keep counting them up across reconnects.
 void Chronicle::judge_order(const wire::Command& command) {
   std::int32_t& newest = newest_xid_[raw(command.session)];
   if (judges_.checks("I-202") && judges_.checks("I-205") && command.xid <= newest) {
@@ -257,7 +260,7 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
     return;
   }
   if (level_ < wire::level_needed_by(request_)) {
-    // the feature level raise that preceded this write was abandoned.
+    // The write needs a higher feature level, but the entry that should have raised it first was abandoned.
     written.status = Status::operation_timeout;
     return;
   }
@@ -280,7 +283,8 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
       },
       request_);
   if (const auto* changed = std::get_if<tree::SetAcl>(&request_); changed != nullptr && written.status == Status::ok) {
-    remember_version(std::string(changed->path), context_.zxid);  // setACL fires no watch, so remember() misses it.
+    // remember() learns of changes from watch events, and setACL fires none. So record the new version here.
+    remember_version(std::string(changed->path), context_.zxid);
   }
 }
 
@@ -300,7 +304,8 @@ void Chronicle::resume(const wire::Command& command, Written& written) {
   ++session->second.generation;
 }
 
-// an expiry takes effect only if it was decided in the entry's term, and the session was not resumed since.
+// a session expiry takes effect only if the leader decided on it in the same term in which it was logged, and
+// the client has not resumed the session since that decision.
 void Chronicle::expire(const wire::Command& command, const raft::Entry& entry, Written& written) {
   const ModelSession* session = find_session(command.session);
   outlived_ += session != nullptr && session->generation != command.generation ? 1U : 0U;

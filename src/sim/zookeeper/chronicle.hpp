@@ -1,8 +1,8 @@
 #pragma once
 
-// Chronicle is the reference state machine (I-502). It applies every committed entry to a naive model of the data tree,
-// the sessions and the servers' write streams, independently of any server. It keeps all past states, so that each
-// reply can be compared with the state at exactly its zxid.
+// Chronicle is the reference model against which the servers are checked (I-502). It applies every committed entry to
+// its own naive copy of the data tree, the sessions and each server's write sequence numbers. It keeps all past states,
+// so that each reply can be compared with the state at exactly the reply's zxid.
 
 #include <cstdint>
 #include <map>
@@ -33,7 +33,8 @@ struct ZnodeVersion {
   tree::Stat stat;
 };
 
-// A change that can fire a watch. If one zxid has several for the same watch, the first one fires it.
+// A change that can fire a watch. If a transaction makes several changes that match one watch, the first change fires
+// it.
 struct PathChange {
   Zxid zxid{};
   tree::EventType type{};
@@ -50,23 +51,25 @@ struct ZnodeChange {
 // The result of applying one entry.
 struct Written {
   wire::CommandKind kind{};
-  bool is_void = true;  // The entry is not a command, or its command had no effect.
+  bool is_void = true;  // True if the entry is not a command, or if its command had no effect.
   SessionId session{};
   std::int32_t xid = 0;
   wire::Opcode opcode{};
   tree::Status status = tree::Status::ok;
   std::vector<tree::testing::ModelResult> results;  // One for each operation.
   std::vector<wire::Opcode> opcodes;                // The opcodes within a multi.
-  std::int32_t timeout_ms = 0;                      // The timeout of the session that this entry expires.
-  std::int64_t ended_ttl_ms = 0;                    // The TTL of the znode that this entry cleans up.
+  std::int32_t timeout_ms = 0;                      // If this entry expires a session, that session's timeout.
+  std::int64_t ended_ttl_ms = 0;                    // If this entry deletes an expired TTL znode, its TTL.
   Zxid ended_mzxid{};                               // The mzxid of that TTL znode.
   std::uint32_t level = 0;                          // The feature level that this entry raises the cluster to.
   bool is_extension = false;                        // The request uses one of ClickHouse Keeper's opcodes.
-  std::int64_t erases_before_ms = 0;                // The cutoff time, if this entry erases history (H-311).
-  // The changes in order. A server may delete an ended session's ephemerals in any order (protocol 7.4).
+  std::int64_t erases_before_ms = 0;  // If this entry erases history, the time before which it erases (H-311).
+  // The entry's changes, in order. When a session ends, a server may delete the ephemerals in another order than this
+  // (protocol 7.4).
   std::vector<ZnodeChange> changes;
   std::vector<std::pair<tree::ChangeType, std::string>> history;  // Like `changes`, plus ACL and counter changes.
-  // For an out-of-sequence write, the position at which its server's write stream must remain, if it has one.
+  // Set if the write was skipped because it did not have its server's next sequence number. Holds that server's last
+  // accepted sequence number, if any, which the skipped write must not advance.
   std::optional<formats::StreamPosition> stays;
 
   [[nodiscard]] bool ends_session() const {
@@ -78,12 +81,13 @@ class Chronicle {
  public:
   explicit Chronicle(Judges& judges);
 
-  // Call it once for every committed entry, in order.
+  // Must be called once for every committed entry, in log order.
   const Written& committed(const raft::Entry& entry);
   [[nodiscard]] const MembersModel& members() const { return members_; }
   [[nodiscard]] const tree::testing::TreeModel& tree() const { return tree_; }
 
-  // The number of expiries that had no effect, because the session was resumed after the leader's decision.
+  // Counts the session expiries that had no effect, because the client resumed the session after the leader had decided
+  // to expire it.
   [[nodiscard]] std::uint64_t outlived() const { return outlived_; }
   // The highest feature level that an entry has raised the cluster to, or 0 if there was no raise.
   [[nodiscard]] std::uint32_t level() const { return level_; }
@@ -100,7 +104,8 @@ class Chronicle {
   [[nodiscard]] const std::map<std::int64_t, tree::testing::ModelSession>& sessions() const { return tree_.sessions; }
   // Returns whether there are containers or TTL znodes that a leader will eventually delete unless they are changed.
   [[nodiscard]] bool has_passing_znodes() const;
-  // Returns whether the write with this xid, which was sent in this generation of the session, can still be executed.
+  // Returns whether the session's write with this xid can still be executed. `generation` is the session's generation
+  // when the write was sent. Each reconnect increments the generation, which invalidates earlier writes.
   [[nodiscard]] bool may_come(SessionId session, std::int32_t xid, std::uint32_t generation) const;
   // Returns whether the session's write with this xid is in the log, with or without effect.
   [[nodiscard]] bool holds(SessionId session, std::int32_t xid) const {
@@ -137,7 +142,7 @@ class Chronicle {
   MembersModel members_;
   std::map<NodeId, Stream> streams_;
   std::map<std::string, Past, std::less<>> past_;
-  std::vector<Written> written_;                              // By index.
+  std::vector<Written> written_;                              // The result of each entry, by log index.
   std::set<std::pair<std::int64_t, std::int32_t>> requests_;  // The session and xid of every request in the log.
   std::map<std::int64_t, std::int32_t> newest_xid_;           // The xid of each session's last executed write.
   std::uint64_t outlived_ = 0;

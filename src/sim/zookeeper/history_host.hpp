@@ -14,7 +14,8 @@ class HistoryHost {
   virtual void start(replica::Replica& replica, const formats::StreamId& process) = 0;
   virtual void end(bool loses_power) = 0;
   virtual void tick() = 0;
-  // Called before a snapshot, because the log up to the snapshot may then be deleted (H-302).
+  // Makes the history durable. Called before a snapshot, after which the log entries from which the history could be
+  // rebuilt may be deleted (H-302).
   virtual void flush() = 0;
   [[nodiscard]] virtual replica::HistoryAnswer answer(const replica::HistoryRequest& request) = 0;
 };

@@ -64,7 +64,8 @@ bool is_right_list(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid
          takes_vector(read.with_data, [&](const auto& name) { return reader.read_buffer() == child(name)->data; });
 }
 
-// The listing is breadth-first, so a reply that stops at the limit has complete levels and any part of the next level.
+// Checks the reply to a recursive listing, which is breadth-first. If the limit cuts it short, it must hold all znodes
+// down to some depth, followed by any subset of the znodes at the next depth.
 bool is_right_subtree(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid, wire::Reader& reader) {
   const std::vector<std::string> listed = take_strings(reader);
   std::size_t next = 0;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The reference model of the replies to ClickHouse Keeper's extensions (spec/keeper-extensions.md). It works from the
-// chronicle's past states, and shares no encoder of these replies with the server.
+// Checks a server's replies to ClickHouse Keeper's protocol extensions (spec/keeper-extensions.md). The expected
+// replies are computed from Chronicle, the reference model that keeps the tree's state at every zxid. The server's
+// encoders are not reused, so that a bug in them shows up as a mismatch.
 
 #include <cstdint>
 #include <optional>
@@ -36,7 +37,7 @@ struct KeeperRead {
   [[nodiscard]] bool lists_children() const;
 };
 
-// The status that `read` must have in the state at `zxid`. Users may read every znode, so it is never NoAuth.
+// Returns the status that `read` must get at `zxid`. It is never NoAuth, because the clients may read every znode.
 [[nodiscard]] tree::Status expected_status(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid);
 
 // Returns whether `status` and the body in `reader` are the correct reply to `read` at `zxid`. Consumes the body.
@@ -47,11 +48,13 @@ struct KeeperRead {
 [[nodiscard]] bool are_right_answers(const Chronicle& chronicle, std::span<const KeeperRead> reads, Zxid zxid,
                                      wire::Reader& reader);
 
-// The body of the reply to a successful write with one of Keeper's opcodes, or to a multi that may contain them.
+// Returns the expected reply body for a successful write with a Keeper opcode, or for a multi that may contain such
+// writes.
 [[nodiscard]] std::string expected_write_body(const Written& written);
 
-// Returns whether the content of /keeper/feature_flags offers the operations that need a feature level. Returns nothing
-// if it offers only some of them.
+// `flags` is the data of /keeper/feature_flags, in which a server advertises its extensions. Returns true if the
+// opcodes 501 to 505 are all advertised, and false if none is. They must be enabled together, so a mixture is invalid
+// and returns std::nullopt.
 [[nodiscard]] std::optional<bool> offers_writes(ByteView flags);
 
 void write_keeper_stat(wire::Writer& writer, const tree::Stat& stat);

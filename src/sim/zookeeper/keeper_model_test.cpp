@@ -1,4 +1,4 @@
-// The checks of ClickHouse Keeper's extensions accept right replies and reject wrong ones (I-504).
+// Tests that the checker for ClickHouse Keeper's extensions accepts correct replies and rejects wrong ones (I-504).
 
 #include "sim/zookeeper/keeper_model.hpp"
 

@@ -50,7 +50,8 @@ std::vector<KeeperRequest> KeeperRequests::draw(Zxid seen) {
   if (!std::exchange(has_read_flags_, true)) {
     const std::string flags(keeper_flags_path);
     requests.push_back({.opcode = Opcode::get_data, .path = flags, .body = read_body(flags, false)});
-    if (prng_.chance(1, 4)) {  // A persistent watch, which sees the order of a RemoveRecursive's events.
+    // Sometimes add a recursive watch, so that the order of a RemoveRecursive's events gets checked.
+    if (prng_.chance(1, 4)) {
       requests.push_back({.opcode = Opcode::add_watch, .path = "/k", .body = watch_body("/k", 1), .mode = 1});
     }
     return requests;
@@ -67,7 +68,8 @@ std::vector<KeeperRequest> KeeperRequests::draw(Zxid seen) {
   return requests;
 }
 
-// Never picks /e or a register. The checks of sequential names and of histories assume that those are never deleted.
+// Picks a path, which the request may delete. So it avoids /e and the znodes that serve as registers. The checks of
+// sequential names and of linearizability assume that those znodes are never deleted.
 std::string KeeperRequests::draw_path() {
   if (prng_.chance(1, 5)) {
     const bool is_container = prng_.chance(1, 2);
@@ -88,7 +90,8 @@ std::int32_t KeeperRequests::draw_version(const std::string& path) {
   return znode->stat.version + (prng_.chance(1, 3) ? 1 : 0);
 }
 
-// Each field is a wildcard, the value that was seen, or now and then another value.
+// Returns the expected Stat for a CheckStat request. Each field is the wildcard -1, the value that the client last saw,
+// or occasionally a wrong value.
 tree::Stat KeeperRequests::draw_stat_pattern(const std::string& path) {
   const ZnodeVersion* znode = chronicle_.find(path, seen_);
   const tree::Stat known = znode == nullptr ? tree::Stat{} : znode->stat;
@@ -169,7 +172,8 @@ KeeperRequest KeeperRequests::draw_branch() {
   return {.opcode = Opcode::multi, .path = path, .body = multi.finish()};
 }
 
-// Mixes writes and checks. A check must see the earlier writes of its multi, and a failed check must roll them back.
+// Returns a multi of writes and check operations. This tests that a check sees the earlier writes of its multi, and
+// that a failed check rolls them back.
 KeeperRequest KeeperRequests::draw_multi() {
   wire::MultiEncoder multi;
   for (std::uint64_t left = 2 + prng_.below(3); left > 0; --left) {

@@ -12,7 +12,7 @@
 
 namespace quorate::sim {
 
-// A request to send, with what the checker has to know about it.
+// A request to send, together with the details that are needed to check its reply.
 struct KeeperRequest {
   wire::Opcode opcode{};
   std::string path = {};
@@ -21,17 +21,18 @@ struct KeeperRequest {
   std::int32_t mode = 0;               // The mode of an addWatch.
 };
 
-// Generates one client's requests with ClickHouse Keeper's extensions. They work on a small tree under /k, and on the
-// znodes that other requests create and watch. It has its own Prng, so it does not affect the client's other choices.
+// Generates random requests with ClickHouse Keeper's extensions for one client. The requests work on a small tree under
+// /k, and on the znodes of the ordinary workload. The generator has its own Prng, so that using it does not change the
+// client's other random choices.
 class KeeperRequests {
  public:
   KeeperRequests(const Chronicle& chronicle, Prng prng) : chronicle_(chronicle), prng_(prng) {}
 
-  // Call it when the client has a new connection.
+  // Must be called whenever the client has a new connection.
   void connected() { has_read_flags_ = false; }
 
   // Returns a batch of requests to pipeline. As in ClickHouse, the first batch on a connection reads the feature flags.
-  // Versions and stats are taken from the state at `seen`.
+  // Conditional requests take their expected versions and stats from the tree as of the zxid `seen`.
   [[nodiscard]] std::vector<KeeperRequest> draw(Zxid seen);
 
  private:

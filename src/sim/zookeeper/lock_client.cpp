@@ -16,7 +16,8 @@ void LockClient::step(Prng& prng) {
     server_ = servers_[prng.below(servers_.size())];
     connection_ = server_->connect(*this);
     xid_ = 0;
-    // Send no last seen zxid, so that only the expiry of its session can keep a former lock holder out.
+    // Send 0 as the last seen zxid, so that the server cannot reject the client for being ahead. This tests that
+    // session expiry alone keeps a former lock holder out.
     send(connect_frame(timeout_ms, credentials_, Zxid{}) +
          request_frame(auth_xid, wire::Opcode::auth, auth_body("digest", operator_secret)));
   } else if (!is_waiting_) {
@@ -44,7 +45,9 @@ void LockClient::hung_up(ConnectionId connection) {
   connection_ = ConnectionId{};
   received_.clear();
   if (grant_ == 0) {
-    credentials_ = {};  // Abandon the session. If the last create succeeded, its znode expires with the session.
+    // The client may have created the lock's znode without learning of it. Abandoning the session makes that znode
+    // expire.
+    credentials_ = {};
   }
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// LockClient models an application that relies on a lock, with zxids as fencing tokens. It competes for one ephemeral
-// znode, and believes that it holds the lock for as long as it can resume its session. Its checks use only the replies,
-// so they also apply after an operator has accepted a loss of data.
+// LockClient models an application that relies on a lock, with zxids as fencing tokens. It takes the lock by creating
+// an ephemeral znode, and believes that it holds the lock for as long as its session lives. Its checks need only the
+// replies and not the log, so they still work after an operator has accepted data loss and the log is replaced.
 
 #include <cstdint>
 #include <string>
@@ -50,8 +50,9 @@ class LockClient final : public ClientEnd {
   Credentials credentials_;
   paxos::ClusterId cluster_;  // The cluster that granted the session.
   MonoTime asked_{};
-  std::int32_t xid_ = 0;     // 0 during the handshake.
-  std::uint64_t grant_ = 0;  // The number of this client's grant while it believes it holds the lock, otherwise 0.
+  std::int32_t xid_ = 0;  // 0 during the handshake.
+  // While this client believes that it holds the lock, the serial number of that acquisition. Otherwise 0.
+  std::uint64_t grant_ = 0;
   bool is_waiting_ = false;
 };
 

@@ -20,8 +20,8 @@ bool is_in_first_cluster(const Server& server) {
   return directory && *directory && (*directory)->identity().cluster_high == simulated_cluster.high;
 }
 
-// This reads the disk, because other servers can learn of the successor cluster as soon as one server has recorded it,
-// even before that server restarts as a member of it.
+// Returns whether the server has recorded the new cluster on its disk. Asking the running process would be too late,
+// because the server can tell others of the new cluster before it restarts as a member.
 bool has_recorded_successor(const Server* server) {
   Disk durable = server->disk().durable_copy();
   const auto directory = storage::DataDirectory::peek(server->format(), durable, machine_paths, NodeId{});
@@ -98,7 +98,8 @@ void LossTrial::run(bool is_needed, const std::function<void(std::int64_t)>& run
   }
 }
 
-// Acts as an operator who lists the committed members in the configuration files, and switches the other machines off.
+// Acts as an operator who writes the committed membership into the configuration files. Machines that are not listed
+// there stay off for the rest of the trial.
 void LossTrial::list_members() {
   const Knobs& knobs = around_.knobs;
   const raft::Configuration& members = *around_.judges.open_configurations(servers_.front()->founding()).front();
@@ -131,7 +132,9 @@ void LossTrial::stage_loss() {
   const std::size_t minority = (voters_.size() - 1) / 2;
   const std::size_t behind = prng_.below(minority + 1);
   const std::size_t absent = prng_.below(minority + 1);
-  are_clients_active_ = prng_.chance(1, 2);  // If the clients start later, the lock's grant is in the lost entries.
+  // In half of the runs the clients start only further below, so that the entry that grants the lock is among those
+  // lost.
+  are_clients_active_ = prng_.chance(1, 2);
   pass(20, 2, [this] { return is_served() && (!are_clients_active_ || resource_.grants > 0); });
   for (std::size_t at = 0; at < behind; ++at) {
     away_.insert(voters_[at]->id());
@@ -173,8 +176,8 @@ void LossTrial::damage(Server& server) {
   around_.trace.event(server.id(), "rot", loses_all ? "all entries are gone" : "the newest entries are gone");
 }
 
-// Accepts the loss on one or several members that wait for a repair. Returns false if no member is waiting, or if the
-// operator's command would be refused.
+// Runs the operator's command to accept data loss, on one or several members that are waiting for a log repair. Returns
+// false if no member is waiting, or if the command would be refused.
 bool LossTrial::accept() {
   std::vector<Server*> waiting = listed_;
   std::erase_if(waiting,
@@ -197,7 +200,8 @@ bool LossTrial::accept() {
       server->wipe();
     }
   }
-  // Follow the advice that the accepting server logs: a majority must have usable or empty data directories.
+  // The new cluster needs a majority with usable or empty data directories. So wipe unusable ones, as the server's log
+  // message advises the operator to do.
   const auto unusable = std::ranges::count_if(voters_, &Server::is_out);
   for (Server* server : listed_) {
     if (server->needs_operator() || (server->is_out() && 2 * unusable >= std::ssize(voters_))) {
@@ -220,7 +224,8 @@ void LossTrial::await_successor() {
   for (Server* server : listed_) {
     server->disk().fail_no_more();
   }
-  // If a member has returned with more entries, the operator has to accept the loss again. That is not a violation.
+  // A member that returns with a longer log can block the new cluster. That is not a violation, and the operator has to
+  // accept the loss again.
   if (!has_gone_on && around_.judges.excuses("R-424", unless("early-return", has_early_return))) {
     empty_overtaken();
     has_gone_on = accept() && pass(100, 60, is_over);
@@ -261,8 +266,9 @@ bool LossTrial::pass(std::int64_t timeouts, std::int64_t seconds, const std::fun
   return is_done();
 }
 
-// Restarts a stopped server, and injects crashes. A start that leaves the old cluster takes about a hundred disk
-// operations, and may be made to fail at any of them.
+// Restarts the server if it is down, and sometimes injects a fault. A running server is simply crashed. A starting
+// server gets a crash or a full disk at one of its first 120 disk operations. That range covers the roughly 100
+// operations that a server performs at startup when it leaves the old cluster.
 void LossTrial::supervise(Server& server) {
   if (away_.contains(server.id()) || server.is_out()) {
     return;
@@ -285,8 +291,9 @@ void LossTrial::supervise(Server& server) {
   server.disk().fail_no_more();
 }
 
-// Records the voters that leave the old cluster before the successor is chosen. The successor must have all their
-// entries. A member that leaves later joins the successor even if it loses entries by that.
+// Records which voters leave the old cluster before any server has recorded the new cluster. check_successor() verifies
+// that the new cluster has all entries of these voters. A voter that leaves later has no such guarantee, and may lose
+// entries by joining.
 void LossTrial::note_departures() {
   is_successor_chosen_ = is_successor_chosen_ || std::ranges::any_of(listed_, has_recorded_successor);
   if (!is_successor_chosen_) {

@@ -1,14 +1,15 @@
 #pragma once
 
-// LossTrial continues a run with an operator who accepts a loss of data, after which a successor cluster replaces the
-// old one. It runs when damage has stopped the cluster. In some other runs it stages a loss: a minority that
-// has all entries stays down, and the other voters are damaged or lag.
+// LossTrial tests recovery from data loss at the end of a run. A simulated operator tells the cluster to accept
+// the loss. The servers then leave the old cluster and form a new cluster, called `successor` in the code, from the
+// surviving data. The trial runs whenever damage has stopped the cluster. In some other runs it causes the loss itself:
+// the only voters that have all entries are a minority and stay down, and the rest are damaged or lag.
 //
-// During the trial servers crash, and the absent ones return early or late. LockClients check locks and fencing tokens.
-// The trial itself checks that:
-// - only one successor starts, and only after a majority has durably left the old cluster;
-// - the successor keeps all entries that the running members had;
-// - all listed servers serve the same state in the end.
+// During the trial, servers crash, and those that were down return before or after the new cluster forms. LockClients
+// check locks and fencing tokens. The trial itself checks that:
+// - only one new cluster starts, and only after a majority has durably left the old cluster;
+// - the new cluster keeps all entries that the running members had;
+// - in the end, all servers in the configuration files serve the same state.
 
 #include <cstdint>
 #include <deque>
@@ -27,7 +28,8 @@ class LossTrial {
   LossTrial(const Surroundings& around, const std::vector<ReplicaServer*>& servers, Prng prng)
       : around_(around), servers_(servers), prng_(prng) {}
 
-  // See Workload::go_on_after_loss().
+  // Runs the trial. `is_needed` means that damage has stopped the cluster, and `run_for` advances the simulation by
+  // some microseconds.
   void run(bool is_needed, const std::function<void(std::int64_t)>& run_for);
   void add_to(Report& report) const;
 
@@ -53,14 +55,16 @@ class LossTrial {
   std::function<void(std::int64_t)> run_for_;
   std::vector<Server*> listed_;
   std::vector<Server*> voters_;
-  std::vector<Server*> early_leavers_;  // The voters that left before the successor was chosen.
+  std::vector<Server*> early_leavers_;  // The voters that left the old cluster before the new cluster was decided.
   bool is_successor_chosen_ = false;
   MachineSet away_;
   FencedResource resource_;
   std::deque<LockClient> clients_;
   bool are_clients_active_ = false;
   std::uint64_t crashes_left_ = 0;
-  raft::LogId promised_{};  // The end of the accepting server's log when the operator accepted the loss.
+  // The last entry that the new cluster must keep. It is the end of the log of the server on which the operator
+  // accepted the loss, or of the shortest such log.
+  raft::LogId promised_{};
   std::optional<paxos::ClusterId> successor_;
   std::uint64_t late_members_ = 0;
 };

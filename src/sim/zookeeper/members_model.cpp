@@ -17,7 +17,7 @@ using tree::Status;
 constexpr std::string_view observer_mark = ":observer;";
 constexpr std::string_view line_begin = "server.";
 
-// Calls `take` with each part between commas.
+// Splits `text` at commas, and calls `take` with each piece.
 template <class Take>
 void for_each_part(std::string_view text, Take take) {
   while (!text.empty()) {
@@ -29,8 +29,8 @@ void for_each_part(std::string_view text, Take take) {
 
 }  // namespace
 
-// Returns the lines of the members that have the role that their line names. A learner that awaits promotion is
-// omitted.
+// Returns the `server.N=...` lines that clients see for this configuration. A member is left out while its Raft role
+// differs from the role in its line, as for a future voter that is still catching up as a learner.
 MembersModel::Lines MembersModel::lines_of(const raft::Configuration& configuration) {
   Lines lines;
   for (const raft::Member& member : configuration.members) {
@@ -62,7 +62,8 @@ MembersModel::Lines MembersModel::wanted_by(const wire::ReconfigRequest& request
   return wanted;
 }
 
-// Follows protocol 12.2 for well-formed requests. The checks are in the same order as in ZooKeeper.
+// Validates a reconfig request, with the same checks in the same order as ZooKeeper (protocol 12.2). The request's
+// syntax is assumed to be valid.
 Status MembersModel::ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index) {
   if (change_ || raft::is_joint(configuration_)) {
     return Status::reconfig_in_progress;
@@ -104,8 +105,8 @@ MembersModel::Step MembersModel::configure(const raft::Configuration& configurat
     }
     *step.text += fmt::format("version={:x}", raw(index));
   }
-  // The request fails if a server that it does not name has joined since, because it would remove that server
-  // permanently.
+  // A server may join while a reconfig is pending. If the requested members do not include that server, carrying out
+  // the reconfig would remove it permanently. So the reconfig fails instead.
   const bool brings_stranger = change_ && std::ranges::any_of(std::views::keys(next), [&](std::uint64_t id) {
                                  return !known.contains(id) && !change_->wanted.contains(id);
                                });
@@ -115,7 +116,7 @@ MembersModel::Step MembersModel::configure(const raft::Configuration& configurat
   return step;
 }
 
-// a refusal counts only if it was appended in the term in which the leader decided it.
+// the entry that gives up a change counts only if it was appended in the same term in which the leader gave up.
 std::optional<MembersModel::End> MembersModel::refuse(const formats::ChangeRefusal& refusal, Term term) {
   const bool is_meant = change_ && refusal.decided == term && refusal.asked == change_->asked;
   return is_meant ? end(Status::new_config_no_quorum) : std::nullopt;

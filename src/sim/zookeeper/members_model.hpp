@@ -1,8 +1,8 @@
 #pragma once
 
 // The reference model of the membership as clients see it, derived from the log alone (protocol 12; ). A
-// reconfig request is accepted or refused when its entry is applied. An accepted request ends later, with either the
-// requested configuration or a refusal.
+// reconfig request is validated when its entry is applied. If it is valid, a later entry decides the outcome: either
+// the requested configuration takes effect, or the leader gives up the change.
 
 #include <cstdint>
 #include <map>
@@ -37,12 +37,12 @@ class MembersModel {
   // Applies the entry with which a leader gives up a change.
   [[nodiscard]] std::optional<End> refuse(const formats::ChangeRefusal& refusal, Term term);
 
-  // The newest configuration in the log. It is empty until the log has one, and the initial members apply until then.
+  // Returns the newest configuration in the log. The result is empty until the first configuration entry is committed.
   [[nodiscard]] const raft::Configuration& configuration() const { return configuration_; }
   [[nodiscard]] bool is_changing() const { return change_.has_value(); }
 
  private:
-  using Lines = std::map<std::uint64_t, std::string>;  // Server lines, by server id.
+  using Lines = std::map<std::uint64_t, std::string>;  // The `server.N=...` lines of a configuration, by server id.
   struct Change {
     SessionId session{};
     std::int32_t xid = 0;
@@ -57,7 +57,7 @@ class MembersModel {
 
   raft::Configuration configuration_;
   Lines shown_;
-  Lines next_;  // The lines of the newest configuration, or of its target if it is joint.
+  Lines next_;  // The server lines of the newest configuration. For a joint configuration, those after the change.
   Index shown_since_{};
   std::optional<Change> change_;
 };

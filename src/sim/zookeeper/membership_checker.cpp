@@ -34,7 +34,7 @@ const std::vector<formats::ServerLine>& MembershipChecker::listed() const {
   return self_.peers().listed();
 }
 
-// Returns whether the member is this server, or has a link with it on which both processes are alive.
+// Returns whether `id` is this server, or a running server that has a live connection to this server.
 bool MembershipChecker::is_linked(NodeId id) const {
   return id == self_.id() ||
          (self_.peers().port().is_connected(id) && self_.transport().last_heard(id) && server(id).is_serving());
@@ -71,8 +71,9 @@ void MembershipChecker::after_round(const node::MembershipManager::Round& round)
   }
 }
 
-// Checks each member that the change removes. It uses the configuration files as the running processes have read them,
-// even if a process is too old to report its file.
+// Checks that each removal in `change` is justified. A member must not be retired while a reachable member's
+// configuration file lists it, nor be replaced while it is connected. The check looks directly at the file that each
+// process has loaded, so it also covers old releases that do not report their file to the leader.
 void MembershipChecker::check_change(const MembershipChange& change) const {
   const bool is_retirement = change.kind == MembershipChange::Kind::retirement;
   for (const raft::Member& member : members_before_round_) {
@@ -127,7 +128,8 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
   }
 }
 
-// F-706: a server whose address differs from the one in its log may dial only the addresses in its configuration file.
+// F-706: if a server runs at another address than its log records for it, the log's addresses cannot be trusted. The
+// server may then connect only to the addresses in its configuration file.
 void MembershipChecker::check_addresses() const {
   const raft::Member* const self = raft::find_member(current(), self_.id());
   const bool is_relocated = self != nullptr && !has_host(*self, self_.host());
@@ -145,8 +147,8 @@ void MembershipChecker::check_addresses() const {
   }
 }
 
-// after an import, either there is a single voter and no server serves clients, or all listed servers are
-// voters.
+// an imported or restored cluster starts with one voter, and must add all other configured voters in a single
+// step. It must not serve clients before that.
 void MembershipChecker::check_first_voters() const {
   counters_.forming_rounds += self_.node().is_forming() ? 1U : 0U;
   const auto voters = std::ranges::count(current().members, raft::MemberRole::voter, &raft::Member::role);

@@ -11,8 +11,8 @@ namespace quorate::sim {
 
 class ReplicaServer;
 
-// Checks the decisions of one process's membership policy: which servers it dials, admits, replaces and retires, and
-// when the feature level rises.
+// Checks the decisions of one process's node::MembershipManager: which servers it connects to, admits, replaces and
+// removes, and when it raises the feature level.
 class MembershipChecker {
  public:
   // `servers` are all machines, in the order of their ids. All arguments must outlive the process.
@@ -20,7 +20,7 @@ class MembershipChecker {
                     Counters& counters)
       : self_(self), servers_(servers), around_(around), counters_(counters) {}
 
-  // See host::MemberObserver.
+  // The server forwards these callbacks of host::MemberObserver. A round is one evaluation of the membership policy.
   void on_peers(const node::PeerList& list);
   void before_round();
   void after_round(const node::MembershipManager::Round& round);
@@ -46,7 +46,7 @@ class MembershipChecker {
   Surroundings around_;
   Counters& counters_;
   std::vector<node::Peer> peers_;
-  std::vector<raft::Member> members_before_round_;  // Only a leader records them.
+  std::vector<raft::Member> members_before_round_;  // The members at the last before_round() as leader.
 };
 
 }  // namespace quorate::sim

@@ -17,7 +17,8 @@ struct PipelineStep {
   bool watches = false;
 };
 
-// Creates and deletes `path`, and reads it and its parent. The next write often fires the watch of a read.
+// Returns a random pipeline that creates or deletes `path`, with reads of that znode and its parent in between. Some
+// reads set a watch, which the next write often fires.
 [[nodiscard]] std::vector<PipelineStep> draw_pipeline(Prng& prng, const std::string& path, const std::string& data);
 
 }  // namespace quorate::sim

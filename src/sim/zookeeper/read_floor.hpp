@@ -1,9 +1,10 @@
 #pragma once
 
-// ReadFloor is the oldest state that one machine may show to a client (I-211). It remembers what the machine's earlier
-// processes had applied, which the server itself cannot know after damage or on an empty disk.
+// ReadFloor tracks the oldest state that one machine may show to a client (I-211). A server that has lost data must not
+// serve a state older than the one it had before. The server cannot remember that state, so this class does.
 //
-// A start with an intact log may show an older state, because the commit index reaches the disk late.
+// An ordinary restart with an intact log is exempt. The commit index is persisted lazily, so such a server may briefly
+// show an older state.
 
 #include <algorithm>
 #include <cstdint>
@@ -31,7 +32,8 @@ class ReadFloor {
  private:
   std::uint64_t incarnation_ = 0;
   Zxid of_earlier_disks_{};
-  Zxid applied_{};  // The highest zxid that ended processes have applied since the last start with an intact log.
+  // The highest zxid applied by this machine's earlier processes. A start with an intact log resets it.
+  Zxid applied_{};
 };
 
 }  // namespace quorate::sim

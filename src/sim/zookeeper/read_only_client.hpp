@@ -1,8 +1,8 @@
 #pragma once
 
-// ReadOnlyClient repeatedly connects to one server as a new client that accepts a read-only session, and reads once. It
-// checks that no reply comes from a tree that was rolled back (I-211). It sends no last seen zxid, so the server must
-// ensure that by itself.
+// ReadOnlyClient repeatedly connects to one server as a new client that allows read-only mode, and reads once. It
+// checks that a server that has lost data never answers from an older state than it had before (I-211). The client
+// sends 0 as its last seen zxid, so the server cannot rely on the client to reveal that the server is behind.
 
 #include <cstdint>
 #include <string>
@@ -18,7 +18,8 @@ class ReadOnlyClient final : public ClientEnd {
   void receive(ConnectionId connection, ByteView bytes) override;
   void hung_up(ConnectionId connection) override;
 
-  // The number of reads in read-only sessions: in total, and at a server that had lost data before.
+  // reads() counts the reads in read-only sessions. reads_after_loss() counts those made after the server had lost
+  // data.
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   [[nodiscard]] std::uint64_t reads_after_loss() const { return reads_after_loss_; }
 

@@ -13,7 +13,8 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t container_check_ms = 1'000;
-constexpr std::uint64_t loops_max = 16;  // A read index request has the id `barrier id * loops_max + loop`.
+// Used to encode the loop's number in the id of a read index request: `barrier id * loops_max + loop`.
+constexpr std::uint64_t loops_max = 16;
 
 }  // namespace
 
@@ -28,13 +29,14 @@ ReplicaProcess::ReplicaProcess(NodeId id, const Surroundings& around, const Chro
       loaded_(0) {}
 
 formats::SnapshotSink ReplicaProcess::sink() {
-  loaded_ = tree::Tree(0);  // The tree stays empty if there is no snapshot. The first entry sets its hash secret.
+  // Start from an empty tree, in case there is no snapshot. The hash secret 0 is replaced by the first log entry.
+  loaded_ = tree::Tree(0);
   return wire::sink_of(loaded_);
 }
 
 replica::Restored ReplicaProcess::with_loaded_tree(node::StoredLog stored) {
   if (raw(stored.log.snapshot.index) == 0) {
-    loaded_ = tree::Tree(0);  // A damaged snapshot may have been loaded in part.
+    loaded_ = tree::Tree(0);  // No snapshot is in use, so discard whatever was loaded from a damaged one.
   }
   return {.log = std::move(stored.log),
           .tree = std::move(loaded_),
@@ -51,7 +53,8 @@ void ReplicaProcess::begin(Restart restart) {
   const Knobs& knobs = around_.knobs;
   replica::ReplicaConfig config;
   static_cast<node::NodeConfig&>(config) = restart.config;
-  // With a limit of 1 byte, the server has to restart to load a leader's snapshot.
+  // Sometimes limit memory to 1 byte. The server then has no room for a second tree, and must restart to load a
+  // snapshot from the leader.
   config.memory_bytes = restart.prng.chance(1, 6) ? 1 : 0;
   config.term_start = wire::TermStart{.leader = id_,
                                       .switches = {.extended_types = true,
@@ -60,7 +63,8 @@ void ReplicaProcess::begin(Restart restart) {
                                       .hash_secret = restart.prng.next_u64()};
   config.tick_ms = knobs.session_tick_ms;
   config.container_check_ms = container_check_ms;
-  // Servers that delete an ended session's ephemerals in slices must agree with those that do it in one step (S-213).
+  // When a session ends, servers with odd ids delete its ephemerals one at a time, and the others all at once. This
+  // tests that both ways give the same state (S-213).
   config.ephemerals_a_slice = raw(id_) % 2 == 1 ? 1 : SIZE_MAX;
   config.tree_bytes_max = knobs.tree_bytes_max;
   replica_.emplace(config, with_loaded_tree(std::move(restart.stored)), Prng(restart.prng.next_u64()));
@@ -70,10 +74,12 @@ void ReplicaProcess::begin(Restart restart) {
   for (std::uint32_t loop = 0; loop < knobs.client_loops; ++loop) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
-    front.serves_read_only = true;  // Read-only mode begins at once, because the shortest session timeout is 1 ms.
+    // A server without a leader enters read-only mode at once, because the delay depends on the minimum session timeout
+    // above.
+    front.serves_read_only = true;
     front.mail_a_call = front.events_a_call = front.event_sends_a_call = knobs.mail_a_call;
     front.carried_bytes_max = knobs.mail_a_call * 512;
-    // A few writes fill such a window, so that sessions take turns (S-210).
+    // Keep the window of in-flight writes so small that a few writes fill it, and sessions have to take turns (S-210).
     front.shared_window_bytes = knobs.mail_a_call * 32;
     front.shared_window_requests = knobs.mail_a_call;
     front.bulk_write_bytes = knobs.mail_a_call * 8;
@@ -106,8 +112,8 @@ void ReplicaProcess::apply() {
   }
 }
 
-// a write that is a duplicate, follows a gap or comes from an earlier start must not change the position of its
-// server's write stream.
+// a write must be skipped if it is a duplicate, follows a gap, or was sent before its server restarted. Checks
+// that such a write has not advanced the sequence number that the replica keeps for that server.
 void ReplicaProcess::judge_stream(Index index) const {
   const Written* written = chronicle_.find(Zxid{static_cast<std::int64_t>(raw(index))});
   if (written == nullptr || !written->stays) {
@@ -138,12 +144,13 @@ void ReplicaProcess::take(std::size_t loop, const replica::FrontOutput& output, 
 
 void ReplicaProcess::answer_reads(const node::Output& output) {
   if (replica_->is_complete() && !loops_.front().mail.is_tree_complete) {
-    replica_->apply(0);  // Tell the fronts that the tree is complete. A repair can end without an entry to apply.
+    // apply() is what tells the client loops that a repair has completed the tree. Call it even with no entry to apply.
+    replica_->apply(0);
   }
   const auto end = [this](std::uint64_t id, bool has_passed) {
     const std::size_t loop = id % loops_max;
     loops_[loop].news.barriers.push_back({.id = id / loops_max, .has_passed = has_passed});
-    if (has_passed) {  // A refused barrier is retried at the loop's next regular wake-up.
+    if (has_passed) {  // A refusal needs no wake-up, because the loop retries at its next regular one.
       has_mail_(loop);
     }
   };

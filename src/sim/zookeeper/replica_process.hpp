@@ -1,6 +1,7 @@
 #pragma once
 
-// One process with the production replica (tree, sessions and write streams) and a Front for each client loop.
+// One simulated server process. It runs the production Replica, which holds the tree and the sessions. Each event loop
+// that serves clients has a production Front, which implements the client protocol.
 
 #include <cstdint>
 #include <deque>
@@ -26,8 +27,8 @@ namespace quorate::sim {
 
 class ReplicaProcess {
  public:
-  // An event loop that serves clients. The first one shares the replica's thread. Messages between the replica and the
-  // other loops are delayed.
+  // An event loop that serves clients. Loop 0 shares the replica's thread. The other loops stand for separate threads,
+  // so their messages to and from the replica are delayed.
   struct ClientLoop {
     ClientLoop(replica::FrontConfig config, tree::Tree& tree, Prng prng) : front(std::move(config), tree, prng) {}
 
@@ -47,7 +48,7 @@ class ReplicaProcess {
   [[nodiscard]] replica::Replica& replica() { return *replica_; }
   [[nodiscard]] const replica::Replica& replica() const { return *replica_; }
   [[nodiscard]] std::deque<ClientLoop>& loops() { return loops_; }
-  // Passes a client loop's writes, session keep-alives and read barrier to the replica.
+  // Passes a client loop's output to the replica: writes, session keep-alives, and any request for a read index.
   void take(std::size_t loop, const replica::FrontOutput& output, MonoTime now);
   // Applies all entries that are committed and durable on this server.
   void apply();

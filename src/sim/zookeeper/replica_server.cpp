@@ -9,7 +9,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t look_us = 50'000;        // The interval at which idle client loops wake up.
-constexpr std::int64_t own_turn_us = 20;        // The delay before the replica's own loop serves its clients.
+constexpr std::int64_t own_turn_us = 20;        // The wake-up delay of loop 0, which shares the replica's thread.
 constexpr std::uint64_t connections_step = 16;  // Keeps the connection ids of different servers distinct.
 
 }  // namespace
@@ -45,7 +45,8 @@ node::Node& ReplicaServer::begin(Restart restart, Counters& counters) {
   return zookeeper_->replica().node();
 }
 
-// An old release neither reports its configuration file nor acts on those of others. Enabling reconfig simulates that.
+// An old release does not tell its peers which servers its configuration file lists, and ignores their lists. The
+// current code behaves the same way when reconfig is enabled, so that setting is used to simulate an old release.
 void ReplicaServer::configure(host::PeerOptions& options) {
   const bool is_old_release = deployment() && deployment()->is_old_release;
   options.supported_level = is_old_release ? formats::first_feature_level : version();
@@ -78,7 +79,7 @@ void ReplicaServer::after_installation() {
 
 // If only the process ends, the kernel closes its connections. After a power failure the clients are not notified.
 void ReplicaServer::ended(bool power) {
-  if (membership_) {  // Otherwise the start has failed, and there is no replica.
+  if (membership_) {  // `membership_` is empty after a failed start, which leaves no replica to query.
     read_floor_.on_end(zookeeper_->replica().tree().last_zxid());
   }
   membership_.reset();
@@ -120,7 +121,8 @@ void ReplicaServer::serve(std::size_t number) {
   Loop& loop = loops_[number];
   loop.is_due = false;
   ReplicaProcess::ClientLoop& clients = zookeeper_->loops()[number];
-  // News goes before the mailbox, so that the refusal of a write precedes the replies to later writes.
+  // `news` holds refusals of writes, and `mail` holds replies. Take `news` first, so that a refusal reaches the client
+  // before the replies to later writes.
   clients.front.take_news(clients.news);
   const node::Node& state = node();
   const bool keeps_clients = !is_evicting_ && !state.is_forming();

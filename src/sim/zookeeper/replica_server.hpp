@@ -1,7 +1,7 @@
 #pragma once
 
-// A simulated machine that serves ZooKeeper clients. It models their connections with delays, and schedules each client
-// loop independently (design chapter 9).
+// A simulated machine that serves ZooKeeper clients. It models the clients' connections, including network delays. Each
+// event loop that serves clients is scheduled independently, like a thread (design chapter 9).
 
 #include <cstddef>
 #include <cstdint>
@@ -25,14 +25,14 @@ namespace quorate::sim {
 
 enum class ConnectionId : std::uint64_t {};  // Unique within a run. 0 means no connection.
 
-// The client's end of connections.
+// The interface through which a simulated client is told of incoming data and of closed connections.
 class ClientEnd {
  public:
   virtual ~ClientEnd() = default;
   virtual void receive(ConnectionId connection, ByteView bytes) = 0;
   virtual void hung_up(ConnectionId connection) = 0;
-  // Returns whether this client may connect after an accepted loss of data. Most clients may not, because they check
-  // their replies against the old cluster's log.
+  // Returns whether this client may still connect during a LossTrial, which replaces the cluster after data loss. Most
+  // clients may not, because they check their replies against the old cluster's log.
   [[nodiscard]] virtual bool outlives_loss() const { return false; }
 };
 
@@ -41,7 +41,7 @@ class ReplicaServer final : public Server {
   ReplicaServer(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder,
                 std::uint64_t seed, const std::vector<ReplicaServer*>& all, const Chronicle& chronicle);
 
-  // Call it before the first start. `history` must outlive the run.
+  // Makes the server record its change history. Must be called before the first start. `history` must outlive the run.
   void keep_history(HistoryHost& history) { history_ = &history; }
   [[nodiscard]] bool keeps_history() const { return history_ != nullptr; }
 
@@ -51,16 +51,17 @@ class ReplicaServer final : public Server {
   void send(ConnectionId connection, std::string bytes);
   void hang_up(ConnectionId connection);
 
-  // The number of requests and of new sessions that had to wait for a cap, summed over all restarts.
+  // The number of requests, and of new sessions, that a rate limit has delayed. Both are summed over all restarts.
   [[nodiscard]] std::uint64_t delayed_requests() const { return delayed_requests_; }
   [[nodiscard]] std::uint64_t delayed_sessions() const { return delayed_sessions_; }
-  // The number of syncs and linearizable reads that relied on a write instead of a read index, over all restarts.
+  // Counts the syncs and linearizable reads that needed no read index, because they were ordered behind a write of the
+  // same client. The count is summed over all restarts.
   [[nodiscard]] std::uint64_t barriers_saved() const { return barriers_saved_; }
 
   // Returns the lowest zxid that the running process may show to a client.
   [[nodiscard]] Zxid read_floor() const { return read_floor_.zxid(); }
   [[nodiscard]] std::string unfinished_membership_work() const override { return membership_->unfinished_work(); }
-  // Call it before the first start.
+  // Lets `checker` verify this server's timestamps. Must be called before the first start.
   void check_time(TimeChecker& checker) { time_checker_ = &checker; }
 
  private:
@@ -74,14 +75,14 @@ class ReplicaServer final : public Server {
     std::size_t loop = 0;
     replica::ConnectionRef ref;
     bool is_accepted = false;
-    MonoTime newest_in{};  // The arrival times of the last bytes that were sent in each direction.
+    MonoTime newest_in{};  // When the latest bytes will reach the server. `newest_out` is the same for the client.
     MonoTime newest_out{};
     std::deque<Arrival> under_way = {};  // Data in flight to the server.
   };
   struct Loop {
     bool is_due = false;
     bool is_handing = false;
-    MonoTime alarm{};                         // When the loop wakes up for a client that a cap has delayed.
+    MonoTime alarm{};                         // When the loop next wakes up to serve a rate-limited client.
     std::deque<replica::FrontOutput> handed;  // Outputs that are on their way to the replica.
   };
 

@@ -28,7 +28,7 @@ ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
   });
 }
 
-// I-206, R-716: a leader may expire a session only after it has led for the session's full timeout.
+// I-206, R-716: a server may expire a session only after it has been the leader for at least the session's timeout.
 void ReplicaWorkload::judge_expiry(Term term, const Written& written) {
   const Judges::Reign reign = around_.judges.reign(term);
   const std::int64_t waited_us = elapsed_us(reign.since, around_.scheduler.now());
@@ -101,7 +101,7 @@ std::string ReplicaWorkload::what_waits() const {
   if (changes_members()) {
     return "a user's reconfig is still in progress";
   }
-  // Look for a session whose client has crashed, or never got the reply that granted it.
+  // Wait for orphaned sessions to expire. Their clients have crashed, or never got the reply that created the session.
   const auto left = std::ranges::find_if(chronicle_.sessions(), [this](const auto& session) {
     return std::ranges::none_of(users_, [&session](const auto& user) { return raw(user->session()) == session.first; });
   });

@@ -1,6 +1,7 @@
 #pragma once
 
-// The `replica` program: the full replica, with clients (class User) that speak ZooKeeper's protocol.
+// The workload of `--program replica`. Servers run the full replica, and clients (class User) speak ZooKeeper's
+// protocol.
 
 #include <cstdint>
 #include <functional>
@@ -52,7 +53,7 @@ class ReplicaWorkload final : public Workload {
   Society society_;
   TimeChecker times_;
   std::vector<std::unique_ptr<User>> users_;
-  std::unique_ptr<CappedNeighbour> neighbour_;  // Null unless the run has caps.
+  std::unique_ptr<CappedNeighbour> neighbour_;  // Null unless the run tests rate limits.
   std::vector<std::unique_ptr<ReadOnlyClient>> readers_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
   LossTrial loss_trial_{around_, servers_, fork(seed_, 424)};

@@ -31,19 +31,19 @@ struct Society {
   struct Wish {
     SessionId session{};
     std::int32_t xid = 0;
-    std::uint32_t generation = 0;  // The session's generation when the request was sent.
+    std::uint32_t generation = 0;  // The session's generation (its reconnect counter) when the request was sent.
   };
   std::vector<Wish> wishes = {};
-  bool has_caps = false;  // With caps, servers send ping replies that no client asked for (S-217).
+  bool has_caps = false;  // The run uses rate limits, so servers may send unsolicited ping replies (S-217).
   bool is_over = false;   // The run is ending, and clients begin no new work.
   MonoTime calm_since{};  // When `is_over` was set. All faults had ended before that.
 
-  // Returns whether no server's clock has drifted, so that timeouts can be checked.
+  // Returns true if no server's clock has drifted. Timeouts can be checked only in that case.
   [[nodiscard]] bool is_timed() const;
   // Returns whether an unanswered reconfig request can still be executed.
   [[nodiscard]] bool has_wishes() const;
-  // Returns whether there is a leader and no member has lost its disk or any acknowledged data. A real operator would
-  // check that before a membership change.
+  // Returns whether it is safe to change the membership, as a real operator would check first. That requires a leader,
+  // and that no member has lost its disk or any acknowledged data.
   [[nodiscard]] bool may_change_members() const;
 
   // Counters for the report.

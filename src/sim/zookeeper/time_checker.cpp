@@ -11,7 +11,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t hour_ms = 3'600'000;
-// A leader trusts its own clock if the clocks of a majority are within this distance of it.
+// A leader trusts its own clock if a majority of the clocks differ from it by no more than this.
 constexpr std::int64_t believed_error_ms = node::clock_tolerance_ms / 2;
 constexpr std::int64_t rounding_ms = 50;
 
@@ -71,7 +71,8 @@ bool TimeChecker::is_checking(RuleId rule) const {
   return around_.judges.checks(rule, unless("sole-voter-clock", is_excused_), unless("clock-fault", is_struck));
 }
 
-// A sole voter has to trust its clock when it starts, unless it is waiting for more voters.
+// A sole voter has no other clock to compare with at startup, so it must trust its own. If that clock was wrong at the
+// time, this turns the checks off. A sole voter that is waiting for more voters gets no such excuse.
 void TimeChecker::excuse_sole_voter(const replica::Replica& replica, MonoTime ticked) {
   if (!replica.node().clock().knows_time()) {
     bad_unknowing_since_ = ticked;
@@ -101,7 +102,7 @@ void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
   const WallTime true_time = is_seen ? batch->second : Clock::true_time(around_.scheduler.now());
   stamps_.push_back({.term = entry.term, .true_time = true_time, .behind_ms = raw(true_time) - raw(entry.time)});
   const Stamp& stamp = stamps_.back();
-  // The full tolerance is allowed, because a sole voter accepts any step of its clock within it.
+  // A timestamp may be ahead by the whole of clock_tolerance_ms, because a sole voter follows clock jumps of that size.
   if (entry.kind == raft::EntryKind::command && is_checking("R-721") &&
       -stamp.behind_ms > node::clock_tolerance_ms + rounding_ms) {
     around_.judges.violate("R-721", fmt::format("the time of entry {} is {} ms ahead of the true time",
@@ -112,8 +113,9 @@ void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
   }
   ++checked_ttls_;
   const Stamp& changed = stamps_.at(static_cast<std::size_t>(raw(written.ended_mzxid)));
-  // Forward jumps of the log's time are not stored, so a later leader may not know of one, for example after a restart
-  // of all servers.
+  // When a leader moves the log's time forward to correct it, the jump must not count towards TTLs. But jumps are not
+  // persisted, so a later leader may not know of one, for example after all servers have restarted. A znode from an
+  // earlier term may therefore be deleted early by up to `unheard_ms`.
   const std::int64_t unheard_ms =
       changed.term == entry.term ? 0 : std::max<std::int64_t>(changed.behind_ms, 0) + node::clock_tolerance_ms;
   const std::int64_t lived_ms = raw(true_time) - raw(changed.true_time);

@@ -1,11 +1,11 @@
 #pragma once
 
-// TimeChecker steps the servers' wall clocks, and checks the timestamps of entries and the lifetimes of TTL znodes
-// against the simulation's true time.
+// TimeChecker makes the servers' wall clocks wrong. It then checks the timestamps of entries and the lifetimes of TTL
+// znodes against the simulation's true time.
 //
-// In half of the runs one machine has a bad time source, which steps its clock forward and back, even before its first
-// start. In a quarter, all clocks begin an hour behind and are repaired one by one. The checks end at the first clock
-// fault of the Nemesis, because those can affect any number of clocks, and no cluster could compensate for that.
+// In half of the runs, one machine's clock keeps jumping forward and back, beginning before its first start. In a
+// quarter of the runs, all clocks begin an hour behind and are corrected one by one. The checks stop once the general
+// fault injector (Nemesis) disturbs a clock. Its faults can hit any number of clocks, which no cluster could tolerate.
 
 #include <cstdint>
 #include <map>
@@ -26,15 +26,17 @@ class TimeChecker {
  public:
   TimeChecker(const Surroundings& around, const std::vector<ReplicaServer*>& servers, Prng prng);
 
-  // Call it for each machine before it starts.
+  // Registers a machine. Must be called before that machine starts.
   void add(ReplicaServer& server);
-  // Repairs all clocks for good.
+  // Corrects all wall clocks, and stops disturbing them.
   void stop();
 
-  // Call it after each turn of a replica. `ticked` is the world's time at the replica's last tick.
+  // Must be called after each iteration of a replica's event loop. `ticked` is the simulation time of the replica's
+  // last tick.
   void after_turn(const replica::Replica& replica, MonoTime ticked);
   void committed(const raft::Entry& entry, const Written& written);
-  // After stop(), describes how far the leader's time is behind. Returns an empty string once it is correct.
+  // For use after stop(). Describes how far the leader's time lags the true time, or returns an empty string if it has
+  // caught up.
   [[nodiscard]] std::string what_waits() const;
 
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
@@ -60,11 +62,13 @@ class TimeChecker {
   bool is_over_ = false;
   std::int64_t bad_error_ms_ = 0;
   MonoTime bad_stepped_{};
-  std::optional<MonoTime> bad_unknowing_since_;  // The last tick at which server `bad_` did not know the time yet.
+  // The latest tick at which server `bad_` had not yet decided, after its start, what time it is.
+  std::optional<MonoTime> bad_unknowing_since_;
   bool is_excused_ = false;
-  std::map<std::pair<Term, Index>, WallTime> appended_;  // The true time of each batch, by its last entry.
-  std::vector<Stamp> stamps_{1};                         // One per committed entry, by index.
-  std::int64_t leader_behind_ms_ = 0;                    // How far the leader's time was behind in its last iteration.
+  // The true time at which a leader appended each batch of entries, keyed by the batch's last entry.
+  std::map<std::pair<Term, Index>, WallTime> appended_;
+  std::vector<Stamp> stamps_{1};       // One per committed entry, by index.
+  std::int64_t leader_behind_ms_ = 0;  // How far the leader's time lagged the true time at the last after_turn().
   bool is_leader_alone_ = false;
   std::uint64_t steps_ = 0;
   std::uint64_t checked_ttls_ = 0;

@@ -17,7 +17,7 @@ using tree::Status;
 using wire::Opcode;
 
 constexpr std::int64_t report_patience_ms = 1000;  // The time for a server to report active sessions to the leader.
-// The longest gap in steady contact is 3/4 of the session timeout. Clients ping after 1/3 of it.
+// Contact counts as steady if requests are less than 3/4 of the session timeout apart. Idle clients ping after 1/3.
 constexpr std::int64_t steady_us_per_ms = 750;
 constexpr std::int64_t pulse_us = 100'000;
 constexpr std::int64_t timeout_ms_min = 2'000;
@@ -73,7 +73,7 @@ void User::begin() {
 
 bool User::is_waiting() const {
   const bool asks = std::ranges::any_of(requests_, [](const Request& each) { return each.opcode != Opcode::ping; });
-  // A removed server disconnects its clients, which then reconnect to another server.
+  // If the client's server was removed from the cluster, it will disconnect the client. Wait for the reconnect.
   const raft::Configuration& members = society_.chronicle.members().configuration();
   const bool must_move =
       phase_ == Phase::here && !members.members.empty() && raft::find_member(members, server_->id()) == nullptr;
@@ -110,12 +110,13 @@ void User::move_on() {
   lose_connection();
 }
 
-// Disconnects until about the time when the session expires, so that the resume races with the expiry.
+// Stays disconnected for about the session timeout, so that the reconnect races with the session's expiry.
 void User::doze() {
   tell("dozes");
   move_on();
   is_asleep_ = true;
-  const std::int64_t late_ms = prng_.between(500, 1200);  // About as long as a leader waits for its followers' reports.
+  // A leader delays an expiry by about this long, to let its followers report their active sessions.
+  const std::int64_t late_ms = prng_.between(500, 1200);
   society_.around.scheduler.after(1000 * (timeout_ms_ + late_ms), [this] {
     is_asleep_ = false;
     if (phase_ == Phase::away) {
@@ -140,7 +141,8 @@ void User::connect() {
   server_->send(connection_, connect_frame(timeout_ms_, credentials_, witness_.seen()));
 }
 
-// Writes in flight have an unknown outcome, so the client continues under a new id in the history (I-503).
+// Drops the connection's state. A write in flight may still take effect later. The consistency checker allows only one
+// open call per client, so this client then continues under a new id in the history (I-503).
 void User::lose_connection() {
   for (const Request& request : std::exchange(requests_, {})) {
     society_.unanswered += request.opcode == Opcode::ping ? 0U : 1U;
@@ -162,7 +164,7 @@ void User::hung_up(ConnectionId connection) {
   }
 }
 
-// Simulates a crash of the client's machine. Nothing is closed, and this object continues as a new client.
+// Simulates a client crash that leaves the connection and session open. This object then plays a new client.
 void User::fall_silent() {
   tell("falls silent");
   ++society_.left;
@@ -273,7 +275,8 @@ void User::think() {
   });
 }
 
-// Sends syncs while writes are in flight. Such a sync must also see what other clients saw after the writes were sent.
+// Sends syncs while this client has writes in flight. It is not enough for a server to answer such a sync when those
+// writes complete. The sync must also cover anything newer that other clients had seen before it was sent.
 void User::sync_later(std::int64_t delay_us) {
   society_.around.scheduler.after(delay_us, [this, delay_us] {
     const auto is_write = [](const Request& each) { return info_of(each.opcode).op_class == wire::OpClass::write; };
@@ -339,7 +342,7 @@ void User::act_once() {
   }
 }
 
-// In some runs the value is padded, so that its log record spans several sectors.
+// Returns the znode data for `value`. Some runs pad it, so that the log record spans several disk sectors.
 std::string User::text_of(std::int64_t value) const {
   return std::to_string(value) + std::string(society_.around.knobs.padding, 'x');
 }
@@ -496,14 +499,15 @@ void User::take(ByteView payload) {
   requests_.erase(asked);
   note_contact(request.asked);
   tell_heard(&request, reply);
-  if (request.opcode != Opcode::auth) {  // The reply to an auth request does not come from a state of the tree.
+  if (request.opcode != Opcode::auth) {  // An auth reply does not depend on the tree, so there is nothing to check.
     witness_.reply(request, reply);
     answered(request, reply);
   }
 }
 
-// Returns the request that `reply` answers, or end() if the reply is out of order. Only pings may overtake other
-// requests. They do so behind a reconfig (design chapter 10), or while many events are queued.
+// Returns the request that `reply` answers, or end() if the reply is out of order. Only the reply to a ping may
+// overtake other replies. That happens while a reconfig is pending (design chapter 10), or while many events are queued
+//
 std::deque<User::Request>::iterator User::answered_by(const UserReply& reply) {
   const auto first = std::ranges::find(requests_, reply.xid, &Request::xid);
   return first == requests_.begin() || reply.xid == wire::ping_xid ? first : requests_.end();
@@ -514,8 +518,9 @@ void User::note_contact(MonoTime asked) {
   contact_ = asked;
 }
 
-// a client that is in steady contact with the leader must keep its session under any fault. In a run
-// without faults, and after healing, contact with any server is enough.
+// Checks that the expiry of this client's session was justified. A client that gets regular replies from
+// the leader must keep its session under any fault. In a run without faults, and after healing, replies from any server
+// are enough.
 void User::judge_loss() const {
   const auto end = society_.expired.find(credentials_.session);
   if (end == society_.expired.end()) {
@@ -535,8 +540,8 @@ void User::judge_loss() const {
   }
 }
 
-// a server must stop serving a session in time if the leader may have expired it, so that the client does not
-// keep relying on the session. This is checked only if no clock has drifted.
+// checks that no server still answers a session more than half a timeout after its expiry. Such replies would
+// make the client keep relying on the session. The check is skipped if a clock has drifted.
 void User::judge_service() const {
   const auto end = society_.expired.find(credentials_.session);
   const bool is_late = end != society_.expired.end() && now() - raw(end->second.at) > timeout_ms_ * 1000 / 2;

@@ -24,7 +24,7 @@ class User final : public ClientEnd {
   User(Society& society, unsigned number, Prng prng);
 
   void begin();
-  // Returns whether this client has yet to get a reply, reconnect or close its session before the run can end.
+  // Returns whether the run must still wait for this client to get a reply, reconnect or close its session.
   [[nodiscard]] bool is_waiting() const;
   [[nodiscard]] SessionId session() const { return credentials_.session; }
   [[nodiscard]] const Witness& witness() const { return witness_; }
@@ -38,7 +38,7 @@ class User final : public ClientEnd {
   struct Request : Call {
     std::optional<History::Position> recorded;
     std::size_t key = 0;     // The register that the request reads or writes.
-    std::int64_t value = 0;  // The value that it writes to the register.
+    std::int64_t value = 0;  // The value that the request writes.
     MonoTime asked{};
   };
   // The last state of a register that this client has seen.
@@ -104,8 +104,9 @@ class User final : public ClientEnd {
   MonoTime heard_{};           // When the last bytes from a server arrived.
   MonoTime served_{};          // When the last reply arrived, including replies to pings.
   MonoTime spoke_{};
-  // These describe the last connection that had a session. `host_` is its server, and `contact_` is when its last
-  // answered request was sent. `is_steady_` means that there was never a long gap between answered requests.
+  // The next three fields describe the latest connection on which the session was established. `host_` is the server.
+  // `contact_` is when the client sent the last request that got a reply. `is_steady_` is true if there was never a
+  // long gap between two such requests.
   NodeId host_{};
   MonoTime contact_{};
   bool is_steady_ = false;

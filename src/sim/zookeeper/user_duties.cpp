@@ -15,8 +15,8 @@ using wire::Opcode;
 
 }  // namespace
 
-// F-501: sends a random reconfig, in which servers join as voters or observers, or leave. It is the last request of its
-// batch, because later ones would have to wait for it.
+// F-501: sends a random reconfig, which adds voters or observers, or removes servers. Callers send it last in a batch,
+// because it would hold up any request behind it.
 void User::change_members() {
   const std::string members(tree::members_path);
   ask(Opcode::add_watch, members, watch_body(members, 0));
@@ -45,8 +45,8 @@ void User::change_members() {
   }
 }
 
-// Protocol 6: sets unique, short-lived ACLs, so that ACLs come and go while snapshots are taken. It draws no random
-// numbers, so that the client's other requests stay the same.
+// Sets unique, short-lived ACLs, to test that ACLs can come and go while a snapshot is being taken (protocol 6). This
+// function uses no random numbers, so that enabling it does not change the client's other requests.
 void User::set_acls() {
   constexpr std::uint64_t paths = 5;
   constexpr std::uint64_t deeds = 4;

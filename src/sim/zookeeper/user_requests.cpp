@@ -7,7 +7,8 @@
 namespace quorate::sim {
 namespace {
 
-// Returns an ACL that is open to everybody. Its "auth" entry makes the tree depend on the credentials in the log entry.
+// Returns an ACL that is open to everybody. The server expands its "auth" entry to the client's identities, which tests
+// that the log entry carries those identities to every replica.
 std::vector<tree::AclEntry> open_acl_with(std::string_view guest) {
   std::vector<tree::AclEntry> acl{{tree::permission::all, {"world", "anyone"}}, {tree::permission::all, {"auth", ""}}};
   if (!guest.empty()) {

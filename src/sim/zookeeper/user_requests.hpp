@@ -27,10 +27,11 @@ struct Credentials {
 // `body` comes from one of the functions below. It is empty for ping and closeSession.
 [[nodiscard]] std::string request_frame(std::int32_t xid, wire::Opcode opcode, ByteView body = "");
 
-// The client must have authenticated. The ACL is open to everybody, and also names `guest` ("name:secret") if given.
+// The body of a create request. The ACL is open to everybody, with an extra digest entry for `guest` ("name:secret") if
+// that is given. It also has an "auth" entry, so the client must have authenticated.
 [[nodiscard]] std::string create_body(std::string_view path, ByteView data, tree::CreateMode mode,
                                       std::string_view guest = {});
-// Creates a TTL znode, which may be deleted once it has no children and has been unchanged for `ttl_ms`.
+// The body of a request that creates a TTL znode. The znode expires once it is childless and unchanged for `ttl_ms`.
 [[nodiscard]] std::string create_ttl_body(std::string_view path, std::int64_t ttl_ms);
 [[nodiscard]] std::string set_acl_body(std::string_view path, std::string_view guest, std::int32_t version);
 [[nodiscard]] std::string set_data_body(std::string_view path, ByteView data, std::int32_t version);
@@ -38,15 +39,16 @@ struct Credentials {
 // The body of a getData, exists or getChildren request.
 [[nodiscard]] std::string read_body(std::string_view path, bool watch);
 [[nodiscard]] std::string path_body(std::string_view path);
-// A multi that sets the data of each path. Unless `version` is -1, it ends with a check that rolls everything back if
-// the first path did not have that version before the multi.
+// The body of a multi that sets the data of each path. Unless `version` is -1, a final check operation makes the multi
+// fail if the first znode was not at `version` beforehand.
 [[nodiscard]] std::string multi_body(const std::vector<std::string>& paths, ByteView data, std::int32_t version);
 
 // The superuser's credentials, which a client needs for reconfig.
 inline constexpr std::string_view operator_secret = "operator:password";
 [[nodiscard]] std::string auth_body(std::string_view scheme, ByteView data);
 
-// Pass either `joining` and `leaving`, or `all` members (protocol 12.2). null_bytes omits an argument.
+// For an incremental reconfig, pass `joining` and `leaving`. For a full member list, pass `all` (protocol 12.2). Pass
+// null_bytes for the unused arguments.
 [[nodiscard]] std::string reconfig_body(ByteView joining, ByteView leaving, ByteView all, std::int64_t version);
 
 // The body of addWatch or removeWatches. For removeWatches, `mode` is the watcher type.

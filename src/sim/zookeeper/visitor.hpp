@@ -20,7 +20,7 @@ class Visitor final : public ClientEnd {
   Visitor(Scheduler& scheduler, ReplicaServer& server) : scheduler_(scheduler), server_(server) { come(); }
 
   void receive(ConnectionId /*connection*/, ByteView bytes) override { received_.append(bytes); }
-  // Retries, because a server that was paused disconnects clients until it has caught up.
+  // Reconnects. A disconnect is legitimate here: a server that was paused drops clients until it has caught up.
   void hung_up(ConnectionId /*connection*/) override {
     if (!is_answered()) {
       received_.clear();

@@ -174,7 +174,7 @@ void Witness::judge_time(const Call& call, const UserReply& reply) {
     violate("I-201", fmt::format("{} is answered at zxid {} after {}; committed is {}", name_of(call.opcode),
                                  raw(reply.zxid), raw(seen_), raw(chronicle_.last())));
   }
-  // A read must not see a write that its session sent after it.
+  // A read must not see a later write of the same session. So a write cannot have the zxid of an earlier read.
   if (is_write(call.opcode) && !reply.is_refusal() && judges_.checks("I-202") && reply.zxid == read_at_) {
     violate("I-202", fmt::format("{} is executed at zxid {}, which an earlier read has seen", name_of(call.opcode),
                                  raw(reply.zxid)));
@@ -206,7 +206,7 @@ void Witness::judge_write(const Call& call, const UserReply& reply) {
     wire::encode_header_only(expected, header);
   } else if (written->is_extension) {
     wire::encode_header_only(expected, header);
-    expected += expected_write_body(*written);  // The length in front is not compared.
+    expected += expected_write_body(*written);  // This leaves the length prefix wrong, but judge_bytes() skips it.
   } else if (call.opcode == Opcode::multi) {
     wire::encode_multi_reply(expected, header, written->opcodes, results);
   } else if (call.opcode == Opcode::reconfig) {
@@ -248,7 +248,7 @@ std::string Witness::expected_read(const Call& call, const UserReply& reply) con
     std::ranges::transform(znode->acl, std::back_inserter(acl), [](const tree::testing::ModelAclEntry& entry) {
       return tree::AclEntry{.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}};
     });
-    // The ACL is not masked, because every client has the admin permission (protocol 3.6).
+    // Digest hashes are shown in full, because every client has the admin permission (protocol 3.6).
     wire::encode_acl_reply(expected, header, acl, znode->stat, false);
   } else {
     wire::encode_stat_reply(expected, header, znode->stat);
@@ -299,7 +299,8 @@ void Witness::check_keeper_reads(const Call& call, const UserReply& reply) {
   }
 }
 
-// a server may offer Keeper's writes some time after their feature level is in force, but never before.
+// a server must not advertise Keeper's write operations before the cluster has reached the feature level that
+// they need. Advertising them late is allowed.
 void Witness::check_keeper_flags(const UserReply& reply) {
   const ByteView flags = wire::Reader(reply.body).read_buffer();
   const std::optional<bool> offers = offers_writes(flags);
@@ -394,8 +395,8 @@ std::vector<ZnodeChange> Witness::lasting_events(Zxid zxid) const {
   return events;
 }
 
-// I-207, I-208: persistent watches must report exactly the matching changes, once and in order, before any reply that
-// reflects them.
+// I-207, I-208: persistent watches must report exactly the matching changes, once and in order. Each event must arrive
+// before any reply that reflects its change.
 void Witness::judge_lasting_watches(Zxid zxid) {
   auto heard = heard_.begin();
   const bool has_any = std::ranges::any_of(watches_, &Watch::lasts);
@@ -453,8 +454,8 @@ void Witness::event(const UserReply& event) {
   }
 }
 
-// Protocol 7.6: an event that is sent after a reconnect reflects the znode's current state, not its first missed
-// change.
+// Checks an event for a change that the client missed while it was disconnected. The server derives the event's type
+// from the znode's current state, so it need not be the type of the first missed change (protocol 7.6).
 void Witness::missed_event(EventType type, std::string_view path) {
   const auto told = std::ranges::find_if(watches_, [&](const Watch& watch) {
     const bool is_meant = type == EventType::created            ? watch.of_absent
@@ -470,8 +471,8 @@ void Witness::missed_event(EventType type, std::string_view path) {
   watches_.erase(told);
 }
 
-// I-209: after setWatches, the znode of each one-shot watch that has not fired must be unchanged. Persistent watches
-// start afresh, and need not report missed changes.
+// I-209: by the time setWatches is answered, every one-shot watch whose znode has changed must have fired. Persistent
+// watches need not report changes that happened while the client was disconnected.
 void Witness::judge_watches_set(Zxid zxid) {
   is_catching_up_ = false;
   judged_ = zxid;

@@ -1,8 +1,8 @@
 #pragma once
 
-// Witness checks one client's replies and watch events against Chronicle, the reference model, and trusts no server.
-// Replies must come in request order, each from exactly one state that is no older than the previous one. Every watched
-// change must have its event (I-201 to I-210, I-302, I-502).
+// Witness checks one client's replies and watch events against Chronicle, the reference model of the tree. Replies must
+// come in request order. Each must match the tree at its zxid, and zxids must never decrease. Every watched change must
+// produce its event (I-201 to I-210, I-302, I-502).
 
 #include <cstdint>
 #include <deque>
@@ -30,7 +30,8 @@ struct Call {
   bool is_linearizable = false;  // True for a write, a sync, and a read that is linearizable or follows a sync.
   Zxid floor{};                  // The highest zxid in any client's reply before this call was sent.
 
-  std::vector<KeeperRead> keeper_reads = {};  // A read of ClickHouse Keeper's, or the elements of a multiRead.
+  // For ClickHouse Keeper's extensions: the single read, or all reads of a multiRead.
+  std::vector<KeeperRead> keeper_reads = {};
 };
 
 // A frame from a server, without its length prefix.
@@ -57,11 +58,12 @@ class Witness {
 
   // ---- The session.
   void begins(SessionId session);
-  // Call it when the session resumes on a new connection. Missed events are due when the watches are set again.
+  // Must be called when the session resumes on a new connection. Events missed meanwhile are not expected until
+  // setWatches.
   void resumes();
   [[nodiscard]] bool has_watches() const { return !watches_.empty(); }
   [[nodiscard]] WatchLists watch_lists() const;
-  // Call it when a server reports the session as expired.
+  // Must be called when a server reports the session as expired. Checks that the session has really ended.
   void is_refused();
 
   // ---- Replies and events.
@@ -120,12 +122,14 @@ class Witness {
   Zxid seen_{};
   std::optional<Zxid> read_at_;  // The zxid of the client's last read.
   std::vector<Watch> watches_;   // At most one watch for each path and kind.
-  // The events of persistent watches since the last reply, and the zxid up to which such events have been checked.
+  // `heard_` holds the events of persistent watches that have arrived since the last reply. Events up to the zxid
+  // `judged_` have already been checked.
   std::vector<std::pair<Zxid, ZnodeChange>> heard_;
   Zxid judged_{};
   bool is_catching_up_ = false;
   std::vector<std::pair<SessionId, std::int32_t>> refused_;
-  // The feature flags that the client read last do not offer Keeper's writes, so the server may refuse those.
+  // True if the server did not advertise Keeper's write operations when the client last read /keeper/feature_flags.
+  // Only then may the server refuse them as unimplemented.
   bool lacks_keeper_writes_ = false;
   std::uint64_t keeper_reads_ = 0;
   std::uint64_t early_keeper_writes_ = 0;
