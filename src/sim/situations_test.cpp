@@ -65,6 +65,22 @@ TEST(Situations, a_wiped_server_starts_just_before_the_cluster_has_to_be_quiet) 
   EXPECT_GE(expect_no_violation(plan).goals.at("servers let in, or their former selves removed"), 2U);
 }
 
+// The cut hides the wipe from the leader, whose heartbeats go on naming what the old disk had acknowledged.
+TEST(Situations, no_late_heartbeat_for_a_wiped_disk_reaches_its_replacement) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    expect_no_violation(
+        plan_with(seed, ProgramKind::registers,
+                  {{.kind = FaultKind::half_open, .at_us = 2'999'000, .for_us = 1'000'000, .server = NodeId{3}},
+                   {.kind = FaultKind::wipe, .at_us = 3'000'000, .for_us = 100'000, .server = NodeId{3}},
+                   {.kind = FaultKind::repeat, .at_us = 3'001'000, .for_us = 1'000'000, .amount = 1000},
+                   {.kind = FaultKind::overtaken,
+                    .at_us = 4'000'000,
+                    .for_us = 3'000'000,
+                    .server = NodeId{3},
+                    .amount = 1'000'000}}));
+  }
+}
+
 TEST(Situations, no_change_of_members_makes_a_damaged_disk_indispensable) {  // F-004
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     Plan plan = plan_with(seed, ProgramKind::registers, {});

@@ -26,6 +26,12 @@ std::int64_t draw_uptime_us(Prng& prng) {
   return prng.chance(1, 8) ? end_ms * 1000 - usual_us % 60'000'000 : usual_us;
 }
 
+// Returns whether the core's configuration names the present incarnation of `server`.
+bool is_member_for(const raft::Core& core, const Server& server) {
+  const raft::Member* const member = raft::find_member(core.configuration(), server.id());
+  return member != nullptr && member->incarnation_high == server.incarnation();
+}
+
 }  // namespace
 
 Server::Server(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder,
@@ -303,9 +309,14 @@ void Server::send_later(std::int64_t delay_us, formats::PeerEnvelope envelope, s
   const Server& to = *(*machines_)[raw(envelope.to) - 1];
   around_.network.note_arrival(after_us(around_.scheduler.now(), delay_us));
   around_.scheduler.after(delay_us, [this, life = lives_, &to, its_life = to.lives_, incarnation = to.incarnation_, id,
-                                     late = std::vector{std::move(envelope)}] {
+                                     was_member = is_member_for(core(), to), late = std::vector{std::move(envelope)}] {
     const formats::PeerMessage& message = late.front().message;
-    const bool is_for_lost_data = to.incarnation_ != incarnation || (to.lives_ != its_life && to.was_damaged());
+    // The receiver's disk may have been replaced before the message was made. If it has been admitted since, the
+    // message
+    // would take a connection that did not exist then, with the leader's knowledge of the old disk.
+    const bool is_admitted_since = process_ != nullptr && !was_member && is_member_for(core(), to);
+    const bool is_for_lost_data = (is_admitted_since && std::holds_alternative<raft::Message>(message)) ||
+                                  to.incarnation_ != incarnation || (to.lives_ != its_life && to.was_damaged());
     if (process_ == nullptr || lives_ != life || around_.judges.spares("message-for-lost-data", is_for_lost_data)) {
       return around_.trace.drop(id_, to.id_, message, id, "down");
     }
