@@ -162,6 +162,13 @@ bool Conduct::is_patient(const raft::Core& core, const Before& then, NodeId cand
 void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& request) {
   const raft::HardState& now = core.hard_state();
   const bool is_given = !request.is_pre && now.term == request.term && now.vote == from_;
+  // A server that adopts the request's term has not ignored the request, and cannot have voted in that term
+  // yet. So it must grant its vote if the candidate's log is up to date.
+  const bool is_owed =
+      !request.is_pre && before_.term < request.term && now.term == request.term && request.last >= core.log().last();
+  if (is_owed && judges_->checks("R-206", unless("voter-in-doubt", before_.is_in_doubt)) && !is_given) {
+    violate(core, "R-206", fmt::format("refuses server {} its vote without a reason", raw(from_)));
+  }
   if (is_given && (before_.term != now.term || before_.vote != now.vote)) {
     if (judges_->checks("R-210", unless("ordered-campaign", request.is_transfer)) &&
         is_patient(core, before_, from_, now_)) {
@@ -181,13 +188,6 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
   if (!is_given && before_.role == raft::Role::follower && follower != nullptr && judges_->checks("R-203") &&
       follower->deadline != before_.deadline) {
     violate(core, "R-203", fmt::format("resets its election timer because server {} asked for its vote", raw(from_)));
-  }
-  // A server that adopts the request's term has not ignored the request, and cannot have voted in that term
-  // yet. So it must grant its vote if the candidate's log is up to date.
-  const bool is_owed =
-      !request.is_pre && before_.term < request.term && now.term == request.term && request.last >= core.log().last();
-  if (is_owed && judges_->checks("R-206", unless("voter-in-doubt", before_.is_in_doubt)) && !is_given) {
-    violate(core, "R-206", fmt::format("refuses server {} its vote without a reason", raw(from_)));
   }
 }
 

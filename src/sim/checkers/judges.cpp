@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "raft/describe.hpp"
+#include "sim/checkers/ignored_events.hpp"
 #include "sim/checkers/majority.hpp"
 
 namespace quorate::sim {
@@ -92,7 +93,7 @@ void Judges::forget_unsaid(NodeId id, Term durable_term) {
 }
 
 bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
-  if (ignores({"I-107", "I-112", "R-124", "R-125"})) {
+  if (log.loss ? ignores({"I-112", "R-124", "R-125"}) : ignores({"I-107", "I-112"})) {
     return true;
   }
   Server& server = server_of(id);
@@ -168,7 +169,8 @@ bool Judges::is_committed(const LogModel& log, Index index) const {
 
 void Judges::staged(const raft::Core& core, raft::PersistToken token, const std::optional<raft::HardState>& hard_state,
                     std::span<const raft::Entry> entries) {
-  if (ignores({"I-102", "I-103", "I-104", "I-108", "R-403", "R-406"})) {
+  if (is_retired_) {
+    count_ignored_write(*this, core.role(), hard_state.has_value(), entries);
     return;
   }
   Server& server = server_of(core.self());
@@ -229,7 +231,8 @@ void Judges::persisted(NodeId id, raft::PersistToken token) {
 // ---- Sent messages: I-101, I-102, I-106.
 
 void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
-  if (ignores({"I-106", "I-404", "R-402", "R-501"})) {
+  if (is_retired_) {
+    count_ignored_message(*this, message);
     return;
   }
   const Server& server = server_of(id);
@@ -370,7 +373,7 @@ void Judges::judge_match(NodeId id, Index index, const Position& position) {
 
 void Judges::turned(const raft::Core& core) {
   judge_bounds(core);
-  if (ignores({"I-105", "I-111"})) {
+  if (ignores({"I-111"})) {
     return;
   }
   Server& server = server_of(core.self());
@@ -507,7 +510,7 @@ void Judges::judge_progress(const raft::Core& core) {
 // ---- The state machine: I-109, I-110, I-112, I-301.
 
 void Judges::applied(const raft::Core& core, Index index, std::uint64_t digest) {
-  if (ignores({"I-109", "I-110", "I-301"})) {
+  if (ignores({"I-105", "I-109", "I-110", "I-301"})) {
     return;
   }
   Server& server = server_of(core.self());

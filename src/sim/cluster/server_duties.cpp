@@ -90,7 +90,11 @@ void Server::judge_syncs(std::uint64_t syncs) {
     around_.judges.violate("R-124", fmt::format("a flush of server {} takes {} syncs", raw(id_), syncs));
   }
   const storage::DataDirectory& directory = process.storage->directory();
-  process.was_in_doubt = process.was_in_doubt && (core().is_in_doubt() || directory.is_in_doubt() || directory.loss());
+  const bool is_over = !directory.is_in_doubt() && !directory.loss();
+  // The flush after the one that ends the doubt may record the end again, and resets the mark.
+  if (std::exchange(process.has_ended_doubt, is_over) && !directory.mark()->is_current) {
+    process.was_in_doubt = false;
+  }
 }
 
 // Tracks the repair of disk damage. The disk counts as healthy again when the log is complete, and the scrubber has

@@ -53,6 +53,7 @@ struct Server::Process {
 
   bool is_repairing = false;
   bool was_in_doubt = false;
+  bool has_ended_doubt = false;
   std::uint64_t repaired = 0;  // These two are the scrubber's counts after the last turn.
   std::uint64_t scrub_passes = 0;
   raft::LogId staged_configuration{};
