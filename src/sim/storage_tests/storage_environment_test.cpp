@@ -9,6 +9,7 @@
 #include "storage/damage/verify.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/recovery/log_cut.hpp"
+#include "storage/recovery/loss_review.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -107,6 +108,20 @@ TEST(StorageEnvironment, a_log_that_returns_changes_no_vote) {
   const raft::HardState cast{.term = promises.hard_state.term, .vote = NodeId{2}};
   ASSERT_TRUE(life.directory().record_loss({.first_segment = 2}, cast) && life.directory().record_newest_segment(2));
   EXPECT_EQ(planned_cut(disk).hard_state, cast);
+}
+
+TEST(StorageEnvironment, a_zeroed_log_that_ends_before_the_snapshot_shows_no_end) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, recycling_segments};
+  ASSERT_TRUE(life.start() && life.append(1, 100) && life.append(1, 100) && life.snapshot() && life.append(1, 100));
+  const std::string segment = "data/log/00000000000000000001.log";
+  constexpr std::size_t kept = 2 * formats::log_block_bytes;
+  disk.overwrite(segment, kept, std::string(disk.contents(segment).size() - kept, '\0'));
+  const storage::StoredLoss loss = planned_cut(disk).loss;
+  ASSERT_EQ(loss.ceiling.index, raft::unknown_index);
+  auto directory = storage::DataDirectory::inspect(wire::content_format, disk, test_paths).value();
+  EXPECT_FALSE(storage::review_loss(directory, loss, storage::recover(directory, {}, {}).value()).value());
 }
 
 TEST(StorageEnvironment, a_shortened_segment_without_its_header_shows_no_end) {

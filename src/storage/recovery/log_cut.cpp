@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "formats/entry/batch.hpp"
+#include "storage/recovery/log_end.hpp"
 #include "storage/recovery/loss_review.hpp"
 #include "storage/recovery/salvage.hpp"
 
@@ -93,7 +94,11 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   if (read = read ? salvage.read(directory.log_directory(), newest) : read; !read) {
     return std::unexpected(read.error());
   }
-  const std::optional<raft::LogId> last = find_last(log.mark, salvage.end(), newest);
+  std::optional<raft::LogId> last = find_last(log.mark, salvage.end(), newest);
+  // A snapshot that is being installed came from the leader, and says nothing about this log.
+  if (last && !log.position.install && is_false_end(*last, log.mark, log.recovered.snapshot.index)) {
+    last.reset();
+  }
   if (!knows_vote(directory, log, salvage, last.has_value())) {
     return std::nullopt;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "storage/recovery/log_end.hpp"
 #include "storage/recovery/unmarked_loss.hpp"
 
 namespace quorate::storage {
@@ -67,7 +68,8 @@ Result<std::optional<FoundEnd>> review_loss(const DataDirectory& directory, cons
     }
   }
   const std::optional<raft::LogId> last = find_last(unread.mark, salvage.end(), unread.segment);
-  if (!last) {
+  // The snapshot may have come from a peer since the cut. Leaving the end unknown is safe in that case too.
+  if (!last || is_false_end(*last, unread.mark, recovery.log.recovered.snapshot.index)) {
     return std::nullopt;
   }
   return FoundEnd{.ceiling = std::max(*last, unread.other_ceiling),
