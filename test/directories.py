@@ -122,7 +122,15 @@ def check_agreement(role, found):
 
 def is_correction(name, old, new):
     """Whether the command disagreed with a start in release 0.4.0, or changed a directory that it refused."""
-    return False
+    was, now, start = old[name], new[name], new["serve"]["end"]
+    if name == "check-config":
+        return True  # check_agreement() has compared it with the start, and the start is compared with the old one.
+    if name == "serve":
+        return was["end"] == start and not now["files"] and set(was["files"]) <= {"data/diverged", "data/identity"}
+    # verify and repair have overlooked these reasons for refusing a start.
+    reasons = ("has to resync from the other servers", "from before the restore", "bootstrap record")
+    is_overlooked = any(reason in new["verify"]["text"] for reason in reasons) and start != "opens"
+    return name in ("verify", "repair") and is_overlooked and now["end"] != 0 and not now["files"]
 
 
 def check_directory(options, bench, seed, samples, ends):

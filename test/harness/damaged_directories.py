@@ -15,7 +15,7 @@ from .cases import same
 from .cluster import Cluster, running, synced
 from .segments import BLOCK, flip_a_bit, newest_segment, overwrite, records
 
-SMALL = {"electionTimeout": "300", "heartbeatInterval": "30", "preAllocSize": "256", "history.enabled": "false"}
+SMALL = {"electionTimeout": "300", "heartbeatInterval": "30", "preAllocSize": "1024", "history.enabled": "false"}
 TESTDATA = servers.ROOT / "test/testdata"
 INCARNATION_AT, BIRTH_AT = 40, 88  # Offsets in a slot of the identity file.
 

@@ -31,6 +31,13 @@ StartFailure::Kind failure_kind(storage::Reason reason) {
   fail("every reason has a kind of failure");
 }
 
+// Whether the action settles the directory's cluster without asking another server. A bootstrap record already names
+// the cluster if a crash came before the identity file was updated.
+bool settles_cluster_alone(const StartOptions& options, const storage::Plan& plan, const paxos::FoundingState& state) {
+  return (plan.action == storage::Action::finish_restore && keeps_backup_unasked(options, state)) ||
+         (plan.action == storage::Action::find_cluster && state.cluster);
+}
+
 }  // namespace
 
 storage::StartSettings settings_of(const StartOptions& options, bool is_leaving) {
@@ -78,7 +85,7 @@ Forecast dry_run(const StartOptions& options, storage::Disk& disk, const DryRunO
   Result<storage::Inspection> inspection = inspect_as(options, directory);
   while (inspection) {
     const storage::Plan plan = storage::decide(inspection->findings, settings);
-    if (plan.action == storage::Action::finish_restore && keeps_backup_unasked(options, inspection->bootstrap)) {
+    if (settles_cluster_alone(options, plan, inspection->bootstrap)) {
       inspection->findings.directory = storage::DirectoryState::in_cluster;
     } else if (plan.action == storage::Action::read_log && how.reads_log) {
       inspection = storage::inspect_log(directory, storage::recover(directory, how.sink, how.executor),

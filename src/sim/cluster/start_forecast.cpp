@@ -68,7 +68,8 @@ bool StartForecast::fits_outcome(const MachineStart& start, const host::Started<
   switch (plan.action) {
     case Action::refuse:
       return has_failed_alike && !start.asks_for_leader &&
-             (is_unchanged || start.plans.front().action == Action::finish_restore);
+             (is_unchanged || start.plans.front().action == Action::finish_restore ||
+              start.plans.front().action == Action::find_cluster);
     case Action::resync:
       return start.has_found_leader ? !is_unchanged : has_failed_alike && start.asks_for_leader;
     case Action::start:

@@ -223,7 +223,7 @@ TEST_F(StartTable, the_bootstrap_record_of_another_cluster_needs_peers) {
   ASSERT_TRUE(storage::write_founding(directory(), {.enrolled = {}, .decree = {}, .cluster = other}));
   const auto report = storage::verify(register_format, disk, machine_paths, {});
   EXPECT_TRUE(!report && report.error().code == ErrorCode::corrupt);
-  EXPECT_EQ(repair_error().code, ErrorCode::corrupt);
+  EXPECT_TRUE(repair_error().message.contains("were mixed"));
   list(0);
   expect_refusal(damaged, "were mixed");
   list(3);

@@ -27,7 +27,9 @@ std::string acceptance_name(const StoredLoss& loss) {
 
 // The repair command has no configuration file, so only the data can show whether the server has peers.
 Role role_in_data(const Inspection& inspection) {
-  const bool has_peers = inspection.recovery.log.had_peers || !inspection.findings.members.other_voters.empty();
+  // A bootstrap record that cannot be used may have named other voters.
+  const bool has_peers = inspection.findings.directory == DirectoryState::bad_record ||
+                         inspection.recovery.log.had_peers || !inspection.findings.members.other_voters.empty();
   return has_peers ? Role::member : Role::standalone;
 }
 

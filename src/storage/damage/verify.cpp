@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "storage/directory/file_names.hpp"
+#include "storage/directory/founding_file.hpp"
 #include "storage/recovery/explain.hpp"
 #include "storage/recovery/loss_review.hpp"
 
@@ -55,12 +56,9 @@ Result<Inspection> inspect_everything(DataDirectory& directory, const Executor& 
   if (!inspection) {
     return inspection;
   }
-  // The log of a diverged server is still worth a report, because the other servers may be the wrong ones.
-  Findings files = inspection->findings;
-  files.divergence = Divergence::none;
-  if (const Plan plan = plan_before_log(files); plan.reason != Reason::none) {
-    return failure(plan.reason == Reason::damaged_file ? ErrorCode::corrupt : ErrorCode::invalid,
-                   explain_reason(directory, *inspection, plan, {}, /*is_dry_run=*/true));
+  if (inspection->findings.directory == DirectoryState::over_old_log) {
+    const Plan plan = plan_before_log(inspection->findings);
+    return failure(ErrorCode::invalid, explain_reason(directory, *inspection, plan, {}, /*is_dry_run=*/true));
   }
   return inspect_log(directory, recover_everything(directory, executor, sink), std::move(*inspection), needs_snapshot);
 }
@@ -74,6 +72,9 @@ Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, co
   }
   if (auto opened = open_ready_files(*directory, disk); !opened) {
     return std::unexpected(opened.error());
+  }
+  if (const auto bootstrap = founding_state(*directory, {}); !bootstrap) {
+    return std::unexpected(bootstrap.error());
   }
   Result<Inspection> inspection = inspect_everything(*directory, executor, sink, needs_snapshot);
   if (!inspection) {

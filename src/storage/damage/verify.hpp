@@ -29,8 +29,8 @@ Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, co
 Result<Recovery> recover_everything(DataDirectory& directory, const Executor& executor,
                                     const formats::SnapshotSink& sink = {});
 
-// Inspects all files for `verify` and `repair`. If the bootstrap record or a log from before a restore stops every
-// start, it fails with the start's message: as corrupt (exit code 21) or as invalid (exit code 3).
+// Inspects all files for `verify` and `repair`. If a restored directory still has an old log, it fails as invalid, with
+// the message of a start. That log is not the directory's own, so neither command may judge it.
 Result<Inspection> inspect_everything(DataDirectory& directory, const Executor& executor,
                                       const formats::SnapshotSink& sink, NeedsSnapshot needs_snapshot);
 
