@@ -118,10 +118,28 @@ TEST(StorageEnvironment, a_zeroed_log_that_ends_before_the_snapshot_shows_no_end
   const std::string segment = "data/log/00000000000000000001.log";
   constexpr std::size_t kept = 2 * formats::log_block_bytes;
   disk.overwrite(segment, kept, std::string(disk.contents(segment).size() - kept, '\0'));
+  for (const bool is_readable_at_first : {true, false}) {
+    disk.fail_reads(segment, is_readable_at_first ? UINT32_MAX : 0);
+    const storage::StoredLoss loss = planned_cut(disk).loss;
+    ASSERT_EQ(loss.ceiling.index, raft::unknown_index);
+    disk.mend_sectors();
+    auto directory = storage::DataDirectory::inspect(wire::content_format, disk, test_paths).value();
+    EXPECT_FALSE(storage::review_loss(directory, loss, storage::recover(directory, {}, {}).value()).value());
+  }
+}
+
+TEST(StorageEnvironment, a_snapshot_from_after_the_cut_does_not_hide_the_end_of_the_old_log) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, recycling_segments};
+  ASSERT_TRUE(life.start() && life.append(2, 100));
+  disk.fail_reads("data/log/00000000000000000001.log", 0);
   const storage::StoredLoss loss = planned_cut(disk).loss;
-  ASSERT_EQ(loss.ceiling.index, raft::unknown_index);
+  disk.mend_sectors();
   auto directory = storage::DataDirectory::inspect(wire::content_format, disk, test_paths).value();
-  EXPECT_FALSE(storage::review_loss(directory, loss, storage::recover(directory, {}, {}).value()).value());
+  storage::Recovery recovery = storage::recover(directory, {}, {}).value();
+  recovery.log.recovered.snapshot.index = Index{50};
+  EXPECT_EQ(storage::review_loss(directory, loss, recovery).value().value().ceiling, recovery.log.position.last());
 }
 
 TEST(StorageEnvironment, a_shortened_segment_without_its_header_shows_no_end) {

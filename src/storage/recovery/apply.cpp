@@ -128,11 +128,6 @@ Result<void> begin_repair(DataDirectory& directory, const Plan& plan, Inspection
   Recovery& recovery = inspection.recovery;
   const bool cuts = plan.action == Action::cut_and_fetch;
   ensure(cuts ? inspection.cut.has_value() : directory.loss().has_value(), "a repair has a new or a recorded loss");
-  if (recovery.is_snapshot_salvaged) {
-    if (auto returned = return_snapshot(directory, recovery); !returned) {
-      return returned;
-    }
-  }
   LogCut cut =
       cuts ? *inspection.cut : LogCut{.loss = *directory.loss(), .hard_state = recovery.log.recovered.hard_state};
   if (inspection.found_end) {
@@ -144,7 +139,9 @@ Result<void> begin_repair(DataDirectory& directory, const Plan& plan, Inspection
   } else {
     protect_old_segments(directory, recovery);
   }
-  return cuts || inspection.found_end ? record_loss(directory, plan, cut) : Result<void>{};
+  const Result<void> recorded = cuts || inspection.found_end ? record_loss(directory, plan, cut) : Result<void>{};
+  // The snapshot returns last, because only its place in `salvage` shows that it belongs to the old log.
+  return recorded && recovery.is_snapshot_salvaged ? return_snapshot(directory, recovery) : recorded;
 }
 
 // An empty dataLogDir may be a new disk. But its volume may also just not be mounted yet, and mounting it later would

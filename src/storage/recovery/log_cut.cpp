@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "formats/entry/batch.hpp"
-#include "storage/recovery/log_end.hpp"
 #include "storage/recovery/loss_review.hpp"
 #include "storage/recovery/salvage.hpp"
 
@@ -68,6 +67,13 @@ bool knows_vote(const DataDirectory& directory, const LogContents& log, const Sa
          (knows_end || salvage.hard_state().term != Term{});
 }
 
+// Returns the snapshot's last entry if the damaged log must have held it, and otherwise entry 0. A snapshot that is
+// being installed, or that has appeared during a repair, may come from a peer and proves nothing about that log.
+raft::LogId reached_by_snapshot(const Recovery& recovery) {
+  const bool is_own = !recovery.log.position.install && (!recovery.is_incomplete || recovery.is_snapshot_salvaged);
+  return is_own ? recovery.log.recovered.snapshot : raft::LogId{};
+}
+
 }  // namespace
 
 Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Recovery& recovery) {
@@ -94,11 +100,12 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   if (read = read ? salvage.read(directory.log_directory(), newest) : read; !read) {
     return std::unexpected(read.error());
   }
-  std::optional<raft::LogId> last = find_last(log.mark, salvage.end(), newest);
-  // A snapshot that is being installed came from the leader, and says nothing about this log.
-  if (last && !log.position.install && is_false_end(*last, log.mark, log.recovered.snapshot.index)) {
-    last.reset();
-  }
+  const std::optional<raft::LogId> apparent = find_last(log.mark, salvage.end(), newest);
+  const raft::LogId reached = reached_by_snapshot(recovery);
+  // Zeroed records look like unused space. If the snapshot proves that there were more, the true end is lost for good.
+  const bool has_exact_mark = log.mark && (log.mark->is_final || log.mark->is_current);
+  const bool is_false_end = apparent && !has_exact_mark && apparent->index < reached.index;
+  const std::optional<raft::LogId> last = is_false_end ? std::nullopt : apparent;
   if (!knows_vote(directory, log, salvage, last.has_value())) {
     return std::nullopt;
   }
@@ -108,7 +115,11 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   const Term term = cut.hard_state.term;
   cut.loss.ceiling = last.value_or(term == Term{} ? raft::LogId{} : raft::LogId{term, raft::unknown_index});
   cut.loss.configuration = log.mark && !directory.has_lost_slot() ? log.mark->configuration : cut.loss.ceiling;
-  cut.loss.unread = note_unread(directory.loss(), log.mark, newest, cut.loss.ceiling);
+  cut.loss.unread = note_unread(directory.loss(), is_false_end ? std::nullopt : log.mark, newest, cut.loss.ceiling);
+  if (cut.loss.unread && cut.loss.unread->segment != 0) {
+    // review_loss() makes the same check once it can read the old log. The snapshot may have been replaced by then.
+    cut.loss.unread->mark.last = std::max(cut.loss.unread->mark.last, reached);
+  }
   if (const std::optional<StoredLoss> earlier = directory.loss()) {
     cut.loss.ceiling = std::max(cut.loss.ceiling, earlier->ceiling);
     cut.loss.configuration = std::max(cut.loss.configuration, earlier->configuration);

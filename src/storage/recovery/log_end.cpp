@@ -64,8 +64,4 @@ std::optional<Fault> find_torn_tail(const LogEnd& end) {
   return Fault{.cause = is_harmless ? Fault::Cause::harmless_remains : Fault::Cause::torn_write};
 }
 
-bool is_false_end(raft::LogId last, const std::optional<LogMark>& mark, Index snapshot) {
-  return last.index < snapshot && !(mark && (mark->is_final || mark->is_current));
-}
-
 }  // namespace quorate::storage

@@ -34,8 +34,4 @@ struct LogEnd {
 // cleanly.
 [[nodiscard]] std::optional<Fault> find_torn_tail(const LogEnd& end);
 
-// Whether this server's own snapshot proves that its log went beyond `last`, the end that the records show. Zeroed
-// records look like unused space, so the true end is then unknown. An up-to-date mark needs no such check.
-[[nodiscard]] bool is_false_end(raft::LogId last, const std::optional<LogMark>& mark, Index snapshot);
-
 }  // namespace quorate::storage

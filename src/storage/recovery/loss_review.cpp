@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "storage/recovery/log_end.hpp"
 #include "storage/recovery/unmarked_loss.hpp"
+#include "storage/segment/segment.hpp"
 
 namespace quorate::storage {
 
@@ -68,8 +68,11 @@ Result<std::optional<FoundEnd>> review_loss(const DataDirectory& directory, cons
     }
   }
   const std::optional<raft::LogId> last = find_last(unread.mark, salvage.end(), unread.segment);
-  // The snapshot may have come from a peer since the cut. Leaving the end unknown is safe in that case too.
-  if (!last || is_false_end(*last, unread.mark, recovery.log.recovered.snapshot.index)) {
+  // plan_cut() has raised the stored mark's last entry to that of the snapshot. If the records go up to the mark but
+  // not up to that entry, later ones were zeroed.
+  const Salvage::End& end = salvage.end();
+  const bool reaches_mark = unread.mark.end <= log_position(unread.segment, end.offset);
+  if (!last || (reaches_mark && end.last && *end.last < unread.mark.last)) {
     return std::nullopt;
   }
   return FoundEnd{.ceiling = std::max(*last, unread.other_ceiling),
