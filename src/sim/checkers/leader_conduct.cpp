@@ -24,6 +24,11 @@ bool has_vote(const raft::Configuration& configuration, NodeId id) {
   return member != nullptr && member->role == raft::MemberRole::voter;
 }
 
+bool has_just_timed_out(const raft::Progress* peer, MonoTime now) {
+  return peer != nullptr && peer->snapshot && peer->snapshot->silent_rounds > 0 &&
+         peer->snapshot->deadline == after_us(now, peer->snapshot->timeout_us);
+}
+
 }  // namespace
 
 void LeaderConduct::violate(const raft::Core& core, const char* rule, std::string_view words) const {
@@ -148,7 +153,9 @@ void LeaderConduct::obeys(const raft::Core& core, const node::Output& output) {
   for (const raft::SnapshotRead& read : output.snapshot_reads) {
     Peer& peer = peers_[read.peer];
     const bool is_onward = read.offset > std::exchange(peer.part_read, read.offset);
-    if (judges_->checks("R-608") && peer.repeats_itself && !is_onward) {
+    // The chunk's timeout may expire in the same turn as a repeated reply arrives. The timer is then the cause.
+    const bool is_retry = has_just_timed_out(find(core, read.peer), tick_);
+    if (judges_->checks("R-608") && peer.repeats_itself && !is_onward && !is_retry) {
       violate(core, "R-608",
               fmt::format("rereads a snapshot chunk for each repeated reply of server {}", raw(read.peer)));
     }

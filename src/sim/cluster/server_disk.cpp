@@ -332,10 +332,16 @@ void Server::judge_cluster(const host::OpenedData& data) {
   if (around_.knobs.scenario == Scenario::restored && is_first && founding_.members.size() > 1) {
     std::erase_if(founding_.members, [this](const raft::Member& member) { return member.id != id_; });
   }
+  // A member that has lost both bootstrap records takes itself for the only initial member, and tells joining servers
+  // so. It may have resynced since.
+  const paxos::Seat& first = data.cluster.founders.front().seat;
+  const Server& source = *(*machines_)[raw(first.id) - 1];
+  const bool has_damaged_source =
+      data.cluster.founders.size() == 1 && (source.wear_.was_damaged || source.incarnation_ != first.incarnation.high);
   if (around_.judges.checks("R-421", around_.judges.unless_loss_accepted()) &&
       (data.directory->identity().cluster_high != simulated_cluster.high ||
        (seats(data.cluster) != seats(cluster_of(founding_)) &&
-        !around_.judges.excuses("R-421", unless("damaged-disk", wear_.was_damaged))))) {
+        !around_.judges.excuses("R-421", unless("damaged-disk", wear_.was_damaged || has_damaged_source))))) {
     around_.judges.violate("R-421", fmt::format("server {} starts a second cluster", raw(id_)));
   }
 }

@@ -10,9 +10,29 @@
 #include "sim/cluster/machine_start.hpp"
 #include "sim/damage/copies.hpp"
 #include "storage/directory/founding_file.hpp"
-#include "storage/recovery/log_cut.hpp"
+#include "storage/recovery/inspect.hpp"
 
 namespace quorate::sim {
+
+namespace {
+
+// Returns the end that the next start would find for an old log that an earlier start could not read.
+std::optional<raft::LogId> reviewed_end(const Server& server, Disk disk) {
+  auto directory = storage::DataDirectory::peek(server.format(), disk, machine_paths, NodeId{});
+  if (!directory || !*directory) {
+    return std::nullopt;
+  }
+  const auto inspection = storage::inspect_log(**directory, storage::recover(**directory, {}, {}));
+  return inspection && inspection->found_end ? std::optional(inspection->found_end->ceiling) : std::nullopt;
+}
+
+// Whether damage makes that log seem to end earlier, or hides the damage that has kept its end unknown.
+bool shortens_unread_log(const Server& server, const Disk& before, const Disk& after) {
+  const std::optional<raft::LogId> end = reviewed_end(server, after);
+  return end && end != reviewed_end(server, before.durable_copy());
+}
+
+}  // namespace
 
 DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
   auto peeked = storage::DataDirectory::peek(server.format(), disk, machine_paths, NodeId{});
@@ -104,7 +124,9 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
   judge_forecast(server, start);
   const bool is_borne = start.keeps_identity && servers_.size() > 1 ? has_copies() && has_sure_majority(nullptr)
                                                                     : !start.has_loss && start.keeps_identity;
-  const bool is_allowed = !around_.judges.spares("unmarked-writes", is_in_window(server, start)) &&
+  const bool is_undetectable = is_in_window(server, start) ||
+                               (done.leaves_blank && start.has_salvage && shortens_unread_log(server, trial, durable));
+  const bool is_allowed = !around_.judges.spares("unmarked-writes", is_undetectable) &&
                           (is_ruthless || is_borne ||
                            !around_.judges.spares("unbearable-damage", start.keeps_identity || !may_lose(server)));
   std::swap(server.disk(), trial);
