@@ -72,7 +72,7 @@ def edges_of_the_seeds(binary):
 
 def counts_of_checks(binary):
     def counts(jobs):
-        output = run(binary, "--seeds", "1..4", "--seconds", "2", "--jobs", jobs, expected_code=0).stdout
+        output = run(binary, "--seeds", "1..4", "--seconds", "2", "--jobs", jobs, "--verbose", expected_code=0).stdout
         return re.findall(r"^  ([A-Z]+-\d+) +(\d+) +(\d+)$", output, flags=re.M)
 
     alone = counts("1")

@@ -33,6 +33,9 @@ void CheckCounts::add(const CheckCounts& other) {
 
 std::string CheckCounts::describe(bool is_verbose) const {
   std::string text = fmt::format("{:<39} {:>12} {:>12}\n", "rule", "checked", "excused");
+  const auto shown = [is_verbose](std::uint64_t count) {
+    return count > 0 || is_verbose ? std::to_string(count) : "-";
+  };
   std::vector<std::string_view> unreached;
   std::vector<std::string_view> mostly_excused;
   for (std::size_t i = 0; i < rule_table.size(); ++i) {
@@ -40,7 +43,7 @@ std::string CheckCounts::describe(bool is_verbose) const {
       unreached.push_back(rule_table[i]);
       continue;
     }
-    text += fmt::format("  {:<37} {:>12} {:>12}\n", rule_table[i], checked[i], excused[i]);
+    text += fmt::format("  {:<37} {:>12} {:>12}\n", rule_table[i], shown(checked[i]), shown(excused[i]));
     if (excused[i] > checked[i]) {
       mostly_excused.push_back(rule_table[i]);
     }
