@@ -5,9 +5,6 @@ With --older, it also compares each command's exit code and resulting files with
 """
 
 import collections
-import copy
-import json
-import pathlib
 import re
 import shutil
 import struct
@@ -17,7 +14,7 @@ import zlib
 
 from harness import cases, servers, waiting
 from harness.cases import check, same
-from harness.damaged_directories import SMALL, make_directory, make_samples
+from harness.damaged_directories import SMALL, make_directory, make_samples, unpack_samples
 from harness.segments import BLOCK
 
 DAMAGED = 21
@@ -116,7 +113,9 @@ def check_agreement(role, found):
         check(verified != 0, "verify accepts data that a start refuses as damaged")
     if verified == DAMAGED and role == "standalone" and start == "opens":
         check("an earlier start" in found["verify"]["text"], "a standalone server starts with damaged data")
-    if start not in ("opens", "waits") and "restore: cluster" not in found["serve"]["text"]:
+    # A start finishes a restore or an interrupted bootstrap before it reads the log.
+    has_joined = start == "resyncs" and f"cluster {0:032}" in found["verify"]["text"]
+    if start not in ("opens", "waits") and "restore: cluster" not in found["serve"]["text"] and not has_joined:
         same(found["serve"]["files"], {}, "what a start has changed although it did not go on")
 
 
@@ -135,12 +134,7 @@ def is_correction(name, old, new):
 
 def check_directory(options, bench, seed, samples, ends):
     description = bench.prepare(seed, samples)
-    old = None
-    if options.older:
-        record = samples.parent / f"{seed}.json"
-        if not record.exists():
-            record.write_text(json.dumps(bench.outcomes(options.older)))
-        old = json.loads(record.read_text())
+    old = bench.outcomes(options.older) if options.older else None
     new = bench.outcomes(options.quorate)
     ends[str(new["serve"]["end"])] += 1
     try:
@@ -158,11 +152,11 @@ def check_directory(options, bench, seed, samples, ends):
 
 def commands_agree(options):
     with servers.quick_disk() as folder:
-        samples = (options.records or folder) / "samples"
-        if not samples.exists():
-            writer = copy.copy(options)
-            writer.quorate = options.older or options.quorate
-            make_samples(writer, samples)
+        samples = folder / "samples"
+        if options.fresh:
+            make_samples(options, samples)
+        else:
+            unpack_samples(samples)
         bench, ends = Bench(folder), collections.Counter()
         failures = [check_directory(options, bench, seed, samples, ends) for seed in range(options.count)]
     check(not any(failures), "\n".join(filter(None, failures)))
@@ -173,8 +167,7 @@ def main():
     parser = servers.arguments(__doc__)
     parser.add_argument("--count", type=int, default=100, help="the number of directories")
     parser.add_argument("--older", metavar="BIN", help="the binary of release 0.4.0")
-    parser.add_argument("--records", type=pathlib.Path, metavar="DIR",
-                        help="keep the samples and the outcomes of --older here, and use them again")
+    parser.add_argument("--fresh", action="store_true", help="let the tested binary write new samples")
     options = parser.parse_args()
     report = cases.Report(options.only)
     report.run(f"the commands agree on {options.count} directories", commands_agree, options)

@@ -88,6 +88,17 @@ def make_samples(options, folder):
     server.destroy()
 
     _make_members(options, folder)
+    _add_old_repairs(folder)
+
+
+def unpack_samples(folder):
+    """The stored result of make_samples() with 0.4.0. With these, a seed always gives the same directory."""
+    with tarfile.open(TESTDATA / "directories-0.4.0.tar.xz") as archive:
+        archive.extractall(folder)
+    _add_old_repairs(folder)
+
+
+def _add_old_repairs(folder):
     for name in ("late-volume", "unreadable-log", "unreadable-snapshots", "zeroed-end"):
         with tarfile.open(TESTDATA / f"repairs-0.3.0/{name}.tar.xz") as archive:
             archive.extractall(folder, [each for each in archive
