@@ -66,10 +66,13 @@ std::string message_of(const Result<T>& result) {
 template <class Condition>
 bool becomes_true(Condition condition) {
   const auto deadline = std::chrono::steady_clock::now() + 60s;
-  while (!condition() && std::chrono::steady_clock::now() < deadline) {
+  while (!condition()) {
+    if (std::chrono::steady_clock::now() >= deadline) {
+      return false;
+    }
     ::poll(nullptr, 0, 5);
   }
-  return condition();
+  return true;
 }
 
 class Group : public ::testing::Test {

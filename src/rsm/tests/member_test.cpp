@@ -372,7 +372,7 @@ TEST_F(Group, leadership_moves_on_request_and_every_member_is_told) {
     write_many(id, 1);
     ASSERT_TRUE(becomes_true([&] {
       const std::uint32_t leader = at(id).status().leader;
-      return leader != 0 && at(leader).transfer_leadership(id) && told == id;
+      return leader != 0 && at(leader).transfer_leadership(id) && leader == id && told == id;
     }));
     EXPECT_TRUE(has_logged(fmt::format("{}: this member is the leader in term", id)));
   }
