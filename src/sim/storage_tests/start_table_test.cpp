@@ -151,6 +151,17 @@ TEST_F(StartTable, an_intact_directory_starts_with_all_entries) {
   EXPECT_EQ(disk.count("data/damaged"), 0U);
 }
 
+TEST_F(StartTable, an_entry_that_a_start_has_copied_names_the_term_before_it) {
+  live(3);
+  ASSERT_TRUE(start());  // It copies the last record into a new segment.
+  damage_second_entry();
+  const auto data = start();
+  ASSERT_TRUE(data && data->stored.log.loss && !data->stored.log.loss->salvage.empty());
+  const raft::SalvagedRun& run = data->stored.log.loss->salvage.back();
+  EXPECT_EQ(run.entries.front().index, Index{3});
+  EXPECT_EQ(run.previous_term, Term{1});
+}
+
 TEST_F(StartTable, a_diverged_server_stays_out) {
   live(3);
   disk.plant("data/diverged", "a reason\n");

@@ -45,10 +45,16 @@ Result<void> LogAppender::open(const LogPosition& position) {
   if (!file) {
     return std::unexpected(file.error());
   }
-  const NewSegment segment{.sequence = position.replace_newest ? position.sequence : position.sequence + 1,
+  const std::uint64_t sequence = position.replace_newest ? position.sequence : position.sequence + 1;
+  std::vector<std::optional<raft::LogId>> links = map_tail(position, sequence);
+  if (directory_.loss() && !directory_.loss()->unread) {
+    links.clear();  // Release 0.3.0 recorded this loss. Its review recognizes copied records by their missing link.
+  }
+  const NewSegment segment{.sequence = sequence,
                            .generation = spares_.next_generation(),
                            .first_index = position.first_index,
-                           .payloads = position.tail};
+                           .payloads = position.tail,
+                           .links = links};
   Result<SegmentWriter> begun = begin_segment(directory_, *file, segment, writer_at(position));
   if (!begun) {
     return std::unexpected(begun.error());
@@ -56,7 +62,6 @@ Result<void> LogAppender::open(const LogPosition& position) {
   writer_ = std::move(*begun);
   note_open_segment();
   flushed_offset_ = writer_.offset;
-  map_tail(position);
   const std::uint64_t marker_bytes = position.tail.empty() ? 0 : formats::log_block_bytes;
   mark_ = {.hard_state = position.hard_state,
            .configuration = position.configuration,
@@ -68,7 +73,9 @@ Result<void> LogAppender::open(const LogPosition& position) {
   return directory_.record_mark(mark_, /*to_both_slots=*/true);
 }
 
-void LogAppender::map_tail(const LogPosition& position) {
+// Adds the records that open() copies into the segment `sequence` to the map, and returns the link of each.
+std::vector<std::optional<raft::LogId>> LogAppender::map_tail(const LogPosition& position, std::uint64_t sequence) {
+  std::vector<std::optional<raft::LogId>> links;
   std::uint64_t offset = formats::log_block_bytes;
   std::vector<raft::Entry> entries;
   for (const std::string& payload : position.tail) {
@@ -77,15 +84,19 @@ void LogAppender::map_tail(const LogPosition& position) {
       entries.clear();
       const auto length = formats::decode_batch(bytes.slice(at, bytes.size() - at), entries);
       ensure(length.has_value(), "recovery returns only records that decode");
+      if (at == 0) {
+        links.push_back(map_.newest_up_to({.term = Term{UINT64_MAX}, .index = previous(entries.front().index)}));
+      }
       map_.add(PlacedBatch{.first = entries.front().index,
                            .last = entries.back().index,
                            .term = entries.front().term,
-                           .position = log_position(writer_.sequence, offset),
+                           .position = log_position(sequence, offset),
                            .in_payload = static_cast<std::uint32_t>(at)});
       at += *length;
     }
     offset += formats::record_bytes(payload.size());
   }
+  return links;
 }
 
 Result<void> LogAppender::seal() {

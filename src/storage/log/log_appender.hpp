@@ -12,6 +12,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "storage/log/append_job.hpp"
 #include "storage/log/log_growth.hpp"
@@ -68,7 +69,7 @@ class LogAppender {
   void note_failure(std::unique_ptr<AppendJob> job);
   void note_flush(AppendJob& job);
   void note_install(AppendJob& job);
-  void map_tail(const LogPosition& position);
+  std::vector<std::optional<raft::LogId>> map_tail(const LogPosition& position, std::uint64_t sequence);
   void map_records(const Staged& records, std::uint64_t position);
 
   DataDirectory& directory_;

@@ -226,8 +226,8 @@ Result<SegmentWriter> begin_segment(DataDirectory& directory, const Spare& spare
                                              .starts = directory.identity().starts,
                                          });
   ensure(buffer.size() == formats::log_block_bytes, "a segment header fills one block");
-  for (const std::string& payload : segment.payloads) {
-    writer.lay(buffer, payload);
+  for (std::size_t at = 0; at < segment.payloads.size(); ++at) {
+    writer.lay(buffer, segment.payloads[at], at < segment.links.size() ? segment.links[at] : std::nullopt);
   }
   if (!segment.payloads.empty()) {
     // An empty record marks the copied records as durable, so damage to them is never taken for a torn write.
