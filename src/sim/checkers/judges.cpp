@@ -117,6 +117,7 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
   if (knows_loss) {
     judge_loss(id, server, log);
   }
+  forget_unsaid(id, log.hard_state.term);
   bool is_promised = matches(server, log, model);
   while (!is_promised && !server.writes.empty()) {
     land(server);
@@ -132,7 +133,6 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
                         raw(model.back().term), raw(model.last()), raw(log.hard_state.term), raw(log.hard_state.vote),
                         raw(server.durable.back().term), raw(server.durable.last())));
   }
-  forget_unsaid(id, log.hard_state.term);
   server.durable = model;
   server.memory = std::move(model);
   server.hard_state = log.hard_state;

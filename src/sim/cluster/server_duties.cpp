@@ -85,7 +85,8 @@ void Server::finish_member() {
 void Server::judge_syncs(std::uint64_t syncs) {
   Process& process = *process_;
   const std::uint64_t allowed = process.marks_owed > 0 ? 2 : 1;
-  process.marks_owed -= syncs > 1 && process.marks_owed > 0 ? 1U : 0U;
+  // A flush that ends a doubt has syncs of its own, so the newest mark that is owed may still be to come.
+  process.marks_owed -= syncs > 1 && process.marks_owed > (process.was_in_doubt ? 1U : 0U) ? 1U : 0U;
   if (around_.judges.checks("R-124", unless("flush-in-doubt", process.was_in_doubt)) && syncs > allowed) {
     around_.judges.violate("R-124", fmt::format("a flush of server {} takes {} syncs", raw(id_), syncs));
   }
