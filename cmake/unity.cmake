@@ -25,6 +25,8 @@ set(QUORATE_BATCHES
   "history=sim/history/"
   "programs=sim/(zookeeper|recipes)/"
   "journal=sim/journal/"
+  "incidents=sim/incidents/"
+  "advice=recovery/(next_step|sources|advice|row_text)$"
   "past=cli/(past|history|edits)/"
   "reports=cli/(reports|caps)/"
   "protocols=lab/(raft|paxos|multi_paxos|zab|consensus|gossip)/"

@@ -74,7 +74,8 @@ def locks_and_fences(options):
             same([figures(server)[name] for name in ("loss_accepted", "damage_repaired")], ["1", "0"], "the metrics")
         check(any(b"/lost" in path.read_bytes() for path in (absent.data / "damaged/log").iterdir()),
               "the returning member has not kept its old log")
-        check(journals and all(path.exists() for path in journals), "a follower has deleted the old journal")
+        check(journals and all((behind.data / "damaged/history" / path.name).exists() for path in journals),
+              "a follower has deleted the old journal")
 
 
 def the_absent_member_returns_in_time(options):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Damaged files and flipped memory (R-124 to R-127, R-907), against the table in docs/operations.md."""
+"""Damaged files and flipped memory (R-124 to R-127, R-907), against the table in docs/recovery.md."""
 
 import concurrent.futures
 import contextlib

@@ -20,7 +20,8 @@ from harness.segments import BLOCK
 DAMAGED = 21
 # A start that does not exit has come to one of these lines.
 START_LINES = {"log entries, read in": "opens", "checking whether the other servers have a leader": "resyncs",
-               "bootstrap: ": "waits", "restore: no answer": "waits", "holds a backup but": "waits"}
+               "bootstrap: ": "waits", "restore: no answer": "waits", "holds a backup but": "waits",
+               "counts as a copy": "resyncs"}
 
 
 def contents_of(place):
@@ -132,6 +133,21 @@ def is_correction(name, old, new):
     return name in ("verify", "repair") and is_overlooked and now["end"] != 0 and not now["files"]
 
 
+def is_new_rule(name, old, new):
+    """Whether the outcome differs from that of release 0.4.0 only as R-432 and R-434 require."""
+    was, now = old[name], new[name]
+    if name == "serve":
+        return "belongs to server" in was["text"] and now["end"] != "opens"
+    if was["end"] != 0 or now["end"] != 0:
+        return False
+    if name == "repair":  # It keeps the same entries, but in a new cluster.
+        kept = re.search(r"kept: everything up to entry \d+\n", was["text"])
+        return kept and kept[0] in now["text"] and "data/quarantine-1/identity" in now["files"]
+    return name in ("rescue", "accept") and {*was["files"]} == {
+        path for path in now["files"] if path != "new/restored-from" and
+        (path in was["files"] or "accept-loss-" not in path)}
+
+
 def check_directory(options, bench, seed, samples, ends):
     description = bench.prepare(seed, samples)
     old = bench.outcomes(options.older) if options.older else None
@@ -143,6 +159,8 @@ def check_directory(options, bench, seed, samples, ends):
             was, now = ([each[name]["end"], each[name]["files"]] for each in (old, new))
             if was != now and is_correction(name, old, new):
                 ends[f"{name} corrected from {was[0]} to {now[0]}"] += 1
+            elif was != now and is_new_rule(name, old, new):
+                ends[f"{name} follows a new rule"] += 1
             else:
                 same(now, was, f"the outcome of {name}")
     except cases.Failure as failure:

@@ -99,7 +99,7 @@ def a_healthy_cluster(options):
             done = waiting.until(lambda: (each := run()).stdout.endswith(verdict) and each,
                                  60, f"one finding is left of {run().stdout}", every=0.2)
             same(done.returncode, WARNING, "the exit code")
-            check(done.stdout.startswith("WARNING shared_host\n    One host runs servers 1, 2 and 3, with one disk"),
+            check("\n\nWARNING shared_host\n    One host runs servers 1, 2 and 3, with one disk" in done.stdout,
                   done)
             check("Next step: " in done.stdout, done)
             waiting.until(lambda: (each := run("--ignore", "shared_host")).returncode == 0 and "OK" in each.stdout,

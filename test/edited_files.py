@@ -179,7 +179,7 @@ def the_lost_site_returns(cluster):
     for member in (three, four):
         restart(member)
     start_together([one, two])
-    await_finding(three, "two_clusters", "critical", "servers 1 and 2", "start them empty")
+    await_finding(three, "two_clusters", "critical", "servers 1 and 2", "quorate doctor")
     await_finding(one, "two_clusters", "critical", "servers 3 and 4")
     for member in (one, two):
         member.stop()
@@ -209,7 +209,7 @@ def a_site_is_lost(options, is_gone_for_good):
         write_lines(cluster, (three, four), (3, 4))
         three.launch()
         four.launch()
-        await_log(three, "start a majority of the present voters, which are 1, 2, 3, or use quorate rescue")
+        await_log(three, "start a majority of the present voters, which are 1, 2, 3. If they are gone for good")
         three.stop()
         four.stop()
         if is_gone_for_good:
@@ -238,13 +238,10 @@ def servers_are_renumbered(options, keeps_new_ids):
         for member in cluster:
             member.stop()
         renumber(cluster, 1)
-        for member in cluster:
-            refusal(member, "give them their old ids again", "run quorate rescue")
-        if keeps_new_ids:
-            check("this was server 1, and becomes server 2" in rescue(options, cluster, cluster.members[2]), "the plan")
-            cluster.wipe(cluster.members[1])
-            cluster.wipe(cluster.members[3])
-        else:
+        if not keeps_new_ids:
+            for member in cluster:  # Alone, each waits and changes nothing.
+                await_log(member.launch(), "so it counts as a copy")
+                member.stop()
             renumber(cluster, -1)
         start_together(list(cluster))
 
@@ -255,7 +252,7 @@ def a_member_is_made_standalone(options):
             member.stop()
         one = cluster.members[1]
         write_lines(cluster, [one], ())
-        refusal(one, "add the server lines of all members, or use quorate rescue")
+        refusal(one, "add the server lines of all members", "may advise quorate rescue")
         rescue(options, cluster, one)
         start_together([one])
 

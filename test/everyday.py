@@ -311,7 +311,7 @@ class Everyday(Commands):
         try:
             for words, pattern in ((("backup", self.home / "saved", *SUPER), r"downloading a snapshot, [1-9]\d* bytes"),
                                    (("restore", self.home / "saved", self.home / "restored"),
-                                    "writing the data directory"),
+                                    "reading the backup"),
                                    (("import", "--config", source.config_path), r"\w+ ")):
                 machine.set_disk(SYNC_HANGS)
                 self.shows_progress(words, pattern, lambda: machine.set_disk(SYNC_WORKS))

@@ -133,7 +133,7 @@ class Drill:
 
 
 def repaired(options):
-    """A server alone whose log was cut behind a damage gets company: the terms that the repair skipped keep nobody away."""
+    """A server alone whose log was cut behind a damage gets company."""
     alone = servers.tested(options)
     cluster = None
     try:
@@ -155,7 +155,8 @@ def repaired(options):
             reader.close_session()
         # Now it is one of several, and the entry that says so stands behind the damage.
         cluster.members[1].kill()
-        flip_a_bit(segment, records(segment)[50] + 20)
+        segment = newest_segment(alone)
+        flip_a_bit(segment, records(segment)[0] + 20)
         done = subprocess.run(repair, capture_output=True, text=True, timeout=60)
         check(done.returncode == 1 and "cannot repair a cluster member" in done.stderr, f"repair of a member: {done}")
         return f"{count} znodes at all three"

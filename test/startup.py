@@ -178,10 +178,9 @@ def predictions(options, home):
         shutil.rmtree(data)
         data.write_text("")
 
-    other_server = "myid=2\nserver.1=127.0.0.1:1:2\n" + f"server.2=127.0.0.1:{servers.free_port()}:3\n"
     for code, prepare, lines in [
         (DATA_DIRECTORY, zookeepers, ""),
-        (DATA_DIRECTORY, lambda: None, other_server),
+        (DATA_DIRECTORY, lambda: shutil.rmtree(data), "db.autocreate=false\n"),
         (DATA_DIRECTORY, lambda: shutil.rmtree(data), "datadir.autocreate=false\n"),
         (DAMAGED, lambda: (data / "identity").unlink(), ""),
         (DAMAGED, lambda: shutil.rmtree(data / "log"), ""),

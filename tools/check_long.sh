@@ -19,6 +19,7 @@
 #   ./check --long fuzz            20 minutes for each fuzz target (QUORATE_FUZZ_SECONDS: another time)
 #   ./check --long sanitize        all unit tests, and the process tests of commands, admin port, TLS, history and migration, with ASan and UBSan
 #   ./check --long threads         every module with threads, and the process tests that use them, with ThreadSanitizer
+#   ./check --long recovery        an operator obeys the doctor: 3,504 enumerated and 2,000 drawn incidents in the simulator, and 40 on real processes
 #   ./check --long crash           the storage's crash tests over many seeds
 #   ./check --long undo            the property test of undo over 20,000 seeds
 #   ./check --long mutants         every single-rule breakage of the core, against its tests and 1,000 simulated runs; it renews the table
@@ -29,7 +30,7 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes library package portable playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
+all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes library package portable playground hostile fuzz sanitize threads recovery crash undo mutants headers analyze upgrade bench)
 usage() { sed -n '2,28p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
@@ -148,6 +149,12 @@ long_sanitize() {
   ./check sanitize && ctest --test-dir build/asan-ubsan --output-on-failure --no-tests=error -L process -LE sample -j2
 }
 long_threads() { ./check threads && ctest --test-dir build/tsan --output-on-failure --no-tests=error -L process -LE sample -j2; }
+long_recovery() {
+  local first=$((RANDOM * 10000 + 10000))
+  "$quorate" sim --program recovery --seeds 1..3504 --jobs "$(nproc)" &&
+    "$quorate" sim --program recovery --seeds "$first..$((first + 1999))" --jobs "$(nproc)" &&
+    /usr/bin/python3 test/incidents.py --quorate "$quorate" --count 40 --seed "$first"
+}
 long_undo() { QUORATE_UNDO_SEEDS=20000 build/release/history_test --gtest_filter='UndoProperty.*'; }
 long_crash() { QUORATE_CRASH_SEEDS=3000 QUORATE_EVERY_CALL=1 build/release/sim_test --gtest_filter='Storage*.many_lives*:FailedCalls.*'; }
 long_mutants() { python3 tools/mutants.py --table test/mutants/README.md; }

@@ -40,6 +40,8 @@ TESTS = {
     "storage": ("sim_test", {"starts": "StartTable.*", "tables": "Storage*"}),
     "host": ("sim_test", {"tables": "HostRules*:StartTable.*"}),
     "journal": ("sim_test", {"tables": "StorageJournal*"}),
+    "diagnosis": ("recovery_test", {"rows": "*"}),
+    "incidents": ("sim_test", {"starts": "StartTable.*", "tables": "WayOn.*", "worlds": "ObedientOperator.*"}),
     "paxos": ("paxos_test", {"tables": "*"}),
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
@@ -59,6 +61,7 @@ PROGRAMS = [
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
 ATTACHMENTS_RULE = "R-614"
+RECOVERY_RULES = re.compile(r"R-43[0-4]")
 # Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
 DAMAGE_OPTIONS = ["--profile", "rot"]
 # These mutants need a situation that only some runs of one profile have.
@@ -90,6 +93,8 @@ class Mutant:
         return re.findall(r"^\+\+\+ b/(\S+)$", self.diff, flags=re.M)
 
     def sim_options(self):
+        if RECOVERY_RULES.search(self.rule):
+            return ["--program", "recovery"]
         program = next(options for room, options in PROGRAMS if all(room.match(file) for file in self.files()))
         if re.search(r"R-12[4-6]", self.rule):  # The registers have the same disks, and longer logs between snapshots.
             return DAMAGE_OPTIONS
@@ -104,6 +109,8 @@ class Mutant:
         return "test/quorate_next" if "R-121" in self.rule else "quorate"
 
     def rooms(self):
+        if RECOVERY_RULES.search(self.rule):
+            return {"diagnosis", "incidents"}
         if ATTACHMENTS_RULE in self.rule:
             return {"rsm"}
         modules = {pathlib.Path(file).parts[1] for file in self.files()}

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <filesystem>
 #include <string_view>
 #include <utility>
 
@@ -116,7 +117,8 @@ server::ConfigReading read_configuration(const ConfigArguments& arguments) {
     // Ignore an empty value, such as one from an unset shell variable. Security settings are the exception, because
     // ignoring the flag would silently turn the protection off.
     const bool needs_value = setting.protection == server::Protection::when_true || setting.name == "clusterSecretFile";
-    if (const std::optional<std::string>& value = arguments.flag_values[at];
+    if (const std::optional<std::string> value =
+            at < arguments.flag_values.size() ? arguments.flag_values[at] : std::nullopt;
         value && (needs_value || !value->empty())) {
       flags.push_back({std::string(setting.name), *value, server::flag_of(setting)});
     }
@@ -132,6 +134,8 @@ server::ConfigReading read_configuration(const ConfigArguments& arguments) {
         {assignment.substr(0, equals), assignment.substr(equals + 1), "--set " + assignment.substr(0, equals)});
   }
   server::ConfigReading reading = server::load_config(path, std::move(flags));
+  std::error_code ignored;
+  reading.config.file = path.empty() ? path : std::filesystem::absolute(path, ignored).string();
   reading.findings.insert(reading.findings.begin(), trouble.findings.begin(), trouble.findings.end());
   return reading;
 }

@@ -19,15 +19,17 @@
 #include "cli/connect/terminal.hpp"
 #include "cli/input/input_file.hpp"
 #include "cli/past/point.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
+#include "recovery/accept_loss.hpp"
+#include "recovery/rescue.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"
-#include "server/startup/accept_loss.hpp"
+#include "server/startup/backup_file.hpp"
 #include "server/startup/export.hpp"
 #include "server/startup/import.hpp"
 #include "server/startup/import_stage.hpp"
-#include "server/startup/rescue.hpp"
 #include "storage/damage/repair.hpp"
 #include "storage/damage/verify.hpp"
 #include "storage/posix_disk.hpp"
@@ -56,10 +58,13 @@ int fail_command(const char* name, const Error& error) {
   return exit_code_of(error);
 }
 
-// Clears the log path if it is another name for the data directory, which would otherwise be locked twice.
-storage::Paths locked_once(storage::Paths paths) {
-  if (storage::is_same_directory(paths.data, paths.log)) {
-    paths.log.clear();
+// Spells both paths alike if they name one directory, which would otherwise be locked twice.
+storage::Paths spelled_alike(storage::Paths paths) {
+  while (paths.data.size() > 1 && paths.data.ends_with('/')) {
+    paths.data.pop_back();
+  }
+  if (!paths.log.empty() && storage::is_same_directory(paths.data, paths.log)) {
+    paths.log = paths.data;
   }
   return paths;
 }
@@ -96,7 +101,7 @@ int run_verify(const storage::Paths& paths, bool is_verbose) {
   storage::PosixDisk disk;
   tree::SnapshotChecker checker;
   const auto report = with_progress("verify", [&] {
-    return storage::verify(wire::content_format, disk, locked_once(paths), server::run_in_parallel, is_verbose,
+    return storage::verify(wire::content_format, disk, spelled_alike(paths), server::run_in_parallel, is_verbose,
                            checking_sink(checker), server::is_import_origin);
   });
   if (!report) {
@@ -117,22 +122,37 @@ int run_verify(const storage::Paths& paths, bool is_verbose) {
   return static_cast<int>(server::ExitCode::damaged_data);
 }
 
+recovery::Environment environment_on(storage::Disk& disk) {
+  return {.disk = disk,
+          .now = net::wall_now,
+          .random = host::true_random,
+          .executor = server::run_in_parallel,
+          .needs_snapshot = server::is_import_origin};
+}
+
 struct RepairOptions {
   storage::Paths paths;
   bool accepts_loss = false;
+  bool withdraws = false;
+  bool sets_aside = false;
   bool act = false;
 };
 
 int run_repair(const RepairOptions& options) {
   storage::PosixDisk disk;
-  const storage::Paths paths = locked_once(options.paths);
+  const recovery::Environment environment = environment_on(disk);
+  const storage::Paths paths = spelled_alike(options.paths);
   tree::SnapshotChecker checker;
   const auto report = with_progress("repair", [&] {
-    return options.accepts_loss
-               ? server::accept_loss(disk, paths, options.act)
-               : storage::repair(wire::content_format, disk, paths, server::run_in_parallel, options.act,
-                                 /*is_log_named=*/!options.paths.log.empty(), checking_sink(checker),
-                                 server::is_import_origin);
+    if (options.withdraws) {
+      return recovery::withdraw_acceptance(environment, paths);
+    }
+    if (options.sets_aside) {
+      return recovery::set_aside(environment, paths, options.act);
+    }
+    return options.accepts_loss ? recovery::accept_loss(environment, paths, options.act)
+                                : recovery::repair(environment, paths, options.act, /*is_log_named=*/!paths.log.empty(),
+                                                   checking_sink(checker));
   });
   if (!report) {
     return fail_command("repair", report.error());
@@ -144,12 +164,6 @@ int run_repair(const RepairOptions& options) {
   return 0;
 }
 
-struct RescueOptions {
-  storage::Paths from;
-  std::string to;
-  bool act = false;
-};
-
 constexpr std::size_t myid_bytes_max = 4096;
 
 // Returns nothing if the myid file is missing or damaged. A rescue then takes the server id from the data.
@@ -159,15 +173,47 @@ std::optional<NodeId> id_in_myid(const std::string& directory) {
   return id && *id >= 0 ? std::optional(node_id(static_cast<std::uint64_t>(*id))) : std::nullopt;
 }
 
-int run_rescue(const RescueOptions& options) {
+// Returns the id of the server that will use `directory`, from --myid or the directory's `myid` file. Fails if the two
+// disagree.
+Result<std::optional<NodeId>> target_server(const std::string& directory, std::optional<std::int64_t> given) {
+  std::int64_t id = given.value_or(0);
+  const Result<std::string> text = read_text_file(directory + "/myid", myid_bytes_max);
+  if (!text && text.error().code == ErrorCode::invalid) {
+    return std::unexpected(text.error());
+  }
+  if (text && (!(std::istringstream(*text) >> id) || id < 0 || id != given.value_or(id))) {
+    return failure(ErrorCode::invalid,
+                   fmt::format("{}/myid holds no server id, or another one than --myid", directory));
+  }
+  return text || given ? std::optional(node_id(static_cast<std::uint64_t>(id))) : std::nullopt;
+}
+
+struct RescueArguments {
+  recovery::RescueOptions options;
+  std::optional<std::int64_t> id;
+};
+
+int run_rescue(const RescueArguments& arguments) {
+  recovery::RescueOptions options = arguments.options;
+  options.from = spelled_alike(options.from);
+  storage::Paths& to = options.to.paths;
+  if (storage::is_same_directory(options.from.data, to.data)) {
+    to = {.data = options.from.data, .log = to.log.empty() ? options.from.log : to.log};
+  }
+  to = spelled_alike(to);
+  const Result<std::optional<NodeId>> node = target_server(to.data, arguments.id);
+  if (!node) {
+    fail_command("rescue", node.error());
+    return static_cast<int>(server::ExitCode::invalid_config);
+  }
+  options.node = *node ? *node : id_in_myid(options.from.data);
   storage::PosixDisk disk;
-  const auto report =
-      server::rescue(disk, locked_once(options.from), options.to, options.act, id_in_myid(options.from.data));
+  const Result<std::string> report = recovery::rescue(environment_on(disk), options);
   if (!report) {
     return fail_command("rescue", report.error());
   }
-  std::fputs(report->text.c_str(), stdout);
-  if (!report->done) {
+  std::fputs(report->c_str(), stdout);
+  if (!options.act) {
     std::fputs("nothing was written; run the same command with --yes to create the new cluster\n", stdout);
   }
   return 0;
@@ -175,7 +221,7 @@ int run_rescue(const RescueOptions& options) {
 
 struct RestoreOptions {
   std::string file;
-  std::string directory;
+  recovery::TargetOptions to;
   std::optional<std::int64_t> id;
   std::string journal;
   std::optional<std::string> point;
@@ -195,38 +241,27 @@ int run_backup(const backup::BackupOptions& options) {
   return static_cast<int>(code == ErrorCode::invalid ? server::ExitCode::invalid_config : server::ExitCode::unexpected);
 }
 
-// Returns the id of the server to restore, from --myid or the directory's `myid` file. Fails if the two disagree. The
-// default is 1.
-Result<NodeId> restored_server(const RestoreOptions& options) {
-  std::int64_t id = options.id.value_or(1);
-  const Result<std::string> text = read_text_file(options.directory + "/myid", myid_bytes_max);
-  if (!text && text.error().code == ErrorCode::invalid) {
-    return std::unexpected(text.error());
-  }
-  if (text && (!(std::istringstream(*text) >> id) || id < 0 || id != options.id.value_or(id))) {
-    return failure(ErrorCode::invalid,
-                   fmt::format("{}/myid holds no server id, or another one than --myid", options.directory));
-  }
-  return node_id(static_cast<std::uint64_t>(id));
-}
-
 int run_restore(const RestoreOptions& options) {
-  std::optional<server::PointInTime> moved;
+  std::optional<recovery::PointInTime> moved;
   if (options.point) {
     const zk::Result<past::Point> point = past::read_point("restore", *options.point, std::nullopt);
     if (!point) {
       return report_failure("restore", point.error());
     }
-    moved = server::PointInTime{.journal = options.journal, .zxid = point->zxid, .time_ms = point->time_ms};
+    moved = recovery::PointInTime{.journal = options.journal, .zxid = point->zxid, .time_ms = point->time_ms};
   }
-  const Result<NodeId> node = restored_server(options);
+  const Result<std::optional<NodeId>> node = target_server(options.to.paths.data, options.id);
   storage::PosixDisk disk;
   std::optional<ProgressLine> progress(std::in_place, "restore");
   progress_step("reading the backup", "znodes");
-  const server::RestoreProgress hooks{.on_step = [](std::string_view step) { progress_step(step); },
-                                      .on_znode_read = [] { progress_add(); }};
-  const Result<std::string> done = node ? server::restore(disk, options.file, options.directory, *node, moved, hooks)
-                                        : std::unexpected(node.error());
+  const recovery::RestoreOptions restore{
+      .read_backup = [&options] { return server::read_backup(options.file, [] { progress_add(); }); },
+      .to = {.paths = spelled_alike(options.to.paths), .sets_aside = options.to.sets_aside},
+      .node = node.value_or(std::nullopt).value_or(NodeId{1}),
+      .point = moved,
+      .on_step = [](std::string_view step) { progress_step(step); }};
+  const Result<std::string> done =
+      node ? recovery::restore(environment_on(disk), restore) : std::unexpected(node.error());
   progress.reset();
   if (!done) {
     std::fprintf(stderr, "quorate restore: %s\n", done.error().message.c_str());
@@ -284,7 +319,7 @@ struct ExportArguments {
 
 int run_export(const ExportArguments& arguments) {
   storage::PosixDisk disk;
-  const Result<std::string> summary = server::export_for_zookeeper(disk, locked_once(arguments.from), arguments.to);
+  const Result<std::string> summary = server::export_for_zookeeper(disk, spelled_alike(arguments.from), arguments.to);
   if (!summary) {
     return fail_command("export", summary.error());
   }
@@ -301,15 +336,23 @@ void add_backup(CLI::App& app, int& exit_code) {
   command->callback([options, &exit_code] { exit_code = run_backup(*options); });
 }
 
+void add_target_flags(CLI::App& command, recovery::TargetOptions& to, std::optional<std::int64_t>& id,
+                      const char* log_flag) {
+  command.add_option("--myid", id, "Id of the server that will use it. Default: its file myid, or else 1 for a backup")
+      ->check(CLI::Range(std::int64_t{0}, std::int64_t{INT64_MAX}).description(""));
+  command.add_flag("--set-aside", to.sets_aside, "If the directory holds data, move that to its folder damaged");
+  command.add_option(log_flag, to.paths.log, "That server's log directory, if separate (dataLogDir)");
+}
+
 void add_restore(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand(
       "restore",
       "Create a new cluster's first data directory from a backup file, with a new cluster id and no sessions");
   auto options = std::make_shared<RestoreOptions>();
   command->add_option("file", options->file, "A file that quorate backup has written")->required();
-  command->add_option("directory", options->directory, "The data directory to write; must be new or empty")->required();
-  command->add_option("--myid", options->id, "Id of the server that will use it. Default: its file myid, or 1")
-      ->check(CLI::Range(std::int64_t{0}, std::int64_t{INT64_MAX}).description(""));
+  command->add_option("directory", options->to.paths.data, "The data directory to write; must be new or empty")
+      ->required();
+  add_target_flags(*command, options->to, options->id, "--log-dir");
   CLI::Option* journal =
       command->add_option("--history", options->journal, "A server's dataDir/history, or a copy of it")
           ->type_name("DIR");
@@ -339,18 +382,25 @@ void add_verify(CLI::App& app, int& exit_code) {
 }
 
 void add_repair(CLI::App& app, int& exit_code) {
-  CLI::App* command =
-      app.add_subcommand("repair",
-                         "Give up the writes that a damaged log has lost. For a standalone server, it truncates the "
-                         "log after its last valid entry, and keeps the rest in quarantine-<n>. A cluster member "
-                         "is repaired by the others, so start them all. If they still wait, use --accept-loss "
-                         "on one waiting member: a new cluster goes on from its data, all sessions end, and the other "
-                         "members follow. Acknowledged writes may be lost. Without --yes, only show the plan");
+  CLI::App* command = app.add_subcommand(
+      "repair",
+      "Give up the writes that a damaged log has lost. Run quorate doctor first. A standalone server goes on from its "
+      "last valid entry without its sessions, and keeps the old data in quarantine-<n>. A cluster member "
+      "is repaired by the others, so start them all. If they still wait, use --accept-loss "
+      "on one waiting member: a new cluster goes on from its data, all sessions end, and the other "
+      "members follow. Acknowledged writes may be lost. Without --yes, only show the plan");
   auto options = std::make_shared<RepairOptions>();
   command->add_option("directory", options->paths.data, "The data directory (dataDir)")->required();
   command->add_option("--log-dir", options->paths.log, "The log directory, if separate (dataLogDir)");
-  command->add_flag("--accept-loss", options->accepts_loss,
-                    "For a cluster member, running or not: go on without the writes that no running member has");
+  CLI::Option* accept =
+      command->add_flag("--accept-loss", options->accepts_loss,
+                        "For a cluster member, running or not: go on without the writes that no running member has");
+  CLI::Option* withdraw = command->add_flag("--withdraw", options->withdraws, "Take back a pending --accept-loss");
+  command
+      ->add_flag("--set-aside", options->sets_aside,
+                 "Move a stopped server's data to its folder damaged, so that it joins empty")
+      ->excludes(accept)
+      ->excludes(withdraw);
   command->add_flag("--yes", options->act, "Apply the repair");
   command->callback([options, &exit_code] { exit_code = run_repair(*options); });
 }
@@ -359,14 +409,21 @@ void add_rescue(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand(
       "rescue",
       "Create a new cluster from one stopped server's data after a majority of the disks is permanently lost. "
-      "Acknowledged writes may be lost. The old directory is not modified. Without --yes, only show the plan");
-  auto options = std::make_shared<RescueOptions>();
-  command->add_option("directory", options->from.data, "The surviving data directory (dataDir)")->required();
-  command->add_option("new-directory", options->to, "The new cluster's first data directory; must not exist")
+      "Acknowledged writes may be lost. Run quorate doctor first. Without --yes, only show the plan");
+  auto arguments = std::make_shared<RescueArguments>();
+  recovery::RescueOptions& options = arguments->options;
+  command->add_option("directory", options.from.data, "The surviving data directory (dataDir)")->required();
+  command
+      ->add_option("new-directory", options.to.paths.data,
+                   "The data directory to write: a new or empty one or, with --set-aside, the same")
       ->required();
-  command->add_option("--log-dir", options->from.log, "The surviving log directory, if separate (dataLogDir)");
-  command->add_flag("--yes", options->act, "Write the new data directory");
-  command->callback([options, &exit_code] { exit_code = run_rescue(*options); });
+  command->add_option("--log-dir", options.from.log, "The surviving log directory, if separate (dataLogDir)");
+  command
+      ->add_option("--history", options.journal, "Also keep the later writes in this journal, such as dataDir/history")
+      ->type_name("DIR");
+  add_target_flags(*command, options.to, arguments->id, "--new-log-dir");
+  command->add_flag("--yes", options.act, "Write the new data directory");
+  command->callback([arguments, &exit_code] { exit_code = run_rescue(*arguments); });
 }
 
 void add_import(CLI::App& app, int& exit_code) {

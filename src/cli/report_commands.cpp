@@ -8,8 +8,10 @@
 #include "admin/cluster/leader_history.hpp"
 #include "base/text.hpp"
 #include "cli/commands.hpp"
+#include "cli/config_flags.hpp"
 #include "cli/connect/flags.hpp"
 #include "cli/reports/commands.hpp"
+#include "recovery/shell_word.hpp"
 
 namespace quorate::cli {
 
@@ -117,9 +119,42 @@ void add_top(CLI::App& app, int& exit_code) {
   command->callback([options, &exit_code] { exit_code = reports::run_top(*options); });
 }
 
+// Returns the doctor's command line without the statements, which change from call to call, and without passwords.
+std::string doctor_command_of(const CLI::App& command) {
+  constexpr auto left_out =
+      std::to_array<std::string_view>({"--gone", "--mounts-checked", "--keep", "--backup", "--rows", "--json"});
+  std::string line = "quorate doctor";
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string name = option->get_name();
+    for (const std::string& value : std::ranges::count(left_out, name) > 0 ? CLI::results_t() : option->results()) {
+      const bool is_secret = name == "--auth" || name.ends_with("password");
+      line += " " + name +
+              (option->get_expected_max() == 0 ? "" : " " + (is_secret ? "SECRET" : recovery::shell_word(value)));
+    }
+  }
+  return line;
+}
+
+void add_statement_flags(CLI::App& command, ReportOptions& options) {
+  const CLI::Validator is_id = CLI::Range(std::int64_t{0}, std::int64_t{INT64_MAX}).description("");
+  for (CLI::Option* option :
+       {command.add_option("--gone", options.gone, "These servers and their data are gone for good"),
+        command.add_option("--mounts-checked", options.mounts_checked,
+                           "These servers have no missing or hidden volume that could return")}) {
+    option->type_name("IDS")->delimiter(',')->allow_extra_args(false)->check(is_id);
+  }
+  command.add_option("--keep", options.kept, "Where the servers hold different histories, keep this server's")
+      ->type_name("ID")
+      ->check(is_id);
+  command.add_option("--backup", options.backup, "Consider this file of quorate backup as a source")->type_name("FILE");
+  command.add_option("--rows", options.row_files, "Use the rows that doctor --json has printed on another host")
+      ->type_name("FILE")
+      ->allow_extra_args(false);
+}
+
 void add_doctor(CLI::App& app, int& exit_code) {
-  CLI::App* command =
-      app.add_subcommand("doctor", "Examine a running cluster, and list its risks with their next steps");
+  CLI::App* command = app.add_subcommand(
+      "doctor", "Examine a running, stuck or stopped cluster, and print its risks and the next step");
   command->footer(
       "Exit codes: 0 no findings, or only notes; 26 a warning; 27 a critical finding; 1 no server answered; 2 invalid "
       "arguments. See docs/doctor.md.");
@@ -128,8 +163,19 @@ void add_doctor(CLI::App& app, int& exit_code) {
       ->type_name("IDS")
       ->delimiter(',')
       ->allow_extra_args(false);
+  const auto config = std::make_shared<ConfigArguments>();
+  command
+      ->add_option("--config", config->config_path,
+                   "This host's zoo.cfg. If its server is stopped, read the data directory")
+      ->type_name("FILE");
+  add_statement_flags(*command, *options);
   add_report_flags(*command, *options);
-  command->callback([options, &exit_code] { exit_code = reports::run_doctor(*options); });
+  command->callback([command, config, options, &exit_code] {
+    options->doctor_command = doctor_command_of(*command);
+    const auto local =
+        config->config_path.empty() ? nullptr : std::make_unique<server::ConfigReading>(read_configuration(*config));
+    exit_code = reports::run_doctor(*options, local.get());
+  });
 }
 
 void add_correct_time(CLI::App& app, int& exit_code) {

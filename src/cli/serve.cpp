@@ -13,6 +13,7 @@
 #include "base/text.hpp"
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
+#include "recovery/shell_word.hpp"
 #include "server/admin/admin_routes.hpp"
 #include "server/admin/http/admin_server.hpp"
 #include "server/config/client_tls_config.hpp"
@@ -86,6 +87,14 @@ void say_how_to_use(const server::Config& config, std::uint16_t port) {
   std::fflush(stdout);
 }
 
+std::string pointer_to_doctor(const server::Config& config, const server::StartFailure& failure) {
+  using enum server::ExitCode;
+  const bool is_about_data = failure.code == data_directory || failure.code == damaged_data || failure.code == diverged;
+  return is_about_data && !config.file.empty()
+             ? " (for the next step, run: quorate doctor --config " + recovery::shell_word(config.file) + ")"
+             : "";
+}
+
 server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk& disk, server::Signals& signals) {
   const auto admin = server::AdminServer::start(reading, server::add_all_routes);
   if (!admin) {
@@ -111,7 +120,7 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
       if (is_wanted) {
         server::log_info(server.error().message);
       } else {
-        server::log_error(server.error().message);
+        server::log_error(server.error().message + pointer_to_doctor(config, server.error()));
       }
       return server.error().code;
     }

@@ -48,8 +48,9 @@ std::string judge_profile(const std::string& text) {
 
 std::map<std::string, sim::ProgramKind> programs() {
   std::map<std::string, sim::ProgramKind> all;
-  for (const auto program : {sim::ProgramKind::registers, sim::ProgramKind::replica, sim::ProgramKind::founding,
-                             sim::ProgramKind::recipes, sim::ProgramKind::history, sim::ProgramKind::migration}) {
+  for (const auto program :
+       {sim::ProgramKind::registers, sim::ProgramKind::replica, sim::ProgramKind::founding, sim::ProgramKind::recipes,
+        sim::ProgramKind::history, sim::ProgramKind::migration, sim::ProgramKind::recovery}) {
     all.emplace(sim::name_of(program), program);
   }
   return all;
@@ -66,6 +67,7 @@ void add_plan_options(CLI::App& command, SimOptions& options, CLI::Option* seed)
           "recipes: the same servers, with the C++ client library and its recipes\n"
           "history: the same servers with their journals, and clients that read, follow and undo\n"
           "migration: a cluster that follows Zab and takes over from it; ignores the profile\n"
+          "recovery: an operator who obeys quorate doctor; the seed alone chooses the incident\n"
           "founding: cluster bootstrap; uses the same faults in every profile")
       ->check(CLI::IsMember(programs()))
       ->default_str(std::string(sim::name_of(options.plan.program)));

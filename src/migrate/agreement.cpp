@@ -142,7 +142,7 @@ void Agreement::compare_offers(MonoTime now) {
     verdict_.reason = fmt::format(
         "server {} belongs to a cluster that is not known to have started from ZooKeeper's data. If that cluster is a "
         "mistake, stop its servers and run quorate import --replace on them; to join it without the imported data, "
-        "empty this server's data directory",
+        "move this server's data directory aside",
         raw(members_.begin()->first));
   } else if (decree_ && origin != nullptr) {
     const auto place =

@@ -84,22 +84,21 @@ formats::SnapshotHeader first_header(const Node& node, const NewCluster& cluster
   return header;
 }
 
-std::uint64_t skip_numbers(std::uint64_t number, const NewCluster& cluster) {
-  constexpr std::uint64_t numbers_skipped = std::uint64_t{1} << 32U;  // No member falls that far behind its cluster.
-  return std::max(number + numbers_skipped, cluster.numbers_min);
-}
-
-// An import, a migration or an earlier rescue may have raised the zxids or indexes by an unknown amount, so the minimum
-// is derived from the clock. At 2,048 per millisecond it grows faster than any cluster writes, and it stays below 2^53,
-// which JSON represents exactly.
-std::uint64_t numbers_min_for(const raft::Recovered& log, WallTime now) {
-  constexpr std::int64_t numbers_a_ms = 2048;
-  constexpr std::int64_t time_max = 4'000'000'000'000;
-  if (log.snapshot.index != Index{} ||
-      std::ranges::count(log.entries, raft::EntryKind::command, &raft::Entry::kind) > 0) {
-    return 0;
+// The data cannot show what other restores of it have issued, so the number is derived from the clock. At 2,048 per
+// millisecond it grows faster than any cluster writes, and it stays below 2^53, which JSON represents exactly.
+std::uint64_t skip_numbers(std::uint64_t last, WallTime last_time, const NewCluster& cluster) {
+  const auto numbers_in = [](std::int64_t milliseconds) {
+    constexpr std::int64_t numbers_a_ms = 2048;
+    constexpr std::int64_t time_max = 4'000'000'000'000;
+    return static_cast<std::uint64_t>(std::clamp<std::int64_t>(milliseconds, 0, time_max) * numbers_a_ms);
+  };
+  if (cluster.time > last_time && numbers_in(raw(cluster.time)) > last) {
+    return numbers_in(raw(cluster.time));
   }
-  return static_cast<std::uint64_t>(std::clamp<std::int64_t>(raw(now), 0, time_max) * numbers_a_ms);
+  // The clock is wrong, or the numbers are ahead of it, as after an import from a ZooKeeper with a very high epoch.
+  constexpr std::uint64_t numbers_skipped = std::uint64_t{1} << 32U;  // No member falls that far behind its cluster.
+  return std::max(last + numbers_skipped + numbers_in(raw(cluster.time) - raw(last_time)),
+                  numbers_in(raw(cluster.time)));
 }
 
 }  // namespace quorate::node

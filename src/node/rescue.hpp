@@ -15,8 +15,8 @@ namespace quorate::node {
 // The cluster that starts from a rescued state.
 struct NewCluster {
   paxos::ClusterId id;
-  paxos::Seat voter;              // Its only initial member.
-  std::uint64_t numbers_min = 0;  // The lower bound for the new cluster's zxids or indexes. See skip_numbers().
+  paxos::Seat voter;  // Its only initial member.
+  WallTime time{};    // When it is created. Its zxids or indexes are derived from this.
 };
 
 // Stores the node's state under this header.
@@ -35,11 +35,9 @@ void settle_alone(Node& node, const std::function<bool()>& apply);
 // The header of the new cluster's first snapshot. The caller still has to apply skip_numbers() to it.
 [[nodiscard]] formats::SnapshotHeader first_header(const Node& node, const NewCluster& cluster);
 
-// Returns a zxid or index for the new cluster that is above any that the old cluster may have issued, because
-// applications use these numbers as fencing tokens.
-[[nodiscard]] std::uint64_t skip_numbers(std::uint64_t number, const NewCluster& cluster);
-// Returns the lower bound for the new cluster's zxids or indexes. Normally the log shows how high the old ones were,
-// and the result is 0. If the log has neither a snapshot nor a command, the bound is derived from `now`.
-[[nodiscard]] std::uint64_t numbers_min_for(const raft::Recovered& log, WallTime now);
+// Returns the zxid or index after which the new cluster goes on, given the number and the time of the last entry that
+// it keeps. Applications use these numbers as fencing tokens. If the clock is sane, the result is above every number
+// that the old cluster or an earlier restore has issued.
+[[nodiscard]] std::uint64_t skip_numbers(std::uint64_t last, WallTime last_time, const NewCluster& cluster);
 
 }  // namespace quorate::node

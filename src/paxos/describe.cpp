@@ -77,6 +77,10 @@ std::string body(const LossNote& /*m*/) {
   return "loss note";
 }
 
+std::string body(const RowNote& /*m*/) {
+  return "row";
+}
+
 }  // namespace
 
 std::string describe(const FoundingMessage& message) {

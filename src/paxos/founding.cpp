@@ -128,10 +128,6 @@ void Founding::take_output(FoundingOutput& into) {
   ensure(into.send_after_sync.empty() || into.token.has_value(), "a deferred message has a write to wait for");
 }
 
-const Cluster* Founding::cluster() const {
-  return is_cluster_durable_ && state_.cluster ? &*state_.cluster : nullptr;
-}
-
 void Founding::send(NodeId to, decltype(FoundingMessage::content) content) {
   outbox_.push_back(FoundingEnvelope{
       .to = to, .message = FoundingMessage{.sender = config_.incarnation, .content = std::move(content)}});
@@ -377,6 +373,9 @@ void Founding::enrol(Seats seats) {
   ensure(!state_.cluster, "a member never takes part in a bootstrap (R-119)");
   ensure(holds(seats, Seat{.id = config_.self, .incarnation = config_.incarnation}),
          "a server enrols only in a bootstrap that includes it");
+  if (restraint_.bars_bootstrap) {
+    return;
+  }
   if (!state_.enrolled.empty()) {
     // Propose a new cluster id, because the earlier bootstrap may have chosen the old id for a different set of
     // members.
@@ -478,6 +477,7 @@ RestoreView Founding::restore_view() const {
     }
   }
   view.waits_for_all = view.peers.size() < peers_.size() && waited_us < config_.restore_wait_us;
+  view.may_be_unmounted = restraint_.awaits_all;
   return view;
 }
 

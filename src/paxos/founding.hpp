@@ -84,9 +84,17 @@ struct LossNote {
   friend bool operator==(const LossNote&, const LossNote&) = default;
 };
 
+// Carries a server's row of the diagnosis, which says what its data directory holds. The bytes are opaque here.
+struct RowNote {
+  Blob bytes;
+  bool wants_reply = false;
+
+  friend bool operator==(const RowNote&, const RowNote&) = default;
+};
+
 struct FoundingMessage {
   Incarnation sender;
-  std::variant<Ask, Answer, Deliberation, ImportNote, LossNote> content;
+  std::variant<Ask, Answer, Deliberation, ImportNote, LossNote, RowNote> content;
 
   friend bool operator==(const FoundingMessage&, const FoundingMessage&) = default;
 };
@@ -183,6 +191,12 @@ struct Report {
 };
 [[nodiscard]] std::string describe(const Report& report);  // One or two sentences for the operator.
 
+// An empty directory may only be the mount point of a missing volume. The caller says how far to trust it.
+struct Restraint {
+  bool bars_bootstrap = false;  // This server takes no part in the bootstrap of an empty cluster.
+  bool awaits_all = false;      // It votes for a backup only when every listed voter has answered without a cluster.
+};
+
 class Founding {
  public:
   Founding(FoundingConfig config, FoundingState recovered, Prng prng);
@@ -197,11 +211,14 @@ class Founding {
   // Sets whether the cluster has a leader now. Servers that cannot take part in Raft learn this from Answer::is_led
   //
   void set_led(bool is_led) { is_led_ = is_led; }
+  void restrain(Restraint restraint) { restraint_ = restraint; }
   void take_output(FoundingOutput& into);
   [[nodiscard]] bool has_output() const { return is_changed_ || !outbox_.empty() || !promises_.empty(); }
 
   // The cluster that this server belongs to, once that is durable.
-  [[nodiscard]] const Cluster* cluster() const;
+  [[nodiscard]] const Cluster* cluster() const {
+    return is_cluster_durable_ && state_.cluster ? &*state_.cluster : nullptr;
+  }
   [[nodiscard]] Report report() const;
 
  private:
@@ -239,6 +256,7 @@ class Founding {
   void on(NodeId from, Incarnation sender, const Answer& answer);
   void on(NodeId from, Incarnation sender, const ImportNote& note);
   void on(NodeId from, Incarnation sender, const LossNote& note);
+  static void on(NodeId /*from*/, Incarnation /*sender*/, const RowNote& /*note*/) {}
   void adopt_own_cluster();
   [[nodiscard]] bool is_member(const Seat& seat) const;
   [[nodiscard]] std::vector<std::pair<NodeId, ClusterId>> told() const;
@@ -288,6 +306,7 @@ class Founding {
   std::map<NodeId, Foreign> foreign_;  // The peers whose Ask carried the id of a cluster that this server is not in.
   std::optional<Seats> members_;       // The current members of this server's cluster.
   bool is_led_ = false;                // This server's cluster has a leader.
+  Restraint restraint_;
   bool is_doubled_ = false;
   bool has_heard_of_import_ = false;
 

@@ -35,15 +35,14 @@ std::string reason(const Report& report) {
       return "";
     case Objection::two_clusters:
       return "the listed servers belong to different clusters: " + text(report.told) +
-             "; correct the server lines. To merge the servers into one cluster, keep one cluster's data: stop the "
-             "other servers, empty their data directories and restart them";
+             "; correct the server lines and the mounts, or choose one cluster's data";
     case Objection::majority_lost:
       return "this server took part in a bootstrap that may have completed, and most of the initial members' data "
-             "directories are gone; if none of the listed servers held data, empty this server's directory too and "
-             "restart it";
+             "directories are gone; check their mounts. If none of the listed servers held data, give this server a "
+             "new directory too";
     case Objection::list_shrunk:
       return "this server took part in a bootstrap with a server that is no longer listed; list that server again, or "
-             "empty this server's directory if the bootstrap never completed";
+             "give this server a new directory if the bootstrap never completed";
     case Objection::founding_under_way:
       return "--found is refused: a bootstrap with the other listed servers is in progress; start all of them";
     case Objection::several_told_to_found:
@@ -56,11 +55,11 @@ std::string reason(const Report& report) {
              text(report.other) + "; start that server and a majority of the voters";
     case Objection::different_backups:
       return "the listed servers hold different backups (see server " + text(report.other) +
-             "); restore the same backup on all of them, or keep one and empty the other servers' data directories";
+             "); only one of them can be used";
     case Objection::unrelated_cluster:
       return "server " + text(report.other) +
-             " belongs to a running cluster that started from a different backup or from other data. To join that "
-             "cluster, empty this server's data directory; to replace it, stop all its servers and empty theirs";
+             " belongs to a running cluster that started from a different backup or from other data; only one of the "
+             "two can be used";
     case Objection::restored_non_voter:
       return "this server holds a backup but is not listed as a voter, so the cluster cannot start from its copy. "
              "Restore "
@@ -93,8 +92,7 @@ std::string restoring(Report report) {
   });
   std::string line = "restore: " + waiting(report);
   for (const auto& [id, cluster] : report.told) {
-    line +=
-        "server " + text(id) + " belongs to cluster " + describe(cluster) + " and cannot vote until it is emptied; ";
+    line += "server " + text(id) + " belongs to cluster " + describe(cluster) + " and cannot vote; ";
   }
   if (report.voted_for != NodeId{}) {
     return line + "this server has voted for the backup on server " + text(report.voted_for) +
@@ -102,8 +100,8 @@ std::string restoring(Report report) {
   }
   return line + "clients are served once " + std::to_string(report.voters / 2 + 1) + " of the " +
          std::to_string(report.voters) +
-         " listed voters have agreed on one copy of the backup. Start them restored or empty, or start exactly one "
-         "restored server with --found and empty the others";
+         " listed voters have agreed on one copy of the backup. If most voters are gone for good, quorate doctor may "
+         "advise --found";
 }
 
 std::vector<NodeId> without(const std::vector<NodeId>& from, const std::vector<NodeId>& these) {
@@ -236,8 +234,8 @@ std::string describe(const Report& report) {
                   ? "; if the members do not list it, add its line to their files and restart them one at a "
                     "time or, with reconfigEnabled=true, run quorate members add; if its id is in use, give it "
                     "a unique myid. The members' logs show any other cause"
-                  : ". That cluster has no leader: start more of its members, or see quorate rescue if a "
-                    "majority has permanently lost its data");
+                  : ". That cluster has no leader: check that this server's volume is mounted, and start more of its "
+                    "members. If a majority has permanently lost its data, quorate doctor may advise quorate rescue");
     case Standing::refused:
       return "bootstrap refused: " + reason(report);
   }

@@ -144,6 +144,8 @@ RestoreStep next_restore_step(const RestoreState& state, const RestoreView& view
     return 1 + static_cast<std::size_t>(std::ranges::count_if(view.peers, counts)) > view.voters / 2;
   };
   const bool is_free = step.obstacle == RestoreObstacle::none;
+  const bool may_vote =
+      !view.may_be_unmounted || (view.peers.size() + 1 == view.voters && std::ranges::all_of(view.peers, can_vote));
   const RestorePeer* const preferred = preferred_peer(step.state, view);
   const bool may_stand =
       is_free && preferred == nullptr && is_electable(view.self, step.state) && is_majority_with(can_vote);
@@ -152,7 +154,7 @@ RestoreStep next_restore_step(const RestoreState& state, const RestoreView& view
   }
   if (!vote && may_stand && !view.waits_for_all) {
     vote = RestoreVote{.candidate = view.self, .candidacy = ++step.state.candidacies};
-  } else if (!vote && is_free && preferred != nullptr) {
+  } else if (!vote && is_free && may_vote && preferred != nullptr) {
     vote = preferred->state.vote;
   }
   step.creates_cluster = vote && vote->candidate == view.self && is_majority_with([&vote](const RestorePeer& peer) {

@@ -76,6 +76,8 @@ struct RestoreView {
   std::vector<RestorePeer> peers = {};
   bool waits_for_all = false;  // The server has just started, and gives the missing voters time to show their backups.
   bool is_told_to_found = false;  // --found was given, and the wait for the other servers is over.
+  bool may_be_unmounted =
+      false;  // This server is empty, but its real directory may belong to an intact quorum.
 };
 
 enum class RestoreObstacle : std::uint8_t {

@@ -56,7 +56,7 @@ Result<void> Survivor::check_complete() const {
 Result<void> Survivor::check_owned() const {
   if (was_migrating_) {
     return failure(ErrorCode::refused,
-                   "the remaining log ends during a live migration. If ZooKeeper still serves, empty the data "
+                   "the remaining log ends during a live migration. If ZooKeeper still serves, set aside the data "
                    "directories of all members and migrate again. Otherwise use quorate rescue");
   }
   return {};
@@ -107,8 +107,10 @@ std::vector<tree::SnapshotItem> Survivor::items() {
 
 formats::SnapshotHeader Survivor::first_header(const node::NewCluster& cluster) const {
   formats::SnapshotHeader header = node::first_header(replica_.node(), cluster);
-  const std::uint64_t base = node::skip_numbers(static_cast<std::uint64_t>(raw(header.zxid_base)), cluster);
-  header.zxid_base = Zxid{static_cast<std::int64_t>(base)};
+  const std::uint64_t index = raw(header.point.index);
+  const std::uint64_t last = static_cast<std::uint64_t>(raw(header.zxid_base)) + index;
+  header.zxid_base =
+      Zxid{static_cast<std::int64_t>(node::skip_numbers(last, tree().last_cluster_time(), cluster) - index)};
   // Keep the migration state, but drop the erased range of the history. The new cluster has no history to erase, and no
   // log from which to rebuild one.
   header.extensions = wire::encode_snapshot_extensions({.migration = replica_.migration()});

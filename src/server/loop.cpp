@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "host/common/row_exchange.hpp"
 #include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
@@ -417,6 +418,7 @@ void Loop::end_turn(MonoTime /*now*/) {
 void Loop::tick(MonoTime /*now*/) {
   clients_.door().tick();
   storage_.history().tick(now_);
+  config_.cluster.rows->set_journal_end(static_cast<std::uint64_t>(storage_.history().written_through()));
   if (peers_) {
     // If a reconfig may change members' addresses, the client port in /zookeeper/config overrides the one in the file.
     clients_.follow_port(peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0});
@@ -472,8 +474,8 @@ ExitCode Loop::report_end() const {
   }
   if (divergence && remedy == host::Remedy::stop) {
     log_error(
-        fmt::format("stopping: this server's state has diverged from the cluster's: {}. Keep {} for analysis (quorate "
-                    "rescue can read it), and start this server with an empty data directory",
+        fmt::format("stopping: this server's state has diverged from the cluster's: {}. Keep {}, which may hold the "
+                    "best copy, and run quorate doctor with --config on this host",
                     divergence->reason, config_.data_directory));
     return ExitCode::diverged;
   }

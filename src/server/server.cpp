@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "host/common/row_exchange.hpp"
 #include "net/address.hpp"
 #include "net/clock.hpp"
 #include "net/descriptor.hpp"
@@ -267,6 +268,13 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
     }
     config.peer_security = std::move(*security);
   }
+  config.cluster.rows = std::make_shared<host::RowExchange>(config.node, config.cluster.election_ms,
+                                                            [link](const host::ServerRows& rows) {
+                                                              if (link != nullptr) {
+                                                                link->set_rows(rows);
+                                                              }
+                                                            });
+  config.cluster.rows->set_listed(config.cluster.servers);
   const std::size_t descriptors = net::raise_descriptor_limit();
   if (descriptors < descriptors_min) {
     return start_failure(

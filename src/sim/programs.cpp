@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/bootstrap/founding_program.hpp"
+#include "sim/incidents/recovery_program.hpp"
 #include "sim/journal/history_workload.hpp"
 #include "sim/recipes/recipe_workload.hpp"
 #include "sim/registers/register_workload.hpp"
@@ -32,6 +33,9 @@ std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& ar
 Report run(const Plan& plan, Trace::Sink sink) {
   if (plan.program == ProgramKind::founding) {
     return run_founding(plan, sink);
+  }
+  if (plan.program == ProgramKind::recovery) {
+    return run_incident(plan, sink);
   }
   World world(plan, [&plan](const Surroundings& around) { return make_workload(plan, around); }, std::move(sink));
   return world.run();

@@ -59,6 +59,7 @@ class Disk {
   // mounts and reboots, but a copy gets a new one.
   virtual std::uint64_t birth_of(const std::string& /*path*/) { return 0; }
   virtual Result<void> rename(const std::string& from, const std::string& to) = 0;
+  // Removes a file or an empty directory.
   virtual Result<void> remove(const std::string& path) = 0;
   // Creates a hard link. It fails with ErrorCode::invalid if `to` exists, or is on another file system.
   virtual Result<void> link(const std::string& from, const std::string& to) = 0;

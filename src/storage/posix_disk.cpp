@@ -415,7 +415,7 @@ Result<void> PosixDisk::rename(const std::string& from, const std::string& to) {
 }
 
 Result<void> PosixDisk::remove(const std::string& path) {
-  if (::unlink(path.c_str()) != 0) {
+  if (::unlink(path.c_str()) != 0 && (errno != EISDIR || ::rmdir(path.c_str()) != 0)) {
     return system_failure("remove", path);
   }
   return {};

@@ -110,4 +110,26 @@ Result<void> move_file(Disk& disk, const std::string& from, const std::string& t
   return disk.remove(from);
 }
 
+Result<std::vector<std::string>> list_if_present(Disk& disk, const std::string& folder) {
+  const Result<bool> exists = disk.exists(folder);
+  if (!exists) {
+    return std::unexpected(exists.error());
+  }
+  return *exists ? disk.list(folder) : std::vector<std::string>();
+}
+
+Result<void> remove_files(Disk& disk, const std::string& folder, std::string_view prefix) {
+  Result<std::vector<std::string>> names = list_if_present(disk, folder);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  std::erase_if(*names, [prefix](const std::string& name) { return !name.starts_with(prefix); });
+  for (const std::string& name : *names) {
+    if (Result<void> removed = disk.remove((folder + "/").append(name)); !removed) {
+      return removed;
+    }
+  }
+  return names->empty() ? Result<void>() : disk.sync_directory(folder);
+}
+
 }  // namespace quorate::storage

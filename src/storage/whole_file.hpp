@@ -29,4 +29,10 @@ Result<void> copy_file(Disk& disk, const std::string& from, const std::string& t
 // then removes the original. At least one of the two names always exists. The caller syncs both directories.
 Result<void> move_file(Disk& disk, const std::string& from, const std::string& to);
 
+// Returns the names in a folder, or none if it does not exist.
+Result<std::vector<std::string>> list_if_present(Disk& disk, const std::string& folder);
+
+// Durably removes the files and empty folders in `folder` whose names begin with `prefix`. The folder need not exist.
+Result<void> remove_files(Disk& disk, const std::string& folder, std::string_view prefix = {});
+
 }  // namespace quorate::storage

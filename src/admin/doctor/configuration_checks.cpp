@@ -175,12 +175,12 @@ bool check_other_cluster(const Survey& survey, Diagnoses& findings) {
     }
   }
   if (const std::vector<NodeId> servers(foreign.begin(), foreign.end()); !servers.empty()) {
-    findings.push_back({critical, "two_clusters", servers,
-                        fmt::format("Another cluster runs on {}, which this one lists. If both have a leader, clients "
-                                    "see different data.",
-                                    servers_text(servers)),
-                        "If the server lines are wrong, correct them. Otherwise choose the cluster whose data stays. "
-                        "Stop all servers of the other one, move their data away, and start them empty."});
+    findings.push_back(
+        {critical, "two_clusters", servers,
+         fmt::format("Another cluster runs on {}, which this one lists. If both have a leader, clients "
+                     "see different data.",
+                     servers_text(servers)),
+         "If the server lines are wrong, correct them. Otherwise follow the step that quorate doctor prints last."});
   }
   return !foreign.empty();
 }

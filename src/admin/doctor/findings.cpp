@@ -47,9 +47,7 @@ void check_members(const Survey& survey, Diagnoses& findings) {
     }
   }
   if (health.leader == NodeId{} || health.state == "no_quorum") {
-    findings.push_back({critical, "no_quorum", ailing, health.summary,
-                        "Start the servers that are down, and check the network between them. If a majority of the "
-                        "disks is lost for good, use quorate rescue."});
+    findings.push_back({critical, "no_quorum", ailing, health.summary, follow_the_step});
   } else if (!ailing.empty()) {
     findings.push_back(
         {sound_voters <= (voters / 2) + 1 && sound_voters < voters ? critical : warning, "member_unhealthy", ailing,
@@ -66,6 +64,21 @@ void check_members(const Survey& survey, Diagnoses& findings) {
                      servers_text(unexamined)),
          "Finish the upgrade, or run quorate doctor again."});
   }
+}
+
+Diagnoses diagnose_rows(const formats::ServerRows& rows) {
+  std::vector<NodeId> ailing;
+  for (const formats::ServerRow& row : rows) {
+    if (row.state != formats::ServerRow::State::serving) {
+      ailing.push_back(row.server);
+    }
+  }
+  if (ailing.empty()) {
+    return {{note, "not_examined", {}, "No member's admin port has answered.", "Enable it, or name it with --admin."}};
+  }
+  const bool is_down = ailing.size() == rows.size();
+  return {{is_down ? critical : warning, is_down ? "no_quorum" : "member_unhealthy", ailing,
+           fmt::format("Clients are not known to be served by {}.", servers_text(ailing)), follow_the_step}};
 }
 
 void check_sizes(const LargeZnodes& large, Diagnoses& findings) {
@@ -212,6 +225,16 @@ Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCou
   return sorted;
 }
 
+JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& rows) {
+  Survey survey{.self = self};
+  survey.time_ms = static_cast<std::uint64_t>(raw(now));
+  for (const formats::ServerRow& row : rows) {
+    survey.members.push_back({.server = row.server, .is_voter = row.is_voter});
+    survey.members.back().reach = row.is_running() ? MemberAnswer::Reach::up : MemberAnswer::Reach::down;
+  }
+  return doctor_json(survey, diagnose_rows(rows));
+}
+
 JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings) {
   constexpr auto severities = std::to_array<std::string_view>({"critical", "warning", "note"});
   JsonWriter json;
@@ -225,6 +248,7 @@ JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings) {
                std::views::transform(finding.servers, [](NodeId server) { return std::to_string(raw(server)); }));
     json.field("problem", finding.problem).field("next_step", finding.next_step).end();
   }
+  json.end();
   return json;
 }
 

@@ -11,6 +11,7 @@
 #include "admin/cluster/reports.hpp"
 #include "base/ids.hpp"
 #include "base/json_writer.hpp"
+#include "formats/peer/server_row.hpp"
 #include "tree/common/high_counter.hpp"
 
 namespace quorate::admin {
@@ -24,6 +25,9 @@ struct Diagnosis {
   std::string problem{};  // This and the next are whole sentences.
   std::string next_step{};
 };
+// No finding advises a change of data, because only the rows of all servers can show whether that is safe.
+inline constexpr const char* follow_the_step = "Change no data, and follow the step that quorate doctor prints last.";
+
 using Diagnoses = std::vector<Diagnosis>;
 
 // The znodes that are large enough to be reported, as far as the caller may read them.
@@ -52,6 +56,8 @@ struct HighCounters {
 
 // Returns the findings, the most severe first.
 [[nodiscard]] Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters = {});
+// Returns the findings that the rows alone show, for when no running member can be asked.
+[[nodiscard]] JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& rows);
 [[nodiscard]] JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings);
 
 }  // namespace quorate::admin

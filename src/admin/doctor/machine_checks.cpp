@@ -226,8 +226,7 @@ void check_damage(NodeId server, const DamageReport& damage, Diagnoses& findings
                         "incomplete_log",
                         {server},
                         fmt::format("Server {} has a damaged log, and is {}.", raw(server), damage.wait),
-                        "Start all members, which repair each other. If no other server will come, run quorate "
-                        "repair DIR --accept-loss on that server."});
+                        follow_the_step});
   } else if (damage.found > 0) {
     const bool is_repaired = damage.repaired >= damage.found;
     findings.push_back(

@@ -8,9 +8,10 @@
 #include <vector>
 
 #include "cli/backup/admin_port.hpp"
+#include "cli/backup/partial_file.hpp"
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
-#include "server/startup/rescue.hpp"
+#include "server/startup/backup_file.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::cli::backup {
@@ -83,15 +84,14 @@ Result<std::string> take_backup(const BackupOptions& given) {
   }
   const ProgressLine progress("backup");
   storage::PosixDisk disk;
-  const std::string partial = fmt::format("{}.{}.partial", target.string(), ::getpid());
-  const auto file = disk.open(partial, storage::Disk::Open::create_or_open);
+  PartialFile partial(disk, target.string());
+  const auto file = partial.open();
   if (!file) {
     return std::unexpected(file.error());
   }
-  const Result<std::string> contents = fetch_from_any(*cluster, **file, partial);
-  Result<void> kept = contents ? disk.rename(partial, target.string()) : std::unexpected(contents.error());
+  const Result<std::string> contents = fetch_from_any(*cluster, **file, partial.path());
+  Result<void> kept = contents ? disk.rename(partial.path(), target.string()) : std::unexpected(contents.error());
   if (kept = kept ? disk.sync_directory(target.parent_path().string()) : kept; !kept) {
-    (void)disk.remove(partial);
     return std::unexpected(std::move(kept.error()));
   }
   return fmt::format("OK: {} is verified: {}\n", given.file, *contents);

@@ -9,8 +9,11 @@
 #include <string_view>
 
 #include "base/json_writer.hpp"
+#include "recovery/shell_word.hpp"
 
 namespace quorate::cli {
+
+using recovery::shell_word;
 
 // "1 znode", "43 znodes".
 [[nodiscard]] std::string counted_znodes(std::size_t count);
@@ -20,8 +23,6 @@ namespace quorate::cli {
 [[nodiscard]] std::string value_change_text(const zk::ZnodeImage& before, const zk::ZnodeImage& after);
 // Describes how two images of a znode differ, such as `"a" -> "b"` or `ACL world:anyone:r -> ...`.
 [[nodiscard]] std::string difference_text(const zk::ZnodeImage& before, const zk::ZnodeImage& after);
-// Quotes `word` for a POSIX shell, if necessary.
-[[nodiscard]] std::string shell_word(std::string_view word);
 
 // Returns nothing if `image` is null.
 [[nodiscard]] std::optional<JsonWriter> image_json(std::string_view path, const zk::ZnodeImage* image);

@@ -45,7 +45,12 @@ clusterSecretFile=/etc/quorate/cluster-secret
 
 constexpr std::string_view install_script = R"sh(#!/bin/sh
 # Installs this folder on its host, and starts the server. Run it as root, after Quorate's package is installed.
+# If the cluster already exists, run it with --join.
 set -eu
+case "$*" in
+  "" | --join) ;;
+  *) echo "Usage: install.sh [--join]" >&2 && exit 2 ;;
+esac
 cd "$(dirname "$0")"
 for file in /var/lib/quorate/identity /var/lib/quorate/version-2 /etc/quorate/cluster-secret; do
   if [ -e "$file" ]; then
@@ -67,6 +72,9 @@ install --backup=numbered -m 0644 ca.pem backup.sh /etc/quorate
 install --backup=numbered -m 0600 backup.env /etc/quorate
 install --backup=numbered -m 0644 quorate-backup.service quorate-backup.timer /etc/systemd/system
 install --backup=numbered -o quorate -m 0600 zoo.cfg server.pem cluster-secret /etc/quorate
+# A missing volume must never become an empty cluster. Only a cluster's first installation may bootstrap one.
+grep -q '^db\.autocreate=' /etc/quorate/zoo.cfg || printf '\ndb.autocreate=false\n' >>/etc/quorate/zoo.cfg
+[ "${1:-}" = --join ] || install -o quorate -m 0644 /dev/null /var/lib/quorate/initialize
 systemctl daemon-reload
 systemctl enable --now quorate quorate-backup.timer
 )sh";

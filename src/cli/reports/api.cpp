@@ -48,10 +48,7 @@ Result<ApiAnswer> ask_admin(std::string_view command, Result<backup::AdminPort> 
     return std::unexpected(std::move(answer.error()));
   }
   std::string text = std::move(*answer);
-  const auto is_shallow = [](int depth, Json::parse_event_t, Json&) {
-    return std::cmp_less(depth, answer_nesting_max);
-  };
-  Json parsed = Json::parse(text, is_shallow, false);
+  Json parsed = parse_answer(text);
   if (text_at(parsed, "error") == "NotFound") {
     return failure(ErrorCode::refused, "it runs an older release, which lacks this");
   }
@@ -121,6 +118,13 @@ int print_answer(std::string_view command, const ReportOptions& options, const R
 int show_answer(std::string_view command, const ReportOptions& options, const ApiRequest& request,
                 const std::function<void(const Json&)>& print) {
   return print_answer(command, options, ask_any_admin(command, options.connection, request), print);
+}
+
+Json parse_answer(const std::string& text) {
+  const auto is_shallow = [](int depth, Json::parse_event_t, Json&) {
+    return std::cmp_less(depth, answer_nesting_max);
+  };
+  return Json::parse(text, is_shallow, false);
 }
 
 const Json& member_of(const Json& object, const char* name) {

@@ -38,6 +38,9 @@ int print_answer(std::string_view command, const ReportOptions& options, const R
 int show_answer(std::string_view command, const ReportOptions& options, const ApiRequest& request,
                 const std::function<void(const Json&)>& print);
 
+// Parses JSON up to a limited depth. Malformed text gives a value without members.
+[[nodiscard]] Json parse_answer(const std::string& text);
+
 // These accessors treat a missing or wrongly typed member as empty, so that no answer can make the JSON library throw.
 [[nodiscard]] const Json& member_of(const Json& object, const char* name);
 // Returns the member as text. The elements of an array are joined with commas.

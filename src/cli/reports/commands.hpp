@@ -10,6 +10,10 @@
 
 #include "cli/connect/cluster_target.hpp"
 
+namespace quorate::server {
+struct ConfigReading;
+}
+
 namespace quorate::cli::reports {
 
 // The flags of all these commands. Each command uses only those that it declares.
@@ -27,6 +31,12 @@ struct ReportOptions {
   bool is_exact = false;
   // Flags of `quorate doctor`.
   std::vector<std::string> ignored{};
+  std::vector<std::int64_t> gone{};
+  std::vector<std::int64_t> mounts_checked{};
+  std::optional<std::int64_t> kept{};
+  std::string backup{};
+  std::vector<std::string> row_files{};
+  std::string doctor_command{};  // The command with the flags that name the cluster, for the next call.
   // Flags of `quorate top`.
   std::vector<std::string> groups{};  // The lists chosen with --by. Empty for the default lists.
   std::string sort = "cost";
@@ -43,7 +53,8 @@ int run_end_session(const ReportOptions& options);
 int run_locks(const ReportOptions& options);
 // In a terminal, it keeps refreshing until the user types q or an error occurs.
 int run_top(const ReportOptions& options);
-int run_doctor(const ReportOptions& options);
+// `local` is the configuration of --config, or null.
+int run_doctor(const ReportOptions& options, const server::ConfigReading* local);
 int run_correct_time(const ReportOptions& options);
 
 }  // namespace quorate::cli::reports

@@ -1,4 +1,4 @@
-// quorate doctor: prints the findings of /api/v1/doctor. The most severe finding determines the exit code.
+// quorate doctor: prints the rows, the findings and the next step. The most severe finding determines the exit code.
 
 #include <algorithm>
 #include <array>
@@ -8,10 +8,14 @@
 #include <string_view>
 #include <utility>
 
+#include "admin/doctor/findings.hpp"
 #include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/reports/api.hpp"
 #include "cli/reports/commands.hpp"
+#include "cli/reports/doctor_rows.hpp"
+#include "net/clock.hpp"
+#include "recovery/row_text.hpp"
 
 namespace quorate::cli::reports {
 namespace {
@@ -80,12 +84,72 @@ void print_findings(const Json& answer) {
                          members == "1" ? "" : "s"));
 }
 
+void print_advice(const recovery::Advice& advice) {
+  if (advice.instructions.empty()) {
+    return;
+  }
+  print_line("");
+  print_line(fmt::format("NEXT STEP {}", advice.id));
+  print_indented(advice.reason);
+  print_indented("It loses: " + (advice.loss.empty() ? "Nothing." : advice.loss));
+  for (const recovery::Instruction& each : advice.instructions) {
+    print_line("");
+    print_indented(each.text);
+    if (!each.command.empty()) {
+      print_line("        " + each.command);
+    }
+  }
+}
+
+// Returns the server's answer with the rows and the step that this command has found.
+ApiAnswer complete_answer(Examination& found, const recovery::Advice& advice, const server::ConfigReading* local) {
+  if (found.answer.is_null()) {
+    found.answer = parse_answer(admin::doctor_json(local->config.node, net::wall_now(), found.rows).finish());
+    found.answer["unreachable"] = Json::array();  // No member was asked for its records.
+  }
+  if (!found.rows.empty()) {
+    JsonWriter json;
+    recovery::write_rows(json, found.rows);
+    recovery::write_advice(json, advice);
+    found.answer.update(parse_answer(json.finish()));
+  }
+  return {.json = std::move(found.answer)};
+}
+
+Result<Examination> examine_with(const ReportOptions& options, const server::ConfigReading* local) {
+  if (local == nullptr || local->is_usable()) {
+    Result<Examination> found = examine(options, local == nullptr ? nullptr : &local->config);
+    if (!found && found.error().code == ErrorCode::refused) {
+      found.error().message += ". On a server's host, --config FILE also works while it is stopped";
+    }
+    return found;
+  }
+  return failure(ErrorCode::invalid,
+                 server::describe(*std::ranges::find(local->findings, server::Finding::Severity::error,
+                                                     &server::Finding::severity)));
+}
+
 }  // namespace
 
-int run_doctor(const ReportOptions& options) {
-  Result<ApiAnswer> answer =
-      with_known_ids(ask_any_admin("doctor", options.connection, {.route = "doctor", .key = "findings"}), options);
-  if (answer && !options.ignored.empty()) {
+int run_doctor(const ReportOptions& options, const server::ConfigReading* local) {
+  Result<Examination> found = examine_with(options, local);
+  if (!found) {
+    return print_answer("doctor", options, std::unexpected(found.error()), print_findings);
+  }
+  const formats::ServerRows& rows = found->rows;
+  const recovery::Advice advice =
+      rows.empty() ? recovery::Advice{}
+                   : recovery::advise(rows, recovery::next_step(rows, found->invocation.said), found->invocation);
+  const auto print = [&](const Json& json) {
+    if (!rows.empty()) {
+      print_table(recovery::table_of(rows));
+      print_line("");
+    }
+    print_findings(json);
+    print_advice(advice);
+  };
+  Result<ApiAnswer> answer = with_known_ids(complete_answer(*found, advice, local), options);
+  if (answer) {
     Json kept = Json::array();
     for (const Json& finding : member_of(answer->json, "findings")) {
       if (std::ranges::count(options.ignored, text_at(finding, "id")) == 0) {
@@ -95,7 +159,7 @@ int run_doctor(const ReportOptions& options) {
     answer->json["findings"] = std::move(kept);
     answer->text = answer->json.dump(2, ' ', /*ensure_ascii=*/true);
   }
-  if (const int code = print_answer("doctor", options, answer, print_findings); code != 0) {
+  if (const int code = print_answer("doctor", options, answer, print); code != 0) {
     return code;
   }
   return count_findings(answer->json, "critical") > 0

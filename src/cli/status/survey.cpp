@@ -330,7 +330,7 @@ int run_status(const ConnectionOptions& connection, bool json) {
   const std::string split = describe_split(cluster.members);
   if (!split.empty()) {
     report("status", "the servers belong to different clusters: " + split +
-                         ". Correct the addresses, or keep one cluster and empty the other servers' data directories");
+                         ". Correct the addresses, or run quorate doctor to choose one cluster");
   }
   return cluster.trouble.empty() && split.empty() ? 0 : 1;
 }

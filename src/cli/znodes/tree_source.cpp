@@ -8,7 +8,7 @@
 #include "cli/past/history_reader.hpp"
 #include "cli/znodes/operation_runner.hpp"
 #include "history/tree_images.hpp"
-#include "server/startup/rescue.hpp"
+#include "server/startup/backup_file.hpp"
 #include "subtree_api/calls.hpp"
 #include "tree/common/path.hpp"
 
@@ -115,11 +115,11 @@ zk::Result<history::Subtree> read_backup_subtree(const Arguments& arguments, con
     return zk::error(zk::Code::bad_arguments,
                      "a backup has no chroot; leave it out of the server's address, and give the whole path");
   }
-  const Result<replica::Restored> backup = server::read_backup(arguments.backup.value_or(""));
+  const Result<recovery::SavedState> backup = server::read_backup(arguments.backup.value_or(""));
   if (!backup) {
     return zk::error(zk::Code::system_error, backup.error().message);
   }
-  return history::subtree_of(backup->tree, root);
+  return history::subtree_of(backup->restored.tree, root);
 }
 
 }  // namespace quorate::cli::znodes

@@ -134,6 +134,11 @@ void pass_fields(auto& io, Is<paxos::ImportNote> auto& note) {
   io.blob(note.bytes);
 }
 
+void pass_fields(auto& io, Is<paxos::RowNote> auto& note) {
+  io.blob(note.bytes);
+  io.flag(note.wants_reply);
+}
+
 void pass_stance(FieldWriter& io, paxos::LossNote::Stance stance) {
   io.number(stance);
 }
@@ -191,6 +196,13 @@ std::optional<paxos::RestoreState> decode_restore_state(ByteView bytes) {
   paxos::RestoreState state;
   pass_restore_state(reader, state);
   return reader.finished() ? std::optional(state) : std::nullopt;
+}
+
+std::uint16_t first_version_with(const paxos::FoundingMessage& message) {
+  if (std::holds_alternative<paxos::RowNote>(message.content)) {
+    return row_note_version;
+  }
+  return std::holds_alternative<paxos::LossNote>(message.content) ? loss_note_version : std::uint16_t{1};
 }
 
 void encode_founding_message(std::string& out, const paxos::FoundingMessage& message, FrameCounter& counter) {

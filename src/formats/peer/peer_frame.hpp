@@ -73,6 +73,8 @@ inline constexpr std::uint16_t repair_version = 5;
 inline constexpr std::uint16_t early_commit_version = 5;
 // The first version that has the loss note among the bootstrap messages.
 inline constexpr std::uint16_t loss_note_version = 6;
+// The first protocol version that has paxos::RowNote.
+inline constexpr std::uint16_t row_note_version = 8;
 
 // Numbers the frames in one direction of one connection.
 struct FrameCounter {

@@ -186,7 +186,7 @@ std::string_view describe(Verdict verdict) {
     case Verdict::no_cluster:
       return "one of the servers has not joined a cluster yet";
     case Verdict::removed:
-      return "the cluster has removed this data directory: rejoin with an empty one";
+      return "the cluster has removed this data directory: check that the right volume is mounted";
     case Verdict::incarnation:
       return "another data directory is connected under the same server id: compare the myid files";
     case Verdict::outdated:
@@ -198,7 +198,7 @@ std::string_view describe(Verdict verdict) {
     case Verdict::copy:
       return "it runs on a copy of a member's data directory, and can join only as a new incarnation";
     case Verdict::wanted_anew:
-      return "the cluster has removed this data directory and expects the server to rejoin with an empty one";
+      return "the cluster has removed this data directory and expects the server to set it aside and rejoin";
   }
   return "unknown reason from a newer version";
 }

@@ -22,6 +22,8 @@ class ServerLineSource {
   [[nodiscard]] virtual std::vector<formats::ServerLine> lines_for_start() const = 0;
 };
 
+class RowExchange;
+
 struct ClusterOptions {
   // The server lines, sorted by id, or empty for a standalone server. They are used to bootstrap a cluster and to
   // locate its members. The membership itself comes from the log (design chapter 5).
@@ -34,6 +36,8 @@ struct ClusterOptions {
   std::int64_t heartbeat_ms = 100;                  // The heartbeat interval, T_hb in the Raft rules.
   std::int64_t election_ms = 1000;                  // The election timeout, T_el.
   std::shared_ptr<const ServerLineSource> watcher;  // Supplies updates of `servers`. Null if the list is fixed.
+  bool trusts_empty = true;                         // db.autocreate
+  std::shared_ptr<RowExchange> rows = nullptr;      // Null in a library member, which exchanges no rows.
 
   [[nodiscard]] bool is_alone() const { return servers.empty(); }
   // Null if no line has this id.

@@ -99,15 +99,15 @@ std::string Succession::find_obstacle(const View& view) const {
     // election.
     if (heard.content.stance == Stance::has_left) {
       return fmt::format(
-          "waiting for the operator to empty the data directory of server {}, which has accepted the loss with fewer "
-          "entries",
+          "waiting for the operator to set aside the data of server {}, which has accepted the loss with fewer "
+          "entries. Run quorate doctor",
           raw(id));
     }
   }
   if (const std::vector<NodeId> missing = missing_voters(view); 2 * missing.size() >= view.voters.size()) {
     return fmt::format(
-        "waiting for a majority of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later. "
-        "Use an empty data directory only where the old one can never return",
+        "waiting for a majority of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later, "
+        "with all volumes mounted. Run quorate doctor",
         servers_named(missing));
   }
   return {};
@@ -154,8 +154,7 @@ Succession::Step Succession::tick(const View& view, MonoTime now) {
   } else if (const NodeId left = find_stance(Stance::has_left); left != NodeId{}) {
     step.wait = fmt::format(
         "not following server {0}, which has accepted a loss and knows less than this server. Restart all members. If "
-        "they elect no leader, empty the data directory of server {0}, and accept the loss on a waiting member or "
-        "rescue this one",
+        "they elect no leader, quorate doctor may advise to set aside the data of server {0}, and to rescue this one",
         raw(left));
   }
   return step;

@@ -96,7 +96,7 @@ TEST_F(Leaving, the_accepting_member_stays_while_another_one_knows_more) {
   notes(2, 10, Stance::objects);
   EXPECT_THAT(after_a_minute().wait, HasSubstr("rescue"));
   notes(2, 9, Stance::has_left);
-  EXPECT_THAT(after_a_minute().wait, HasSubstr("empty the data directory of server 2"));
+  EXPECT_THAT(after_a_minute().wait, HasSubstr("set aside the data of server 2"));
   notes(2, 9);
   EXPECT_TRUE(after_a_minute().founds);
 }

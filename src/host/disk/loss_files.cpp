@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
 
@@ -87,8 +88,7 @@ Result<std::optional<Departure>> read_departure(storage::Disk& disk, const std::
 }
 
 Result<void> remove_departure(storage::Disk& disk, const std::string& directory) {
-  const Result<void> removed = disk.remove(directory + "/" + departure_name);
-  return removed ? disk.sync_directory(directory) : removed;
+  return storage::remove_files(disk, directory, departure_name);
 }
 
 Result<void> write_repair_peers(storage::Disk& disk, const std::string& directory, const RepairPeers& peers) {
@@ -112,6 +112,30 @@ Result<std::optional<RepairPeers>> read_repair_peers(storage::Disk& disk, const 
     peers.voters.push_back(NodeId{(*numbers)[at]});
   }
   return peers;
+}
+
+Result<void> write_origin(storage::Disk& disk, const std::string& directory, const Origin& origin) {
+  const formats::DataEnd& end = origin.end;
+  return write_numbers(disk, directory, storage::origin_file_name,
+                       {origin.incarnation, end.cluster, raw(end.term), raw(end.index), end.zxid, end.time_ms});
+}
+
+Result<std::optional<Origin>> read_origin(storage::Disk& disk, const std::string& directory) {
+  constexpr std::size_t fields = 6;
+  const Result<Numbers> read = read_numbers(disk, directory, storage::origin_file_name);
+  if (!read) {
+    return std::unexpected(read.error());
+  }
+  const Numbers& numbers = *read;
+  if (numbers.size() != fields) {
+    return std::nullopt;
+  }
+  return Origin{.incarnation = numbers[0],
+                .end = {.cluster = numbers[1],
+                        .term = Term{numbers[2]},
+                        .index = Index{numbers[3]},
+                        .zxid = numbers[4],
+                        .time_ms = numbers[5]}};
 }
 
 }  // namespace quorate::host

@@ -1,6 +1,6 @@
 #pragma once
 
-// The two small files that a member needs to continue after an accepted loss
+// The small files that a member needs to continue after an accepted loss
 // (docs/internals/formats/data-directory.md). A damaged file counts as absent. The functions fail with the disk's
 // error, or with ErrorCode::unsupported for a file from a newer version.
 
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "formats/peer/server_row.hpp"
 #include "paxos/cluster.hpp"
 #include "raft/common/types.hpp"
 #include "storage/disk.hpp"
@@ -23,7 +24,7 @@ struct Departure {
   std::uint64_t incarnation = 0;  // The high 64 bits of the leaving member's incarnation.
   raft::LogId last{};             // The leaving member's last entry.
   NodeId follows{};               // The server whose data starts the successor cluster, or NodeId{} for this server.
-  WallTime time{};
+  WallTime time{};                // When the loss was accepted. It is 0 if the cluster starts anew from copies.
 
   friend bool operator==(const Departure&, const Departure&) = default;
 };
@@ -41,5 +42,14 @@ struct RepairPeers {
 };
 Result<void> write_repair_peers(storage::Disk& disk, const std::string& directory, const RepairPeers& peers);
 Result<std::optional<RepairPeers>> read_repair_peers(storage::Disk& disk, const std::string& directory);
+
+// What a restored directory was written from. With it, the directory can be compared with those of the old cluster.
+struct Origin {
+  std::uint64_t incarnation = 0;  // That of the restored directory. The file means nothing to a later one.
+  formats::DataEnd end{};
+};
+
+Result<void> write_origin(storage::Disk& disk, const std::string& directory, const Origin& origin);
+Result<std::optional<Origin>> read_origin(storage::Disk& disk, const std::string& directory);
 
 }  // namespace quorate::host

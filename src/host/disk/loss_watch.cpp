@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "host/common/split_risk.hpp"
+#include "storage/directory/acceptance.hpp"
 #include "storage/recovery/log_cut.hpp"
 
 namespace quorate::host {
@@ -86,7 +87,7 @@ void LossWatch::tick(MonoTime now) {
                        now);
   outgoing_.clear();
   if (step.founds || step.follows != NodeId{}) {
-    leave(step.follows);
+    leave(step.follows, environment_.wall_time());
     return;
   }
   if (step.note) {
@@ -110,28 +111,34 @@ void LossWatch::consult_directory() {
   if (!loss_ || std::exchange(is_consulting_, true)) {
     return;
   }
-  environment_.run_on(DiskThread::scrub, [this, loss = *loss_, peers = peers_, written = written_peers_]() mutable {
+  environment_.run_on(DiskThread::scrub, [this, loss = *loss_, peers = peers_, written = written_peers_,
+                                          now = environment_.wall_time()]() mutable {
     if (peers != written && write_repair_peers(directory_.disk(), directory_.paths().data, peers)) {
       written = peers;
     }
-    environment_.run_on_loop([this, written, is_accepted = storage::is_accepted(directory_, loss)] {
-      is_consulting_ = false;
-      written_peers_ = written;
-      is_accepted_ = is_accepted;
-    });
+    const Result<bool> has_lapsed = storage::lapse_acceptance(directory_, loss, now);
+    environment_.run_on_loop(
+        [this, written, has_lapsed, is_accepted = has_lapsed && storage::is_accepted(directory_, loss)] {
+          if (has_lapsed.value_or(false)) {
+            options_.logger.warning("the acceptance of the loss has lapsed, because it is more than an hour old");
+          }
+          is_consulting_ = false;
+          written_peers_ = written;
+          is_accepted_ = is_accepted;
+        });
   });
 }
 
 // Writes the decision to leave to disk, and requests a restart. The restart is needed even if the write fails, because
 // the file may still have reached the disk. Only the next start can tell whether this member has left.
-void LossWatch::leave(NodeId follows) {
+void LossWatch::leave(NodeId follows, WallTime time) {
   must_restart_ = true;
   const storage::Identity& identity = directory_.identity();
   const Departure departure{.cluster = {.high = identity.cluster_high, .low = identity.cluster_low},
                             .incarnation = identity.incarnation_high,
                             .last = core_.log().last(),
                             .follows = follows,
-                            .time = environment_.wall_time()};
+                            .time = time};
   if (const Result<void> written = write_departure(directory_.disk(), directory_.paths().data, departure); !written) {
     options_.logger.error("cannot go on after the accepted loss yet: " + written.error().message);
   }

@@ -34,6 +34,9 @@ class LossWatch {
   void tick(MonoTime now);
   [[nodiscard]] std::vector<paxos::FoundingEnvelope> take_outgoing() { return std::exchange(outgoing_, {}); }
 
+  // Leaves the cluster, to start it anew from this member's log.
+  void start_anew() { leave(NodeId{}, WallTime{}); }
+  [[nodiscard]] bool is_accepted() const { return is_accepted_; }
   [[nodiscard]] bool must_restart() const { return must_restart_; }
   // Returns a phrase that tells the operator why the accepted loss has had no effect yet, or an empty string.
   [[nodiscard]] const std::string& wait() const { return wait_; }
@@ -43,7 +46,7 @@ class LossWatch {
  private:
   [[nodiscard]] std::optional<std::string> split_risk() const;
   void consult_directory();
-  void leave(NodeId follows);
+  void leave(NodeId follows, WallTime time);
 
   const StorageOptions& options_;
   const storage::DataDirectory& directory_;

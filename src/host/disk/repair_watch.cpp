@@ -36,9 +36,9 @@ void RepairWatch::tick(MonoTime now) {
     const bool is_stuck = core_.leader() == NodeId{} && !core_.repair().fetch() && loss_.wait().empty();
     options_.logger.warning(fmt::format(
         "this server's log is incomplete after damage: {}{}", stats_.wait,
-        is_stuck
-            ? fmt::format(". If no other server will come, see what going on would lose: {}", options_.accept_command)
-            : ""));
+        is_stuck ? fmt::format(". Run quorate doctor. If no other server will come, it may advise this command: {}",
+                               options_.accept_command)
+                 : ""));
   }
 }
 

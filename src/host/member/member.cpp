@@ -4,6 +4,9 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "host/common/copy_rules.hpp"
+#include "host/member/member_row.hpp"
+
 namespace quorate::host {
 
 namespace {
@@ -23,7 +26,8 @@ Member::Member(const Parts& parts, const PeerOptions& options, const paxos::Clus
       environment_(parts.environment),
       application_(parts.application),
       observer_(parts.observer),
-      logger_(options.logger) {
+      logger_(options.logger),
+      rows_(options.cluster.rows) {
   if (parts.transport != nullptr) {
     peers_ = std::make_unique<PeerService>(options, storage_, cluster, *parts.transport, node_, observer_);
   }
@@ -136,15 +140,57 @@ void Member::end_turn(Wakeup wakeup) {
   application_.end_turn(now_);
   const bool is_quiet = wakeup == Wakeup::timeout || now_ >= idle_from_;
   storage_.end_turn(is_quiet && !has_work_ && !application_.has_work());
+  if (rows_ && rows_->own().state != ServerRow::State::serving && node_.is_serving() &&
+      (!peers_ || peers_->is_led(now_))) {
+    update_row();
+  }
   if (!next_tick_) {
     next_tick_ = after_ms(now_, tick_interval_ms);
   } else if (now_ >= *next_tick_) {
     next_tick_ = after_ms(now_, tick_interval_ms);
     storage_.tick(now_);
+    watch_rows();
     if (peers_) {
       peers_->tick(now_);
     }
     application_.tick(now_);
+  }
+}
+
+// ---- The rows of the diagnosis.
+
+void Member::update_row() {
+  rows_->set_own(updated_row(rows_->own(), node_, storage_, !peers_ || peers_->is_led(now_)));
+}
+
+void Member::watch_rows() {
+  constexpr std::uint64_t idle_timeouts_to_warn = 10;
+  if (!rows_) {
+    return;
+  }
+  update_row();
+  const std::uint64_t idle_before = rows_->own().idle_timeouts;
+  rows_->tick(now_);
+  if (rows_->own().state != ServerRow::State::waiting || storage_.loss().must_restart()) {
+    return;
+  }
+  if (idle_before < idle_timeouts_to_warn && rows_->own().idle_timeouts >= idle_timeouts_to_warn) {
+    logger_.warning(
+        "this server still serves no clients. Change no data, check that all servers run with their volumes mounted, "
+        "and run quorate doctor");
+  }
+  if (find_copy_founder(rows_->rows()) == node_.core().self()) {
+    storage_.loss().start_anew();
+  }
+}
+
+void Member::ask_for_rows() {
+  if (rows_) {
+    update_row();
+    rows_->ask_all();
+  }
+  if (peers_) {
+    peers_->send_rows();
   }
 }
 

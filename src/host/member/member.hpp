@@ -74,6 +74,9 @@ class Member {
   // Records the election priority that a follower has announced, which affects the choice of a successor.
   void note_priority(NodeId peer, unsigned priority) { node_.mutable_core().set_priority_of(peer, priority); }
 
+  // Updates this member's row, and asks the other listed servers for theirs.
+  void ask_for_rows();
+
   // Asks the member to stop. A leader first transfers its leadership, so that writes pause only briefly and not for an
   // election timeout. If no transfer succeeds within three election timeouts, it stops anyway.
   void request_stop() { is_stopping_ = true; }
@@ -100,6 +103,8 @@ class Member {
   bool report_durable();
   void run_application();
   void end_turn(Wakeup wakeup);
+  void update_row();
+  void watch_rows();
   void finish_application();
   void seal_log();
   [[nodiscard]] bool is_state_wrong() const { return node_.has_diverged() || application_.has_failed(); }
@@ -111,6 +116,7 @@ class Member {
   MemberApplication& application_;
   MemberObserver& observer_;
   const Logger logger_;
+  const std::shared_ptr<RowExchange> rows_;
   std::unique_ptr<PeerService> peers_;
 
   node::Output output_;

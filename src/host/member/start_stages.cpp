@@ -4,7 +4,10 @@
 #include <fmt/format.h>
 #include <optional>
 
+#include "host/common/copy_rules.hpp"
 #include "host/disk/loss_files.hpp"
+#include "host/startup/empty_guard.hpp"
+#include "storage/recovery/explain.hpp"
 
 namespace quorate::host {
 
@@ -36,6 +39,10 @@ void BootstrapStage::log_standing(MonoTime now) {
   constexpr std::int64_t repetition_interval_ms = 30'000;
   const paxos::Report report = desk_.report();
   std::string text = describe(report);
+  if (options_.cluster.rows &&
+      (report.standing != paxos::Standing::member || report.objection != paxos::Objection::none)) {
+    text += ". If this lasts, run quorate doctor";
+  }
   if (now < next_line_ || (text == logged_ && now < next_repetition_)) {
     return;
   }
@@ -52,11 +59,11 @@ void BootstrapStage::log_standing(MonoTime now) {
 ClusterSearch::ClusterSearch(const PeerOptions& options, storage::DataDirectory& directory,
                              const paxos::FoundingState& state)
     : BootstrapStage(options, directory, state),
-      is_after_loss_(read_departure(directory.disk(), directory.paths().data).value_or(std::nullopt).has_value()) {
+      is_after_loss_(read_departure(directory.disk(), directory.paths().data).value_or(std::nullopt).has_value()),
+      has_had_data_(state.restore.backup || storage::has_set_aside(directory)) {
   if (storage::has_set_aside(directory) && !state.restore.backup) {
     options.logger.warning(
-        fmt::format("{} holds data that this server has set aside, so it skips bootstrap and waits to join; to "
-                    "bootstrap a new cluster, move that directory away",
+        fmt::format("{} holds data that this server has set aside, so it skips bootstrap and waits to join",
                     storage::set_aside_paths(directory.paths()).data));
   }
 }
@@ -67,12 +74,27 @@ storage::Identity ClusterSearch::identity() const {
   return without_cluster(directory_.identity());
 }
 
+Result<void> ClusterSearch::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
+  constexpr std::int64_t look_interval_ms = 1000;
+  if (now >= next_look_) {
+    next_look_ = after_ms(now, look_interval_ms);
+    may_be_empty_ = may_be_empty(options_.cluster, directory_.disk(), directory_.paths());
+  }
+  holder_ = NodeId{};
+  for (const ServerRow& row : options_.cluster.rows ? options_.cluster.rows->rows() : ServerRows()) {
+    if (row.directory > ServerRow::Directory::empty) {
+      holder_ = row.server;
+    }
+  }
+  desk_.restrain(
+      {.bars_bootstrap = !may_be_empty_ || holder_ != NodeId{}, .awaits_all = !may_be_empty_ && !has_had_data_});
+  return BootstrapStage::turn(received, now, outgoing);
+}
+
 bool ClusterSearch::is_over(MonoTime /*now*/) const {
   return cluster() != nullptr || options_.cluster.has_new_lines();
 }
 
-// The default message advises the operator of a restored server to empty the other servers. After an accepted loss,
-// those servers may hold the only copy of the lost writes, so a different message is used.
 std::string ClusterSearch::describe(const paxos::Report& report) const {
   if (is_after_loss_ && report.standing == paxos::Standing::restoring) {
     return "this server has left its cluster after an accepted loss, and waits for a majority of the listed voters to "
@@ -80,6 +102,13 @@ std::string ClusterSearch::describe(const paxos::Report& report) const {
   }
   if (options_.cluster.only_joins && report.standing == paxos::Standing::asking) {
     return "waiting to join: none of the listed servers has answered as a member of a cluster";
+  }
+  if (report.standing == paxos::Standing::asking && !may_be_empty_) {
+    return "waiting to join: " + storage::explain_unproven(directory_.paths());
+  }
+  if (report.standing == paxos::Standing::asking && holder_ != NodeId{}) {
+    return fmt::format("no empty cluster is bootstrapped, because server {} holds data or an unfinished restore",
+                       raw(holder_));
   }
   return paxos::describe(report);
 }
@@ -134,6 +163,36 @@ Result<void> LeaderWait::turn(Received received, MonoTime now, std::vector<paxos
     survey_.hear(from, message, now);
   }
   outgoing = survey_.ask(now);
+  return {};
+}
+
+// The server greets with its configured number and a made-up incarnation, so that no member takes it for the original.
+CopyWait::CopyWait(const PeerOptions& options, const storage::Identity& copy)
+    : options_(options),
+      identity_{.cluster_high = copy.cluster_high,
+                .cluster_low = copy.cluster_low,
+                .node = options.node,
+                .incarnation_high = options.random(),
+                .incarnation_low = options.random(),
+                .starts = 1},
+      survey_(options.cluster, identity_) {}
+
+storage::Identity CopyWait::identity() const {
+  return without_cluster(identity_);
+}
+
+Result<void> CopyWait::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
+  for (const auto& [from, message] : received) {
+    survey_.hear(from, message, now);
+  }
+  outgoing = survey_.ask(now);
+  const RowExchange* const exchange = options_.cluster.rows.get();
+  const ServerRows rows = exchange != nullptr ? exchange->rows() : ServerRows();
+  if (survey_.is_led() || (exchange != nullptr && is_copy_superseded(exchange->own(), rows))) {
+    fate_ = CopyFate::set_aside;
+  } else if (find_copy_founder(rows) == options_.node) {
+    fate_ = CopyFate::starts_cluster;
+  }
   return {};
 }
 

@@ -13,6 +13,7 @@
 #include "host/common/peer_options.hpp"
 #include "host/startup/founding_desk.hpp"
 #include "host/startup/leader_survey.hpp"
+#include "host/startup/start_options.hpp"
 #include "paxos/founding.hpp"
 #include "storage/directory/data_directory.hpp"
 
@@ -61,6 +62,7 @@ class ClusterSearch final : public BootstrapStage {
   ClusterSearch(const PeerOptions& options, storage::DataDirectory& directory, const paxos::FoundingState& state);
 
   [[nodiscard]] storage::Identity identity() const override;
+  Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) override;
   [[nodiscard]] bool is_over(MonoTime now) const override;
   // Returns null until the data directory has durably recorded the cluster.
   [[nodiscard]] const paxos::Cluster* cluster() const { return desk_.cluster(); }
@@ -69,6 +71,10 @@ class ClusterSearch final : public BootstrapStage {
   [[nodiscard]] std::string describe(const paxos::Report& report) const override;
 
   bool is_after_loss_;
+  bool has_had_data_;  // The directory holds a backup or data that is set aside, so it is no bare mount point.
+  bool may_be_empty_ = false;
+  MonoTime next_look_{};  // When to look for the file `initialize` again.
+  NodeId holder_{};       // A listed server whose directory is not empty.
 };
 
 // The startup stage for a server that is its cluster's only voter, although its configuration file lists more servers.
@@ -111,6 +117,25 @@ class LeaderWait final : public StartStage {
   storage::Identity identity_;
   LeaderSurvey survey_;
   MonoTime ends_;
+};
+
+// The startup stage for a directory under another server number. It lasts until the copy's cluster has a
+// leader, or the rules of copy_rules.hpp let the cluster start anew.
+class CopyWait final : public StartStage {
+ public:
+  // `options` must outlive the stage.
+  CopyWait(const PeerOptions& options, const storage::Identity& copy);
+
+  [[nodiscard]] storage::Identity identity() const override;
+  Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) override;
+  [[nodiscard]] bool is_over(MonoTime /*now*/) const override { return fate_ || options_.cluster.has_new_lines(); }
+  [[nodiscard]] std::optional<CopyFate> fate() const { return fate_; }
+
+ private:
+  const PeerOptions& options_;
+  storage::Identity identity_;
+  LeaderSurvey survey_;
+  std::optional<CopyFate> fate_;
 };
 
 }  // namespace quorate::host

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/common/row_exchange.hpp"
 #include "host/startup/founding_desk.hpp"
 #include "node/members/relocation.hpp"
 
@@ -11,7 +12,9 @@ BootstrapPort::BootstrapPort(const PeerOptions& options, const storage::Identity
     : port_(PeerPortConfig{.self = identity_of(identity),
                            .origin = {.address = node::listed_address(options.cluster.servers, options.node)},
                            .logger = options.logger},
-            transport) {
+            transport),
+      rows_(options.cluster.rows),
+      incarnation_(identity_of(identity).incarnation) {
   port_.set_peers(node::listed_peers(options.cluster.servers, options.node), {}, transport.now());
 }
 
@@ -27,6 +30,13 @@ void BootstrapPort::receive(MonoTime now, std::vector<PeerPort::FoundingReceived
   port_.take_events(events_);
   port_.take_messages(messages_);
   port_.take_founding(received);
+  if (rows_) {
+    for (const auto& [from, message] : received) {
+      rows_->hear(from, message, now);
+    }
+    rows_->tick(now);
+    send(rows_->take_outgoing(incarnation_));
+  }
 }
 
 void BootstrapPort::send(const std::vector<paxos::FoundingEnvelope>& messages) {

@@ -26,6 +26,8 @@ class BootstrapPort {
 
  private:
   PeerPort port_;
+  std::shared_ptr<RowExchange> rows_;
+  paxos::Incarnation incarnation_;
   std::vector<LinkEvent> events_;
   std::vector<PeerPort::Received> messages_;
 };

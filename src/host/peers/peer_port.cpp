@@ -277,8 +277,7 @@ void PeerPort::send(NodeId to, const formats::PeerMessage& message) {
 void PeerPort::send(NodeId to, const paxos::FoundingMessage& message) {
   Neighbour* const neighbour = table_.find(to);
   Link* const link = neighbour != nullptr ? neighbour->route(formats::Lane::founding) : nullptr;
-  if (link != nullptr && link->version < formats::loss_note_version &&
-      std::holds_alternative<paxos::LossNote>(message.content)) {
+  if (link != nullptr && link->version < formats::first_version_with(message)) {
     return;
   }
   if (link != nullptr && link->pipe.unsent_bytes() < founding_queue_bytes_max) {

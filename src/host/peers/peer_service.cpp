@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "host/common/row_exchange.hpp"
 #include "host/peers/host_cache.hpp"
 #include "node/members/relocation.hpp"
 #include "storage/directory/founding_file.hpp"
@@ -218,6 +219,9 @@ void PeerService::take_founding(MonoTime now) {
       membership_.on_found(seat);
     }
     loss_.hear(from, message, now);
+    if (options_.cluster.rows) {
+      options_.cluster.rows->hear(from, message, now);
+    }
     founding_.receive(from, message);
   }
   if (!questions_.empty()) {
@@ -242,6 +246,9 @@ void PeerService::follow_server_lines(MonoTime now) {
   listed_ = std::move(lines);
   membership_.set_listed(listed_);
   loss_.set_listed(listed_);
+  if (options_.cluster.rows) {
+    options_.cluster.rows->set_listed(listed_);
+  }
   port_.set_listed(node::report_of_lines(listed_));
   port_.flush();
 }
@@ -262,7 +269,17 @@ void PeerService::tick(MonoTime now) {
   tell_other_cluster(now);
 }
 
+void PeerService::send_rows() {
+  if (options_.cluster.rows) {
+    for (const paxos::FoundingEnvelope& envelope : options_.cluster.rows->take_outgoing(self_.incarnation)) {
+      port_.send(envelope.to, envelope.message);
+    }
+    port_.flush();
+  }
+}
+
 void PeerService::answer_founding(MonoTime now) {
+  send_rows();
   if (const Result<void> turned = founding_.turn(now); !turned) {
     failed_ = turned.error();
     return;
@@ -325,7 +342,7 @@ void PeerService::tell_other_cluster(MonoTime now) {
   const auto is_successor = [this](const auto& told) { return paxos::is_successor(told.second, self_.cluster); };
   const bool will_follow = !is_led(now) && std::ranges::any_of(report.told, is_successor);
   if (report.objection == paxos::Objection::two_clusters && !will_follow) {
-    options_.logger.error(paxos::describe(report));
+    options_.logger.error(paxos::describe(report) + (options_.cluster.rows ? ". Run quorate doctor" : ""));
   }
 }
 

@@ -42,6 +42,10 @@ class PeerService {
   void flush() { port_.flush(); }
 
   // Sends a status frame at once. See PeerPort::send_status().
+  // Sends the rows that the RowExchange has queued.
+  void send_rows();
+  // Whether this server has been in contact with a leader within the last election timeout.
+  [[nodiscard]] bool is_led(MonoTime now) const;
   bool send_status(NodeId to, ByteView payload);
   [[nodiscard]] std::vector<PeerPort::StatusReceived> take_status() { return port_.take_status(); }
   // The servers whose processes were found to have ended since the last call.
@@ -99,7 +103,6 @@ class PeerService {
   void set_peers(node::PeerList list, MonoTime now);
   void follow_server_lines(MonoTime now);
   void write_log_lines();
-  [[nodiscard]] bool is_led(MonoTime now) const;
   void take_founding(MonoTime now);
   void answer_founding(MonoTime now);
   void ask_absent();

@@ -77,4 +77,13 @@ Started<bool> PeerStart::await_leader(const storage::Identity& identity, bool is
   }
 }
 
+Started<CopyFate> PeerStart::settle_copy(const storage::Identity& identity) {
+  CopyWait wait(options_, identity);
+  if (const Started<void> ended = run(wait, "stopped before the other servers responded"); !ended) {
+    return std::unexpected(ended.error());
+  }
+  const std::optional<CopyFate> fate = wait.fate();
+  return fate ? Started<CopyFate>(*fate) : start_failure(StartFailure::Kind::new_lines, {});
+}
+
 }  // namespace quorate::host

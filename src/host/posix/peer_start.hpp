@@ -26,6 +26,7 @@ class PeerStart : public StartEnvironment {
   Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory, const paxos::FoundingState& state) override;
   Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) override;
   Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override;
+  Started<CopyFate> settle_copy(const storage::Identity& identity) override;
 
  protected:
   [[nodiscard]] WaitHooks& hooks() { return hooks_; }

@@ -7,43 +7,11 @@
 #include <vector>
 
 #include "base/checksum.hpp"
+#include "host/startup/directory_row.hpp"
 #include "host/startup/restored_directory.hpp"
-#include "storage/directory/founding_file.hpp"
 #include "storage/recovery/loss_review.hpp"
-#include "storage/whole_file.hpp"
 
 namespace quorate::host {
-
-namespace {
-
-// Durably removes the files of `folder` whose names begin with `prefix`. It skips the subfolders `log` and `snapshots`.
-Result<void> remove_files(storage::Disk& disk, const std::string& folder, std::string_view prefix = {}) {
-  const Result<bool> exists = disk.exists(folder);
-  if (!exists || !*exists) {
-    return exists ? Result<void>() : std::unexpected(exists.error());
-  }
-  const Result<std::vector<std::string>> names = disk.list(folder);
-  if (!names) {
-    return std::unexpected(names.error());
-  }
-  for (const std::string& name : *names) {
-    if (name == "log" || name == "snapshots" || !name.starts_with(prefix)) {
-      continue;
-    }
-    if (Result<void> removed = disk.remove(fmt::format("{}/{}", folder, name)); !removed) {
-      return removed;
-    }
-  }
-  return disk.sync_directory(folder);
-}
-
-// The accept-loss files are removed first. They refer to segment numbers, which the new log will use again.
-Result<void> set_aside(storage::DataDirectory& directory, const storage::Identity& fresh) {
-  const Result<void> removed = remove_files(directory.disk(), directory.salvage_directory(), "accept-loss-");
-  return removed ? directory.begin_anew(fresh) : removed;
-}
-
-}  // namespace
 
 Result<bool> DepartureStage::is_due() {
   const Result<std::optional<Departure>> departure = read_departure(disk_, options_.paths.data);
@@ -51,11 +19,13 @@ Result<bool> DepartureStage::is_due() {
     return std::unexpected(departure.error());
   }
   departure_ = *departure;
-  const Result<bool> is_staged = disk_.exists(staging_ + "/founding");
-  if (!is_staged) {
-    return std::unexpected(is_staged.error());
+  const Result<bool> is_staged = successor_.is_complete();
+  const Result<bool> is_restored = is_staged ? restore_.is_complete() : is_staged;
+  if (!is_restored) {
+    return std::unexpected(is_restored.error());
   }
-  is_staged_ = *is_staged;
+  is_restored_ = *is_restored;
+  is_staged_ = *is_staged || is_restored_;
   if (is_staged_ || !departure_ || options_.cluster.is_alone()) {
     return is_staged_;
   }
@@ -95,7 +65,7 @@ Result<void> DepartureStage::review(StartEnvironment& environment) {
     return {};
   }
   options_.logger.warning(describe());
-  return set_aside(*directory, environment.fresh_identity());
+  return directory->begin_anew(environment.fresh_identity(), /*drops_mark=*/false, storage::Aside::everything);
 }
 
 Result<void> DepartureStage::withdraw() {
@@ -110,13 +80,23 @@ bool DepartureStage::must_found(const OpenedData& opened) const {
 }
 
 Result<void> DepartureStage::found(OpenedData opened, StartEnvironment& environment) {
-  const raft::Recovered& log = opened.stored.log;
-  const raft::LogId last = last_of(log);
-  if (last != departure_->last || !opened.directory->loss()) {
-    return withdraw();
-  }
-  if (Result<void> cleared = clear_staging(); !cleared) {
-    return cleared;
+  return last_of(opened.stored.log) == departure_->last ? stage(std::move(opened.stored), environment) : withdraw();
+}
+
+Result<void> DepartureStage::found_from_copy(const storage::Identity& copy, node::StoredLog stored,
+                                             StartEnvironment& environment) {
+  departure_ = Departure{.cluster = {.high = copy.cluster_high, .low = copy.cluster_low}, .last = last_of(stored.log)};
+  is_staged_ = true;
+  is_restored_ = false;
+  const Result<void> recorded = write_departure(disk_, options_.paths.data, *departure_);
+  return recorded ? stage(std::move(stored), environment) : recorded;
+}
+
+Result<void> DepartureStage::stage(node::StoredLog stored, StartEnvironment& environment) {
+  const raft::LogId last = departure_->last;
+  const DataEnd origin = end_of(departure_->cluster.high, stored.log, stored.header.zxid_base);
+  if (Result<void> begun = successor_.begin(); !begun) {
+    return begun;
   }
   // Members whose logs end with the same entry get the same fingerprint. They count as copies of one backup, and the
   // election among restored servers chooses one of them.
@@ -126,18 +106,17 @@ Result<void> DepartureStage::found(OpenedData opened, StartEnvironment& environm
   const storage::Identity fresh = environment.fresh_identity();
   const node::NewCluster cluster{
       .id = paxos::successor_id(backup, fresh.incarnation_high),
-      .voter = {.id = opened.directory->identity().node,
-                .incarnation = {.high = fresh.incarnation_high, .low = fresh.incarnation_low}},
-      .numbers_min = node::numbers_min_for(log, environment.wall_time())};
-  const Result<void> written = environment.rescue(
-      std::move(opened.stored), cluster, [&](node::Node& node, const formats::SnapshotHeader& header) {
-        return write_restored(*options_.format, disk_, staging_, node, header, backup);
+      .voter = {.id = fresh.node, .incarnation = {.high = fresh.incarnation_high, .low = fresh.incarnation_low}},
+      .time = environment.wall_time()};
+  const Result<void> written =
+      environment.rescue(std::move(stored), cluster, [&](node::Node& node, const formats::SnapshotHeader& header) {
+        return successor_.write(node, header, backup, origin);
       });
   if (written) {
     return {};
   }
   // The departure is cancelled. The next start decides again, and by then the other members may have more entries.
-  const Result<void> cleared = clear_staging();
+  const Result<void> cleared = successor_.discard();
   const Result<void> withdrawn = cleared ? remove_departure(disk_, options_.paths.data) : cleared;
   return failure(written.error().code,
                  fmt::format("cannot go on after the accepted loss, and the data is unchanged: {}{}",
@@ -145,71 +124,29 @@ Result<void> DepartureStage::found(OpenedData opened, StartEnvironment& environm
 }
 
 Result<void> DepartureStage::install() {
-  const auto staged = storage::DataDirectory::peek(*options_.format, disk_, {.data = staging_, .log = {}}, NodeId{});
-  if (!staged) {
-    return std::unexpected(staged.error());
+  storage::DataDirectory directory(*options_.format, disk_, options_.paths);
+  if (Result<void> claimed = directory.claim(); !claimed) {
+    return claimed;
   }
-  const auto state = *staged ? storage::read_founding(**staged) : std::nullopt;
-  if (!state) {
-    return std::unexpected(state.error());
+  if (is_restored_) {
+    options_.logger.warning("finishing the restore or rescue that was interrupted");
+    departure_.reset();
+    return restore_.install(directory, StagedState::Replaces::anything);
   }
-  if (!*state || !(*state)->restore.backup) {
-    return failure(ErrorCode::refused, staging_ + " is not the directory that this server has prepared: move it away");
+  if (departure_) {
+    options_.logger.warning(describe());
   }
-  // After a crash, the old identity file may be gone and the new one not yet written. open() then creates it.
-  const storage::Identity& identity = (*staged)->identity();
-  auto directory = storage::DataDirectory::open(*options_.format, disk_, options_.paths, identity);
-  if (!directory) {
-    return std::unexpected(directory.error());
-  }
-  Result<void> done = disk_.sync_directory(staging_);
-  if (done && directory->identity().cluster_high == (*state)->restore.backup->source.high) {
-    if (departure_) {
-      options_.logger.warning(describe());
-    }
-    done = set_aside(*directory, identity);
-  }
-  if (done && directory->identity().incarnation_high == identity.incarnation_high &&
-      directory->identity().starts == 0) {
-    done = move_in(*directory, **staged, **state);
-  }
-  return done ? clear_staging() : done;
-}
-
-Result<void> DepartureStage::move_in(storage::DataDirectory& directory, const storage::DataDirectory& staged,
-                                     const paxos::FoundingState& state) {
-  const Result<std::vector<std::string>> names = staged.names_in(staged.snapshot_directory());
-  if (!names) {
-    return std::unexpected(names.error());
-  }
-  for (const std::string& name : *names) {
-    if (Result<void> moved = storage::move_file(disk_, fmt::format("{}/{}", staged.snapshot_directory(), name),
-                                                fmt::format("{}/{}", directory.snapshot_directory(), name));
-        !moved) {
-      return moved;
-    }
-  }
-  const Result<void> synced = disk_.sync_directory(directory.snapshot_directory());
-  return synced ? storage::write_founding(directory, state) : synced;
-}
-
-// The bootstrap record is removed first, because its presence means that the staged directory is complete.
-Result<void> DepartureStage::clear_staging() {
-  const Result<bool> is_staged = disk_.exists(staging_ + "/founding");
-  if (!is_staged) {
-    return std::unexpected(is_staged.error());
-  }
-  Result<void> done;
-  if (*is_staged) {
-    done = disk_.remove(staging_ + "/founding");
-    done = done ? disk_.sync_directory(staging_) : done;
-  }
-  done = done ? remove_files(disk_, staging_ + "/snapshots") : done;
-  return done ? remove_files(disk_, staging_) : done;
+  return successor_.install(directory, StagedState::Replaces::its_source);
 }
 
 std::string DepartureStage::describe() const {
   const std::string aside = storage::set_aside_paths(options_.paths).data;
+  if (departure_->time == WallTime{}) {
+    return fmt::format(
+        "the directories are under other server numbers, so the cluster starts anew from entry {} of this one, and all "
+        "sessions end. The old data is kept in {}",
+        raw(departure_->last.index), aside);
+  }
   if (departure_->follows == NodeId{}) {
     return fmt::format(
         "the loss was accepted: a new cluster goes on from entry {} of this server, and later writes are lost. The old "

@@ -4,13 +4,16 @@
 // DepartureStage carries that out during a start.
 //
 // The chosen member writes a rescued data directory into the folder `successor`, and replaces its own data only when
-// that is complete. The other members set their data aside. After a crash, the next start continues the work.
+// that is complete. The other members set their data aside. After a crash, the next start continues the work. It also
+// finishes a restore or a rescue that was interrupted after it had written the new data.
 
 #include <optional>
 #include <string>
 
 #include "host/disk/loss_files.hpp"
+#include "host/startup/empty_guard.hpp"
 #include "host/startup/opened_data.hpp"
+#include "host/startup/staged_state.hpp"
 #include "host/startup/start_options.hpp"
 
 namespace quorate::host {
@@ -18,7 +21,10 @@ namespace quorate::host {
 class DepartureStage {
  public:
   DepartureStage(const StartOptions& options, storage::Disk& disk)
-      : options_(options), disk_(disk), staging_(options.paths.data + "/successor") {}
+      : options_(options),
+        disk_(disk),
+        successor_(*options.format, disk, options.paths.data, "successor"),
+        restore_(*options.format, disk, options.paths.data, restore_folder) {}
 
   // Returns whether a departure is recorded and still unfinished. Call it first. The methods of this class return disk
   // errors.
@@ -31,6 +37,10 @@ class DepartureStage {
   // Writes the new cluster's directory, or cancels the departure if the data has changed. The caller then repeats the
   // start.
   Result<void> found(OpenedData opened, StartEnvironment& environment);
+  // Writes the new cluster's directory from a directory under another server number. Call leave() next.
+  Result<void> found_from_copy(const storage::Identity& copy, node::StoredLog stored, StartEnvironment& environment);
+  // Removes what an interrupted restore has left in a directory that now belongs to a cluster.
+  Result<void> discard_restore() { return restore_.discard(); }
   // Sets RepairStats::accepted_loss.
   void report(OpenedData& opened, WallTime now) const;
 
@@ -38,16 +48,16 @@ class DepartureStage {
   Result<void> review(StartEnvironment& environment);
   Result<void> withdraw();
   Result<void> install();
-  Result<void> move_in(storage::DataDirectory& directory, const storage::DataDirectory& staged,
-                       const paxos::FoundingState& state);
-  Result<void> clear_staging();
+  Result<void> stage(node::StoredLog stored, StartEnvironment& environment);
   [[nodiscard]] std::string describe() const;
 
   const StartOptions& options_;
   storage::Disk& disk_;
-  const std::string staging_;
+  StagedState successor_;
+  StagedState restore_;
   std::optional<Departure> departure_;
-  bool is_staged_ = false;  // The new data directory in the folder `successor` is complete.
+  bool is_staged_ = false;    // One of the two staged states is complete.
+  bool is_restored_ = false;  // It is the one that a command has written.
 };
 
 }  // namespace quorate::host

@@ -29,7 +29,10 @@ paxos::FoundingConfig founding_config(const PeerOptions& options, const storage:
   // A restored directory proposes the cluster id that is already in its snapshot.
   made.fresh_cluster_id.high = is_restored ? identity.cluster_high : options.random();
   made.fresh_cluster_id.low = is_restored ? identity.cluster_low : options.random();
-  made.is_told_to_found = may_found && options.cluster.is_told_to_found;
+  // A member that has left its cluster by itself needs a majority, because the others follow its successor unasked.
+  const bool was_restored_by_hand =
+      is_restored && !read_departure(directory.disk(), directory.paths().data).value_or(Departure{});
+  made.is_told_to_found = (may_found || was_restored_by_hand) && options.cluster.is_told_to_found;
   for (const formats::ServerLine& line : options.cluster.servers) {
     const NodeId id = node_id(line.id);
     if (!line.observer && (may_found || made.has_had_cluster || id != options.node)) {

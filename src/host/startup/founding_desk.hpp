@@ -39,6 +39,7 @@ class FoundingDesk {
   // and `is_led` says whether the cluster has a leader.
   void follow(const raft::Configuration& committed);
   void set_led(bool is_led) { founding_.set_led(is_led); }
+  void restrain(paxos::Restraint restraint) { founding_.restrain(restraint); }
 
  private:
   void announce_departure(NodeId to);

@@ -10,6 +10,8 @@
 
 #include "base/ensure.hpp"
 #include "host/startup/departure_stage.hpp"
+#include "host/startup/directory_row.hpp"
+#include "host/startup/empty_guard.hpp"
 #include "host/startup/restored_directory.hpp"
 #include "host/startup/sole_voter.hpp"
 #include "host/startup/start_findings.hpp"
@@ -40,7 +42,7 @@ class StartDriver {
         disk_(disk),
         environment_(environment),
         departure_(departure),
-        settings_(settings_of(options, is_leaving)) {}
+        settings_(settings_of(options, disk, is_leaving)) {}
 
   Started<OpenedData> run();
 
@@ -55,7 +57,9 @@ class StartDriver {
   Started<void> leave_cluster();
   Started<void> give_new_identity(const storage::Plan& plan);
   Started<void> resync(const storage::Plan& plan);
+  Started<void> settle_copy(const storage::Plan& plan);
   Started<void> open_log(storage::Plan plan);
+  void publish_row(const storage::Plan& plan) const;
   void log(const std::vector<storage::Notice>& notices) const;
 
   const StartOptions& options_;
@@ -78,6 +82,7 @@ Started<OpenedData> StartDriver::run() {
     }
     const storage::Plan plan = storage::decide(inspection_.findings, settings_);
     environment_.note_plan(plan);
+    publish_row(plan);
     done = carry_out(plan);
   }
   if (!done) {
@@ -102,6 +107,8 @@ Started<void> StartDriver::carry_out(const storage::Plan& plan) {
       return give_new_identity(plan);
     case Action::resync:
       return resync(plan);
+    case Action::settle_copy:
+      return settle_copy(plan);
     case Action::start:
     case Action::ask_then_start:
     case Action::cut_and_fetch:
@@ -128,7 +135,7 @@ Started<void> StartDriver::adopt(Result<storage::Inspection> inspection) {
 }
 
 Started<void> StartDriver::read_log() {
-  if (const NodeId stored = directory_->identity().node; stored != options_.node) {
+  if (const NodeId stored = directory_->identity().node; stored != options_.node && options_.is_node_free) {
     options_.logger.warning(fmt::format("{} belongs to server {}, so that id is used although myid says {}",
                                         options_.paths.data, raw(stored), raw(options_.node)));
   }
@@ -224,13 +231,51 @@ Started<void> StartDriver::resync(const storage::Plan& plan) {
   return give_new_identity(plan);
 }
 
+Started<void> StartDriver::settle_copy(const storage::Plan& plan) {
+  options_.logger.warning(
+      failure_of(options_, *directory_, inspection_, plan, /*is_dry_run=*/false).message +
+      ". This server waits for a leader, or for all listed voters; run quorate doctor for the next step");
+  const Started<CopyFate> fate = environment_.settle_copy(directory_->identity());
+  if (!fate) {
+    return std::unexpected(fate.error());
+  }
+  if (*fate == CopyFate::set_aside) {
+    return give_new_identity(plan);
+  }
+  node::StoredLog stored = stored_log(*directory_, paxos::Cluster{}, inspection_.recovery);
+  const Result<void> staged = departure_.found_from_copy(directory_->identity(), std::move(stored), environment_);
+  return staged ? leave_cluster() : failed(staged.error());
+}
+
+// Tells the other servers what this one holds while it carries out `plan`. An intact member is not read a second time.
+void StartDriver::publish_row(const storage::Plan& plan) const {
+  using enum storage::Action;
+  if (options_.cluster.rows == nullptr || plan.action == refuse) {
+    return;
+  }
+  ServerRow row = blank_row(options_);
+  row.state = ServerRow::State::loading;
+  if (plan.action != storage::Action::read_log && plan.action != create && plan.action != set_aside &&
+      plan.action != storage::Action::leave_cluster) {
+    const bool is_intact = (plan.action == start || plan.action == ask_then_start) &&
+                           inspection_.recovery.log.position.last_index != Index{};
+    row = is_intact ? row_of(options_, *directory_, inspection_) : read_row(options_, disk_);
+    row.state = ServerRow::State::waiting;
+  }
+  options_.cluster.rows->set_listed(options_.cluster.servers);
+  options_.cluster.rows->set_own(std::move(row));
+}
+
 Started<void> StartDriver::open_log(storage::Plan plan) {
   ensure(inspection_.bootstrap.cluster.has_value(), "only a directory that belongs to a cluster has a log");
   const paxos::Cluster& cluster = *inspection_.bootstrap.cluster;
   if (Started<void> begun = begin_writing(); !begun) {
     return begun;
   }
-  const Result<bool> awaits_voters = must_await_voters(options_, *directory_, inspection_.configuration);
+  Result<void> tidied = remove_initialize_file(*directory_);
+  tidied = tidied ? departure_.discard_restore() : tidied;
+  const Result<bool> awaits_voters =
+      tidied ? must_await_voters(options_, *directory_, inspection_.configuration) : std::unexpected(tidied.error());
   if (!awaits_voters) {
     return failed(awaits_voters.error());
   }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "formats/peer/server_row.hpp"
 #include "host/common/cluster_options.hpp"
 #include "host/common/logger.hpp"
 #include "host/startup/start_failure.hpp"
@@ -28,7 +29,14 @@ struct StartOptions {
   Logger logger = {};
   storage::NeedsSnapshot needs_snapshot = nullptr;
   bool is_library = false;
+  // These two complete the server's row. The function finds out how far the journal goes beyond the log's
+  // `end`.
+  std::string config_file = {};
+  formats::JournalReach (*read_journal)(const storage::DataDirectory& directory, const formats::DataEnd& end) = nullptr;
 };
+
+// What becomes of a directory under another server number.
+enum class CopyFate : std::uint8_t { set_aside, starts_cluster };
 
 // In a real server, the methods that ask other servers block. The simulator cannot block, so it either answers at once,
 // or fails the start as `stopped` and repeats it when it has the answer.
@@ -58,6 +66,8 @@ class StartEnvironment {
   virtual Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) = 0;
   // Runs a LeaderSurvey, and returns true once it succeeds. Returns false after a timeout, unless `is_endless` is set.
   virtual Started<bool> await_leader(const storage::Identity& identity, bool is_endless) = 0;
+  // Waits until the fate of the copy with this identity is decided.
+  virtual Started<CopyFate> settle_copy(const storage::Identity& identity) = 0;
 };
 
 }  // namespace quorate::host

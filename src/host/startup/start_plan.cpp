@@ -5,6 +5,7 @@
 #include "base/ensure.hpp"
 #include "host/startup/cluster_record.hpp"
 #include "host/startup/departure_stage.hpp"
+#include "host/startup/empty_guard.hpp"
 #include "host/startup/restored_directory.hpp"
 #include "storage/recovery/explain.hpp"
 
@@ -26,6 +27,7 @@ StartFailure::Kind failure_kind(storage::Reason reason) {
     case storage::Reason::needs_lines:
     case storage::Reason::has_voters:
     case storage::Reason::must_vote:
+    case storage::Reason::no_data:
       return StartFailure::Kind::unusable;
   }
   fail("every reason has a kind of failure");
@@ -40,11 +42,13 @@ bool settles_cluster_alone(const StartOptions& options, const storage::Plan& pla
 
 }  // namespace
 
-storage::StartSettings settings_of(const StartOptions& options, bool is_leaving) {
-  storage::StartSettings settings{.is_standalone = options.cluster.is_alone(),
-                                  .is_library = options.is_library,
-                                  .is_leaving = is_leaving,
-                                  .is_removed = options.begins_anew};
+storage::StartSettings settings_of(const StartOptions& options, storage::Disk& disk, bool is_leaving) {
+  storage::StartSettings settings{
+      .is_standalone = options.cluster.is_alone(),
+      .is_library = options.is_library,
+      .is_leaving = is_leaving,
+      .is_removed = options.begins_anew,
+      .may_be_empty = !options.cluster.is_alone() || may_be_empty(options.cluster, disk, options.paths)};
   for (const formats::ServerLine& line : options.cluster.servers) {
     if (node_id(line.id) == options.node) {
       settings.is_observer = line.observer;
@@ -80,7 +84,7 @@ Forecast dry_run(const StartOptions& options, storage::Disk& disk, const DryRunO
   if (!is_leaving) {
     return {.failure = start_failure_of(is_leaving.error())};
   }
-  const storage::StartSettings settings = settings_of(options, *is_leaving);
+  const storage::StartSettings settings = settings_of(options, disk, *is_leaving);
   storage::DataDirectory directory(*options.format, disk, options.paths);
   Result<storage::Inspection> inspection = inspect_as(options, directory);
   while (inspection) {
@@ -91,7 +95,8 @@ Forecast dry_run(const StartOptions& options, storage::Disk& disk, const DryRunO
       inspection = storage::inspect_log(directory, storage::recover(directory, how.sink, how.executor),
                                         std::move(*inspection), options.needs_snapshot);
     } else if (plan.reason == storage::Reason::none) {
-      return {.plan = plan};
+      const bool is_accepted = directory.loss() && storage::is_accepted(directory, *directory.loss());
+      return {.plan = plan, .acceptance = is_accepted ? storage::explain_acceptance(directory) : ""};
     } else {
       return {.plan = plan, .failure = failure_of(options, directory, *inspection, plan, /*is_dry_run=*/true)};
     }

@@ -12,7 +12,7 @@
 
 namespace quorate::host {
 
-[[nodiscard]] storage::StartSettings settings_of(const StartOptions& options, bool is_leaving);
+[[nodiscard]] storage::StartSettings settings_of(const StartOptions& options, storage::Disk& disk, bool is_leaving);
 Result<storage::Inspection> inspect_as(const StartOptions& options, storage::DataDirectory& directory);
 
 // Returns the failure to report for a plan whose action is `refuse` or `resync`.
@@ -32,6 +32,7 @@ struct DryRunOptions {
 struct Forecast {
   std::optional<storage::Plan> plan{};    // It is empty if an error has ended the inspection.
   std::optional<StartFailure> failure{};  // The inspection's error, or the reason for refusing or resyncing.
+  std::string acceptance{};               // Describes a pending `quorate repair --accept-loss`, if there is one.
 
   [[nodiscard]] bool resyncs() const { return plan && plan->action == storage::Action::resync; }
 };

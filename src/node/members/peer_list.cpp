@@ -159,7 +159,7 @@ std::string remedy_for_difference(const raft::Configuration& configuration, bool
                                  : "Give all running members the same server lines, restart them one at a time, and "
                                    "start the servers that are listed; the membership then follows.";
   return remedy + " If there is no leader, list and start a majority of the present voters, which are " + voters +
-         ", or use quorate rescue if they are gone for good.";
+         ". If they are gone for good, quorate doctor may advise quorate rescue.";
 }
 
 }  // namespace quorate::node

@@ -8,7 +8,7 @@
 #include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "rsm/member/wording.hpp"
-#include "storage/damage/repair.hpp"
+#include "storage/directory/acceptance.hpp"
 
 namespace quorate::rsm {
 
@@ -197,7 +197,7 @@ void MemberLoop::publish_refusal() {
     refusal =
         "this member has no usable snapshot, so the group would go on with the empty state. Put back a copy of the "
         "file "
-        "that the log names, and open the member again. To start empty, empty the directories of all members";
+        "that the log names, and open the member again. To start empty, give all members new directories";
   }
   const std::scoped_lock lock(shared_.mutex);
   shared_.loss_refusal = std::move(refusal);
@@ -205,7 +205,8 @@ void MemberLoop::publish_refusal() {
 
 void MemberLoop::tick(MonoTime /*now*/) {
   if (const auto loss = shared_.accepts_loss.exchange(false) ? storage_.directory().loss() : std::nullopt) {
-    if (const quorate::Result<void> written = storage::write_acceptance(storage_.directory(), *loss); !written) {
+    if (const quorate::Result<void> written = storage::write_acceptance(storage_.directory(), *loss, net::wall_now());
+        !written) {
       settings_.start.logger.error("cannot record that the loss is accepted: " + written.error().message);
     }
   }

@@ -49,7 +49,7 @@ quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& ma
   const node::NewCluster cluster{
       .id = paxos::restored_cluster_id(backup, host::true_random()),
       .voter = {.id = settings.start.node, .incarnation = {.high = host::true_random(), .low = host::true_random()}},
-      .numbers_min = node::numbers_min_for(stored.log, net::wall_now())};
+      .time = net::wall_now()};
   const auto write = [&](node::Node& node, const formats::SnapshotHeader& header) {
     return host::write_restored(content_format, directory.disk(), path, node, header, backup);
   };
@@ -86,7 +86,7 @@ quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, 
   ReplicatedMachine machine(host, loaded, node::rescuer_config(), std::move(stored), Prng(0));
   node::replay_alone(machine.node(), [&machine] { return machine.node().apply(1); });
   formats::SnapshotHeader header = node::first_header(machine.node(), cluster);
-  header.point.index = Index{node::skip_numbers(raw(header.point.index), cluster)};
+  header.point.index = Index{node::skip_numbers(raw(header.point.index), machine.node().core().newest_time(), cluster)};
   machine.saver().block();
   const quorate::Result<void> written = write(machine.node(), header);
   return machine.failure() ? failure(ErrorCode::refused, *machine.failure()) : written;

@@ -24,20 +24,21 @@ constexpr auto server_phrases = std::to_array<std::pair<std::string_view, std::s
     {"start it with a configuration that lists", "open it with Options::joins, and Options::members that names"},
     {"change the membership with quorate members", "change the membership with set_members()"},
     {"add its line to their files and restart them one at a time or, with reconfigEnabled=true, ", ""},
-    {". If the servers were renumbered, give them their old ids again. To keep the new ids, stop all servers and run "
-     "quorate rescue, which takes the id from the file myid",
-     ""},
     {"run quorate members add", "call set_members()"},
     {"run quorate members remove", "call set_members() without member"},
     {"quorate rescue", "Member::rescue()"},
-    {" For a standalone server, run `quorate verify` for a full report; then restore a backup, or truncate the log "
-     "with `quorate repair`",
+    {" For a standalone server, run `quorate verify` for a full report; `quorate doctor` says whether a backup or the "
+     "journal has more than `quorate repair` would keep",
      " A group of one needs a copy of its directory, or Member::rescue()"},
     {" To serve without them, start it once with --found", " Open them with empty directories"},
-    {", or start exactly one restored server with --found and empty the others", ""},
+    {". If most voters are gone for good, quorate doctor may advise --found", ""},
+    {". Run quorate doctor", ""},
+    {"quorate doctor may advise", "the way on is"},
+    {"Keep its data, which may be the best copy",
+     "Keep its data, which may be the best copy. To rejoin, open the member with a new directory"},
     {", more than fsync.warningthresholdms", ""},
     {"; clients can reconnect", ""},
-    {"see what going on would lose:", "this call gives up the missing entries at once:"},
+    {"it may advise this command:", "this call gives up the missing entries at once:"},
     {"do not edit or delete files.", "change no file, except to put back an intact copy of it."},
 });
 

@@ -334,6 +334,7 @@ class Reader {
     config.port = static_cast<std::uint16_t>(values_.number("clientPort"));
     config.listen_backlog = static_cast<int>(values_.number("clientPortListenBacklog"));
     config.create_directories = values_.is_true("datadir.autocreate");
+    config.cluster.trusts_empty = values_.is_true("db.autocreate");
   }
 
   // Warns if heartbeats are too rare for a server to notice in time that it is cut off and must disconnect its clients

@@ -41,6 +41,7 @@ struct Config {
   bool has_plain_port = true;                         // If false, clients can use only the secure port.
   std::shared_ptr<const ClientTlsConfig> client_tls;  // Null without TLS for clients.
   int listen_backlog = -1;
+  std::string file;  // The absolute path of the configuration file, if there is one.
   std::string data_directory = "data";
   std::string log_directory = "data";
   bool create_directories = true;

@@ -164,8 +164,9 @@ class ServersReader {
     } else {
       const Result<std::string> file = first_line(input_.read(id_origin_));
       if (!file) {
-        reading_.error(id_origin_,
-                       file.error().message + "; write this server's id into it, the N of its server.N line");
+        reading_.error(id_origin_, file.error().message +
+                                       "; check that the volume of dataDir is mounted. Only on a new disk, write this "
+                                       "server's id into it, the N of its server.N line");
         return std::nullopt;
       }
       text = *file;

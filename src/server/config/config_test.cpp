@@ -608,8 +608,9 @@ TEST(config, each_server_finds_its_own_line) {  // Operations 1.5, 1.7
   EXPECT_EQ(third.config.node, NodeId{3});
   const ConfigReading nobody = read("dataDir=/e\n" + lines);
   EXPECT_FALSE(nobody.is_usable());
-  EXPECT_NE(join(complaints(nobody)).find("/e/myid: error: cannot be read; write this server's id into it"),
-            std::string::npos);
+  EXPECT_NE(
+      join(complaints(nobody)).find("/e/myid: error: cannot be read; check that the volume of dataDir is mounted"),
+      std::string::npos);
   EXPECT_EQ(complaints(nobody).size(), 1U) << "its line may name the client port";
 }
 

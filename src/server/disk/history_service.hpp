@@ -54,6 +54,10 @@ class HistoryService {
 
   // Returns nullopt if history is off.
   [[nodiscard]] std::optional<admin::HistoryStatus> status() const;
+  // The zxid of the last entry that is in the journal, or 0.
+  [[nodiscard]] std::int64_t written_through() const {
+    return config_.is_enabled ? summary_with_losses().whole_through : 0;
+  }
   [[nodiscard]] admin::HistoryReport report() const;
 
  private:

@@ -125,7 +125,7 @@ std::optional<EventLine> ChangeLines::dispute(const node::NodeStats& stats, cons
       .level = LogLevel::error,
       .text = fmt::format(
           "the servers' states have diverged: after entry {}, no majority of servers {} has the same state. All writes "
-          "are refused until you choose the correct state; see \"When servers disagree\" in docs/operations.md",
+          "are refused until you choose the correct state; see docs/recovery.md",
           raw(*stats.disputed_at), voters)};
 }
 

@@ -15,9 +15,11 @@
 #include "base/ensure.hpp"
 #include "host/posix/peer_start.hpp"
 #include "host/posix/true_random.hpp"
+#include "host/startup/directory_row.hpp"
 #include "host/startup/open_data.hpp"
 #include "host/startup/start_plan.hpp"
 #include "net/clock.hpp"
+#include "recovery/point_in_time.hpp"
 #include "replica/survivor.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/peers/peer_options.hpp"
@@ -114,7 +116,9 @@ host::StartOptions start_options(const Config& config) {
           .begins_anew = config.begins_anew,
           .verify_command = directory_command(config, "verify"),
           .logger = {log_at},
-          .needs_snapshot = is_import_origin};
+          .needs_snapshot = is_import_origin,
+          .config_file = config.file,
+          .read_journal = recovery::read_journal_reach};
 }
 
 StartFailure with_exit_code(host::StartFailure failure) {
@@ -223,7 +227,28 @@ StartForecast dry_run(const Config& config, storage::Disk& disk, bool reads_log)
   const host::Forecast forecast =
       host::dry_run(start_options(config), disk,
                     {.reads_log = reads_log, .sink = wire::sink_of(checker), .executor = run_in_parallel});
-  return {.failure = forecast.failure.transform(with_exit_code), .resyncs = forecast.resyncs()};
+  const bool is_copy = forecast.plan && forecast.plan->action == storage::Action::settle_copy;
+  return {.failure = forecast.failure.transform(with_exit_code),
+          .resyncs = forecast.resyncs() || is_copy,
+          .acceptance = forecast.acceptance};
+}
+
+formats::ServerRow read_row(const Config& config, storage::Disk& disk) {
+  formats::ServerRow row = host::read_row(start_options(config), disk);
+  if (const std::optional<Error> refusal = refuse_place(config, disk)) {
+    row.obstacle = refusal->message;
+  }
+  return row;
+}
+
+// The lock is released at once, because holding it would keep a server from starting.
+bool is_in_use(const Config& config, storage::Disk& disk) {
+  const std::string path = config.data_directory + "/quorate.lock";
+  if (!disk.exists(path).value_or(false)) {
+    return false;
+  }
+  const auto lock = disk.lock(path);
+  return !lock && lock.error().code == ErrorCode::busy;
 }
 
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,

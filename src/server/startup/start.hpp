@@ -11,6 +11,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
+#include "formats/peer/server_row.hpp"
 #include "host/disk/storage_options.hpp"
 #include "host/member/sequel.hpp"
 #include "net/listener.hpp"
@@ -63,12 +64,17 @@ struct OpenedData {
 
 struct StartForecast {
   std::optional<StartFailure> failure;
-  bool resyncs = false;  // The server resyncs instead of failing, if the other servers have a leader.
+  bool resyncs = false;      // The server resyncs instead of failing, if the other servers have a leader.
+  std::string acceptance{};  // Describes a pending `quorate repair --accept-loss`.
 };
 
 // Predicts open_data(), without taking a lock or changing anything. With `reads_log` it also reads the snapshot and the
 // log, which is reliable only while no server writes them.
 [[nodiscard]] StartForecast dry_run(const Config& config, storage::Disk& disk, bool reads_log);
+// Reads the data directory for `quorate doctor`. See host::read_row().
+[[nodiscard]] formats::ServerRow read_row(const Config& config, storage::Disk& disk);
+// Whether a server or a command holds the data directory's lock.
+[[nodiscard]] bool is_in_use(const Config& config, storage::Disk& disk);
 
 // Opens the data directory, and loads its state. A server that has server lines but no cluster yet first joins or
 // bootstraps one, using `peers`, the listeners of its peer port. `door` answers four-letter words while it waits. If

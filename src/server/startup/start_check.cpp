@@ -29,7 +29,7 @@ class StartChecker {
     if (config_.log_directory != config_.data_directory) {
       check_directory("dataLogDir", config_.log_directory);
     }
-    const bool is_running = is_locked();
+    const bool is_running = is_in_use(config_, disk_);
     if (is_running) {
       report(Finding::Severity::note, "dataDir",
              "a server is running in this directory, so its log and ports were not checked");
@@ -66,18 +66,11 @@ class StartChecker {
     }
   }
 
-  // The lock is released at once, because holding it during the check would keep a server from starting.
-  bool is_locked() {
-    const std::string path = config_.data_directory + "/quorate.lock";
-    if (!disk_.exists(path).value_or(false)) {
-      return false;
-    }
-    const auto lock = disk_.lock(path);
-    return !lock && lock.error().code == ErrorCode::busy;
-  }
-
   void check_data(bool is_running) {
-    const auto [failure, resyncs] = dry_run(config_, disk_, !is_running);
+    const auto [failure, resyncs, acceptance] = dry_run(config_, disk_, !is_running);
+    if (!acceptance.empty()) {
+      report(Finding::Severity::warning, "dataDir", acceptance);
+    }
     if (!failure) {
       check_import();
       return;
@@ -85,7 +78,7 @@ class StartChecker {
     if (resyncs) {
       report(Finding::Severity::warning, "dataDir",
              fmt::format("{}; serve resyncs from the other servers if they have a leader, and {} if not",
-                         failure->message, failure->code == ExitCode::diverged ? "waits" : "exits with 21"));
+                         failure->message, failure->code == ExitCode::damaged_data ? "exits with 21" : "waits"));
     } else {
       check_.code = failure->code;
       report(Finding::Severity::error, "dataDir", failure->message);

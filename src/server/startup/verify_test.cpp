@@ -7,7 +7,7 @@
 #include <string>
 #include <variant>
 
-#include "server/startup/rescue.hpp"
+#include "server/startup/backup_file.hpp"
 #include "server/testing/opened_replica.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/snapshot/install.hpp"

@@ -68,4 +68,13 @@ host::Started<bool> MachineStart::await_leader(const storage::Identity& identity
   return has_found_leader;
 }
 
+host::Started<host::CopyFate> MachineStart::settle_copy(const storage::Identity& identity) {
+  if (!copy_fate) {
+    asks_about_copy = identity;
+    return host::start_failure(host::StartFailure::Kind::unusable,
+                               "it waits with a copy of another server's directory");
+  }
+  return *copy_fate;
+}
+
 }  // namespace quorate::sim

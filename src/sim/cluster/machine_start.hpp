@@ -37,6 +37,7 @@ struct MachineStart final : host::StartEnvironment {
                                              const paxos::FoundingState& state) override;
   host::Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& own) override;
   host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override;
+  host::Started<host::CopyFate> settle_copy(const storage::Identity& identity) override;
 
   WallTime wall{};
   storage::Identity fresh;
@@ -48,12 +49,15 @@ struct MachineStart final : host::StartEnvironment {
   std::optional<bool> has_found_member = false;
   // Since its last attempt to start, the server has learned that its peers have a leader.
   bool has_found_leader = false;
+  std::optional<host::CopyFate> copy_fate;  // The result of host::CopyWait, if that has run.
 
   // The following fields are outputs, which are filled in while open_data() runs.
   // The server's identity. Set only if startup was aborted to wait until the peers have a leader.
   std::optional<storage::Identity> asks_for_leader;
   // The server's own cluster. Set only if startup was aborted to check that no peer is in a different cluster.
   std::optional<paxos::Cluster> checks_for;
+  // The identity of a copy. Set only if startup was aborted to wait for its fate.
+  std::optional<storage::Identity> asks_about_copy;
   std::vector<storage::Damage> damage;
   std::vector<storage::Plan> plans;
 };

@@ -9,7 +9,7 @@
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/server_process.hpp"
-#include "storage/damage/repair.hpp"
+#include "storage/directory/acceptance.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -239,7 +239,7 @@ Result<void> Server::transfer(NodeId target) {
 
 void Server::accept_loss() {
   tell("report", "the operator accepts the loss");
-  (void)storage::write_acceptance(process_->storage->directory(), *process_->storage->directory().loss());
+  (void)storage::write_acceptance(process_->storage->directory(), *process_->storage->directory().loss(), wall_time());
 }
 
 void Server::take_snapshot() {

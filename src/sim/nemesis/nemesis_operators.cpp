@@ -160,7 +160,7 @@ bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
 }
 
 // F-706: restores a server from an older copy of its directory. The server loses votes and entries, so this is done
-// only if the cluster could survive the loss of that disk (docs/backups.md).
+// only if the cluster could survive the loss of that disk (docs/recovery.md).
 bool Nemesis::put_back(const Fault& fault, Server& server) {
   const Server* leading = leader();
   const bool has_doubt = std::ranges::any_of(

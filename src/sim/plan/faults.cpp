@@ -512,6 +512,8 @@ std::string_view name_of(ProgramKind program) {
       return "founding";
     case ProgramKind::recipes:
       return "recipes";
+    case ProgramKind::recovery:
+      return "recovery";
     case ProgramKind::migration:
       return "migration";
     case ProgramKind::history:
@@ -569,7 +571,7 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
   ensure(options.servers <= 7, "a cluster has up to seven voters (R-414)");
   if (options.program == ProgramKind::founding) {
     draw_founding(prng, plan);
-  } else if (options.program != ProgramKind::migration) {  // The migration program draws its faults as it runs.
+  } else if (options.program != ProgramKind::migration && options.program != ProgramKind::recovery) {
     // The programs that use the client library get the same servers and faults as the `replica` program.
     plan.program = options.program == ProgramKind::registers ? options.program : ProgramKind::replica;
     draw_cluster(prng, plan);

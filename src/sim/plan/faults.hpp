@@ -126,6 +126,7 @@ enum class ProgramKind : std::uint8_t {
   recipes,    // The whole replica, used by the real client library and its recipes.
   history,    // The whole replica with a journal. Clients read and follow the history, and undo changes.
   migration,  // A live migration from a simulated ZooKeeper ensemble (lab/migration/).
+  recovery,   // An incident, and an operator who obeys `quorate doctor` (sim/incidents/).
 };
 [[nodiscard]] std::string_view name_of(ProgramKind program);
 

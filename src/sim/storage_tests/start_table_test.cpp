@@ -17,6 +17,7 @@
 #include "sim/registers/register_store.hpp"
 #include "storage/damage/repair.hpp"
 #include "storage/damage/verify.hpp"
+#include "storage/directory/acceptance.hpp"
 #include "storage/directory/founding_file.hpp"
 
 namespace quorate::sim {
@@ -215,7 +216,50 @@ TEST_F(StartTable, a_removed_directory_is_set_aside_without_asking) {  // R-413
 TEST_F(StartTable, another_servers_directory_is_refused) {
   live(3);
   options.node = NodeId{2};
+  options.is_library = true;
   expect_refusal(unusable, "belongs to server 1");
+}
+
+TEST_F(StartTable, a_copy_waits_unchanged_and_is_then_set_aside) {
+  live(3);
+  options.node = peers.fresh.node = NodeId{2};
+  EXPECT_TRUE(!start() && seen.asks_about_copy);
+  EXPECT_EQ(disk.count("data/damaged"), 0U);
+  peers.copy_fate = host::CopyFate::set_aside;
+  expect_empty_with_data_aside();
+}
+
+TEST_F(StartTable, a_guarded_standalone_server_starts_empty_only_with_the_file_initialize) {
+  options.cluster.trusts_empty = false;
+  peers.fresh.cluster_high = 5;
+  expect_refusal(unusable, "volume is mounted");
+  disk.plant("datalog/initialize", "");
+  EXPECT_TRUE(start());
+  EXPECT_FALSE(disk.holds("datalog/initialize"));
+  EXPECT_TRUE(start());
+}
+
+TEST_F(StartTable, a_resync_replaces_only_data_of_its_own_cluster) {
+  live(3);
+  const auto move_on = [this](std::uint64_t cluster) {
+    return directory().begin_anew({.cluster_high = cluster, .node = NodeId{1}, .incarnation_high = 9});
+  };
+  ASSERT_TRUE(move_on(50) && move_on(50) && move_on(50));
+  EXPECT_EQ(disk.count("datalog/quarantine-1/log/", ".log"), 1U);
+  EXPECT_EQ(disk.count("data/quarantine-2"), 0U);
+}
+
+TEST_F(StartTable, an_acceptance_lapses_after_an_hour) {
+  live(3);
+  damage_second_entry();
+  expect_repair();
+  const storage::DataDirectory found = directory();
+  const storage::StoredLoss loss = found.loss().value();
+  ASSERT_TRUE(storage::write_acceptance(found, loss, WallTime{5'000'000}));
+  EXPECT_FALSE(storage::lapse_acceptance(found, loss, WallTime{8'599'000}).value());
+  EXPECT_TRUE(storage::is_accepted(found, loss));
+  EXPECT_TRUE(storage::lapse_acceptance(found, loss, WallTime{8'601'000}).value());
+  EXPECT_FALSE(storage::is_accepted(found, loss));
 }
 
 TEST_F(StartTable, a_lost_identity_needs_peers) {
@@ -273,7 +317,7 @@ TEST_F(StartTable, a_damaged_log_is_cut_only_with_peers) {  // R-117, R-125
   live(1);
   damage_second_entry();
   list(0);
-  expect_refusal(damaged, "restore a backup");
+  expect_refusal(damaged, "see what would be lost");
   list(1);
   options.is_library = true;
   expect_refusal(damaged, "The first damage is a corrupt record");
@@ -333,7 +377,7 @@ TEST_F(StartTable, an_unfinished_repair_goes_on_standalone_only_once_its_loss_is
   list(0);
   expect_refusal(damaged, "add the server lines");
   const storage::StoredLoss loss = directory().loss().value();
-  ASSERT_TRUE(storage::write_acceptance(directory(), loss));
+  ASSERT_TRUE(storage::write_acceptance(directory(), loss, WallTime{}));
   expect_repair();
 }
 

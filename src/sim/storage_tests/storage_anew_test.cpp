@@ -64,7 +64,10 @@ TEST(StorageAnew, what_was_set_aside_before_makes_room) {
   const std::uint64_t once = disk.used_bytes();
   for (std::uint64_t incarnation = 101; incarnation < 110; ++incarnation) {
     disk.restart();
-    ASSERT_TRUE(begin_anew(disk, incarnation));
+    auto directory = storage::DataDirectory::inspect(wire::content_format, disk, test_paths).value();
+    ASSERT_TRUE(directory.begin_start(0) &&
+                directory.join_cluster(test_identity.cluster_high, test_identity.cluster_low));
+    ASSERT_TRUE(directory.begin_anew(successor(incarnation)));
   }
   EXPECT_LE(disk.used_bytes(), once);
 }

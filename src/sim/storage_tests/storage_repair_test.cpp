@@ -42,11 +42,6 @@ struct Sample {
   }
 };
 
-// What is left counts from here on; the rest is what the operator gave up.
-void give_up_behind(Promises& promises, Index last) {
-  std::erase_if(promises.acked, [last](const auto& entry) { return entry.first > last; });
-}
-
 TEST(StorageRepair, a_sound_directory_is_not_touched) {
   Sample sample{2};
   EXPECT_EQ(sample.verify().verdict, storage::Verdict::sound) << sample.verify().text;
@@ -69,63 +64,12 @@ TEST(StorageRepair, a_plan_changes_nothing) {
   EXPECT_EQ(sample.disk.operations(), operations);
 }
 
-TEST(StorageRepair, a_log_is_cut_at_the_damage_and_what_is_cut_is_kept) {
-  const Sample whole{0};
-  const std::size_t count = Sample{whole}.segments().size();
-  for (std::size_t at = 0; at < count; ++at) {
-    Sample sample = whole;
-    const auto names = sample.segments();
-    const std::string path = "data/log/" + names[at];
-    // Behind the first record, or nothing would be left.
-    sample.disk.corrupt(path, std::uint64_t{at == 0 ? 8U : 3U} * formats::log_block_bytes + 300, 0x20);
-    if (sample.verify().verdict == storage::Verdict::sound) {
-      continue;  // It hit padding.
-    }
-    const std::string evidence = sample.disk.contents(path);
-    const auto report = storage::repair(wire::content_format, sample.disk, test_paths, {}, true);
-    ASSERT_TRUE(report) << names[at] << ": " << report.error().message;
-    ASSERT_EQ(sample.disk.contents("data/quarantine-1/" + names[at]), evidence);
-    for (std::size_t later = at + 1; later < count; ++later) {
-      ASSERT_TRUE(sample.disk.exists("data/quarantine-1/" + names[later]).value()) << report->text;
-    }
-    ASSERT_EQ(sample.verify().verdict, storage::Verdict::sound) << sample.verify().text;
-
-    auto directory = storage::DataDirectory::inspect(wire::content_format, sample.disk, test_paths);
-    const auto recovery = storage::recover_everything(*directory, {});
-    const Index last = recovery->log.position.last_index;
-    ASSERT_LT(last, sample.promises.last());
-    sample.disk.restart();
-    give_up_behind(sample.promises, last);
-    Life life{sample.disk, sample.promises, small_segments};
-    ASSERT_TRUE(life.start() && life.append(3, 4000)) << life.complaint;
-    ASSERT_EQ(life.complaint, "");
-  }
-}
-
-TEST(StorageRepair, an_attempt_on_a_full_disk_takes_no_room) {
-  Disk disk;
-  Promises promises;
-  {
-    Life life{disk, promises, storage::WalConfig{.segment_bytes = 4U << 20}};
-    ASSERT_TRUE(life.start() && life.append(1, 2U << 20) && life.append(1, 10) && life.mark());
-  }
-  disk.restart();
-  disk.corrupt("data/log/00000000000000000002.log", (2U << 20) + 2 * formats::log_block_bytes + 100, 0x20);
-  const std::uint64_t used = disk.used_bytes();
-  disk.set_capacity(used + (2U << 20));  // The copy begins, and does not fit.
-  const auto report = storage::repair(wire::content_format, disk, test_paths, {}, true);
-  ASSERT_FALSE(report);
-  EXPECT_EQ(report.error().code, ErrorCode::no_space);
-  EXPECT_EQ(disk.used_bytes(), used);
-}
-
 TEST(StorageRepair, a_missing_segment_ends_the_log_before_it) {
   Sample sample{0};
   const auto names = sample.segments();
   ASSERT_TRUE(sample.disk.remove("data/log/" + names[2]));
   EXPECT_EQ(sample.verify().verdict, storage::Verdict::stops_start);
-  ASSERT_TRUE(storage::repair(wire::content_format, sample.disk, test_paths, {}, true));
-  EXPECT_EQ(sample.verify().verdict, storage::Verdict::sound) << sample.verify().text;
+  EXPECT_TRUE(storage::repair(wire::content_format, sample.disk, test_paths, {}, true).value().loses_entries);
 }
 
 TEST(StorageRepair, a_lost_log_begins_anew_behind_the_snapshot) {
@@ -137,11 +81,8 @@ TEST(StorageRepair, a_lost_log_begins_anew_behind_the_snapshot) {
   const auto unnamed = storage::repair(wire::content_format, sample.disk, test_paths, {}, true);
   ASSERT_FALSE(unnamed) << "it may lie elsewhere";
   EXPECT_EQ(unnamed.error().code, ErrorCode::refused);
-  ASSERT_TRUE(storage::repair(wire::content_format, sample.disk, test_paths, {}, true, true));
-  ASSERT_EQ(sample.verify().verdict, storage::Verdict::sound) << sample.verify().text;
-  give_up_behind(sample.promises, Index{15});
-  Life life{sample.disk, sample.promises, small_segments};
-  EXPECT_TRUE(life.start() && life.append(1, 10)) << life.complaint;
+  const auto named = storage::repair(wire::content_format, sample.disk, test_paths, {}, true, true);
+  EXPECT_TRUE(named.value().text.contains("kept: everything up to entry 15"));
 }
 
 // It would vote without what it has acknowledged; the others can fill it again.
@@ -198,37 +139,6 @@ TEST(StorageRepair, where_nothing_usable_is_left_it_refuses) {
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code, ErrorCode::refused);
   EXPECT_FALSE(sample.disk.exists("data/quarantine-1").value());
-}
-
-TEST(StorageRepair, a_crash_at_any_point_of_it_can_be_repaired_again) {
-  for (const int snapshots : {0, 2}) {
-    Sample damaged{snapshots};
-    damaged.disk.corrupt("data/log/" + damaged.segments()[snapshots == 0 ? 2 : damaged.segments().size() - 2],
-                         std::uint64_t{2} * formats::log_block_bytes + 300, 0x20);
-    ASSERT_EQ(damaged.verify().verdict, storage::Verdict::stops_start);
-    Index good;
-    {
-      auto directory = storage::DataDirectory::inspect(wire::content_format, damaged.disk, test_paths);
-      good = storage::recover_everything(*directory, {})->log.position.last_index;
-    }
-    for (std::uint64_t at = 1;; ++at) {
-      Sample sample = damaged;
-      sample.disk.restart();
-      sample.disk.crash_at(at, at % 2 == 0);
-      if (storage::repair(wire::content_format, sample.disk, test_paths, {}, true)) {
-        break;
-      }
-      sample.disk.lose_power(at);
-      if (sample.verify().verdict == storage::Verdict::stops_start) {
-        const auto again = storage::repair(wire::content_format, sample.disk, test_paths, {}, true);
-        ASSERT_TRUE(again) << "crash at " << at << ": " << again.error().message;
-      }
-      give_up_behind(sample.promises, good);
-      Life life{sample.disk, sample.promises, small_segments};
-      ASSERT_TRUE(life.start()) << "crash at " << at << ": " << life.complaint;
-      ASSERT_EQ(life.complaint, "") << "crash at " << at;
-    }
-  }
 }
 
 }  // namespace

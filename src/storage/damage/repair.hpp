@@ -1,7 +1,7 @@
 #pragma once
 
-// `quorate repair` lets an operator truncate a damaged log after its last good entry. It is meant for a server that has
-// no peers to recover from (R-116, design chapter 8). The removed data is kept in the folder `quarantine-<n>`.
+// The part of `quorate repair` that needs no application. It moves bad snapshots to the folder `quarantine-<n>`, and
+// finds out whether a server without peers has to give up entries.
 
 #include <string>
 #include <vector>
@@ -16,19 +16,17 @@ struct RepairReport {
   bool done = false;  // It is false after a dry run.
   std::string quarantine;
   std::string text;  // Tells the operator what was found, moved and lost.
+  bool loses_entries =
+      false;  // Nothing was changed. The caller has to write a new cluster from the intact part.
 };
 
-// Repairs the directory, or only reports the plan if `act` is false. See verify() for `sink`. After a crash during the
-// repair, a server still refuses the directory, and a second repair completes the work.
+// Repairs the directory, or only reports the plan if `act` is false. See verify() for `sink`.
 //
-// It fails with ErrorCode::refused if nothing is wrong, if nothing usable is left, or if it would have to truncate the
-// log of a cluster member. It also refuses if the whole log is missing, unless the operator has named the log's
+// It fails with ErrorCode::refused if nothing is wrong, if nothing usable is left, or if it would have to give up
+// entries of a cluster member. It also refuses if the whole log is missing, unless the operator has named the log's
 // directory explicitly (`is_log_named`).
 Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
                             const Executor& executor, bool act, bool is_log_named = false,
                             const formats::SnapshotSink& sink = {}, NeedsSnapshot needs_snapshot = nullptr);
-
-// Records that the operator accepts this loss, but no later one. The server may be running.
-Result<void> write_acceptance(const DataDirectory& directory, const StoredLoss& loss);
 
 }  // namespace quorate::storage

@@ -131,9 +131,7 @@ Result<void> DataDirectory::check_owner(NodeId configured) const {
   }
   return failure(ErrorCode::refused,
                  fmt::format("{} belongs to server {}, but this server is configured as server {}: check dataDir and "
-                             "myid; servers cannot share a directory. If the servers were renumbered, give them their "
-                             "old ids again. To keep the new ids, stop all servers and run quorate rescue, which takes "
-                             "the id from the file myid",
+                             "myid; servers cannot share a directory",
                              paths_.data, raw(identity().node), raw(configured)));
 }
 
@@ -164,15 +162,20 @@ Result<void> DataDirectory::infer_identity(NodeId node) {
   return {};
 }
 
-Result<void> DataDirectory::begin_anew(const Identity& fresh, bool drops_mark) {
-  ensure(fresh.node == slot_.identity.node, "a directory keeps its server id (R-120)");
-  if (auto moved = move_data_aside(*this, drops_mark); !moved) {
+Result<bool> DataDirectory::read_or_infer_identity(NodeId node) {
+  Result<bool> exists = read_identity();
+  if (exists || exists.error().code != ErrorCode::corrupt) {
+    return exists;
+  }
+  const Result<void> inferred = infer_identity(node);
+  return inferred ? Result<bool>(true) : std::unexpected(inferred.error());
+}
+
+Result<void> DataDirectory::begin_anew(const Identity& fresh, bool drops_mark, Aside what) {
+  if (auto moved = move_data_aside(*this, drops_mark, what); !moved) {
     return moved;
   }
   identity_file_.reset();
-  slot_lost_ = false;
-  is_copy_ = false;
-  has_begun_start_ = false;
   return create(fresh);
 }
 
@@ -224,8 +227,7 @@ Result<void> DataDirectory::check_empty() const {
           ErrorCode::corrupt,
           fmt::format(
               "{} is damaged: it holds a log or snapshots but no file \"identity\". Check that dataDir is right "
-              "and that its volume is mounted. Restore the whole directory from one backup, create a new cluster "
-              "from it with quorate rescue, or move it away",
+              "and that its volume is mounted. If the file is lost, quorate doctor may advise quorate rescue",
               paths_.data));
     }
   }
@@ -256,6 +258,9 @@ Result<void> DataDirectory::create(const Identity& fresh) {
   slot_ = IdentitySlot{.number = 0, .identity = fresh, .newest_segment = 0};
   slot_.identity.starts = 0;
   is_new_ = true;
+  slot_lost_ = false;
+  is_copy_ = false;
+  has_begun_start_ = false;
 
   auto file = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + std::string(slot_bytes, '\0'));
   if (!file) {
@@ -326,16 +331,13 @@ Result<void> DataDirectory::load() {
     }
   }
   if (!newest && !read_error.empty()) {
-    return failure(ErrorCode::corrupt,
-                   fmt::format("{} is damaged or unreadable ({}). If the error passes, start again; otherwise restore "
-                               "the whole directory from one backup, or move it away",
-                               identity_path(), read_error));
+    return failure(ErrorCode::corrupt, fmt::format("{} is damaged or unreadable ({}). If the error passes, start again",
+                                                   identity_path(), read_error));
   }
   if (!newest) {
     return failure(ErrorCode::corrupt,
                    fmt::format("{} is damaged: both copies fail their checksums, so the owner of this data is unknown. "
-                               "Restore the whole directory from one backup, or move it away and start as a new "
-                               "server. Do not restore the file \"identity\" alone: it would not match this log",
+                               "Do not restore the file \"identity\" alone: it would not match this log",
                                identity_path()));
   }
   slot_ = *newest;

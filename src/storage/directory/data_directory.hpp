@@ -30,6 +30,12 @@ struct Paths {
 // Returns the paths to which damaged data is moved. They form a complete data directory, which tools such as `quorate
 // rescue` can read.
 [[nodiscard]] Paths set_aside_paths(const Paths& paths);
+// What is moved there. The journal and the salvaged files stay if the server only resyncs from its own cluster.
+enum class Aside : std::uint8_t { log_and_snapshots, everything };
+
+// This file says which data a restored directory was written from.
+inline constexpr const char* origin_file_name = "restored-from";
+
 class DataDirectory;
 // Whether there is data at set_aside_paths(). It also returns true if the check fails.
 [[nodiscard]] bool has_set_aside(const DataDirectory& directory);
@@ -53,6 +59,9 @@ class DataDirectory {
   // segment header, or else only that of the cluster id from the bootstrap record. The result is enough to rescue the
   // data or set it aside, but not to serve.
   Result<void> infer_identity(NodeId node);
+
+  // Calls read_identity(), and then infer_identity() if the identity file is damaged or missing beside data.
+  Result<bool> read_or_infer_identity(NodeId node);
 
   // The next four functions combine the steps above.
   // Locks and reads the directory. If it is empty, it gets the identity `fresh`.
@@ -80,11 +89,11 @@ class DataDirectory {
   // Discards a restored backup that has never been served, and joins the given cluster as an empty server with the same
   // incarnation. The change is durable on return, and the call can be repeated after a crash.
   Result<void> trade_backup_for_cluster(std::uint64_t high, std::uint64_t low);
-  // Durably moves all data to the folder `damaged`, replacing any earlier data there, so that the server can resync.
-  // The directory then gets the identity `fresh`, which must have the same server id.
+  // Durably moves all data to the folder `damaged`, so that the server can resync.
+  // The directory then gets the identity `fresh`.
   // Pass `drops_mark` if the mark may lack the last vote. Moving the files destroys the evidence for that, so a start
   // after a crash would trust the mark.
-  Result<void> begin_anew(const Identity& fresh, bool drops_mark = false);
+  Result<void> begin_anew(const Identity& fresh, bool drops_mark = false, Aside what = Aside::log_and_snapshots);
   // Durably records a newest segment that does not exist, so that every later start finds the log damaged.
   Result<void> record_abandoned(std::uint64_t newest_on_disk, bool drops_mark);
 

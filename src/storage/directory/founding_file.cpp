@@ -88,10 +88,9 @@ Result<paxos::FoundingState> founding_state(const DataDirectory& directory, cons
   const Identity& identity = directory.identity();
   const paxos::ClusterId cluster{.high = identity.cluster_high, .low = identity.cluster_low};
   if (state.cluster && cluster != paxos::ClusterId{} && state.cluster->id != cluster) {
-    return failure(
-        ErrorCode::corrupt,
-        directory.paths().data + " holds the bootstrap record of one cluster and the identity of " +
-            "another: files from two data directories were mixed; restore the whole directory from one backup");
+    return failure(ErrorCode::corrupt, directory.paths().data +
+                                           " holds the bootstrap record of one cluster and the identity of " +
+                                           "another: files from two data directories were mixed");
   }
   if (!state.cluster && cluster != paxos::ClusterId{}) {
     state = paxos::FoundingState{};

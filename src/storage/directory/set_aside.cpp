@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "storage/directory/acceptance.hpp"
+#include "storage/directory/divergence_files.hpp"
 #include "storage/directory/file_names.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
@@ -18,7 +20,7 @@ constexpr const char* identity_name = "identity";
 struct Move {
   std::string from;
   std::string to;
-  std::vector<std::string> names;
+  std::vector<std::string> names{};
   bool may_be_lost = false;
 };
 
@@ -69,32 +71,70 @@ Result<void> remove_needless(Disk& disk, const std::string& directory, std::vect
   return {};
 }
 
-// Deletes the data that was set aside earlier, so that a disk that keeps failing does not fill up with copies. Data
-// without an identity file is kept, because it belongs to the current move, which a crash has interrupted.
-Result<void> remove_former_aside(const DataDirectory& directory, const Paths& aside) {
+// Moves the files of a data directory, and its identity file last.
+Result<void> move_directory(const DataDirectory& directory, const Paths& from, const Paths& to, Aside what) {
   Disk& disk = directory.disk();
-  const std::string identity = aside.data + "/" + identity_name;
-  const auto is_whole = disk.exists(identity);
-  if (!is_whole || !*is_whole) {
-    return is_whole ? Result<void>{} : std::unexpected(is_whole.error());
+  std::vector<Move> moves{{.from = from.log + "/log", .to = to.log + "/log", .may_be_lost = true},
+                          {.from = from.data + "/snapshots", .to = to.data + "/snapshots", .may_be_lost = true}};
+  if (what == Aside::everything) {
+    moves.push_back({.from = from.log + "/salvage", .to = to.log + "/salvage"});
+    moves.push_back({.from = from.data + "/salvage", .to = to.data + "/salvage"});
+    moves.push_back({.from = from.data + "/history", .to = to.data + "/history"});
   }
-  for (const std::string& folder : {aside.log + "/log", aside.data + "/snapshots"}) {
-    const auto names = directory.names_in(folder);
+  for (Move& move : moves) {
+    Result<std::vector<std::string>> names =
+        move.may_be_lost ? directory.names_in(move.from) : list_if_present(disk, move.from);
     if (!names) {
       return std::unexpected(names.error());
     }
-    for (const std::string& name : *names) {
-      if (auto removed = disk.remove((folder + "/").append(name)); !removed) {
-        return removed;
-      }
+    move.names = std::move(*names);
+    if (auto moved = move.names.empty() ? Result<void>() : carry_out(disk, move); !moved) {
+      return moved;
     }
   }
-  for (const std::string& file : {aside.data + "/founding", identity}) {
-    if (auto removed = disk.remove(file); !removed && removed.error().code != ErrorCode::not_found) {
-      return removed;
+  for (const std::string name : {"founding", origin_file_name, divergence_file.name, identity_name}) {
+    const bool stays = name == divergence_file.name && what != Aside::everything;
+    const Result<bool> exists = stays ? false : disk.exists(fmt::format("{}/{}", from.data, name));
+    if (!exists) {
+      return std::unexpected(exists.error());
+    }
+    if (auto moved = *exists ? carry_out(disk, {.from = from.data, .to = to.data, .names = {name}}) : Result<void>();
+        !moved) {
+      return moved;
     }
   }
-  return disk.sync_directory(aside.data);
+  return {};
+}
+
+// Whether the data in `damaged` is only an earlier state of this member. Data that was set aside for a loss belongs to
+// another cluster, and data that was set aside for a conflict has the file `diverged` or another number.
+bool is_superseded(const DataDirectory& directory, const Paths& aside) {
+  const auto former = DataDirectory::peek(directory.format(), directory.disk(), aside, directory.identity().node);
+  return former && *former && (*former)->identity().cluster_high == directory.identity().cluster_high &&
+         !directory.disk().exists(note_path(**former, divergence_file)).value_or(true);
+}
+
+// Makes room in the folder `damaged`. A resync deletes superseded data, so that a disk that keeps failing does not fill
+// up with copies. Data without an identity file stays, because it belongs to the current move, which a crash has
+// interrupted.
+Result<void> vacate(const DataDirectory& directory, const Paths& aside, Aside what) {
+  Disk& disk = directory.disk();
+  const auto is_whole = disk.exists(aside.data + "/" + identity_name);
+  if (!is_whole || !*is_whole) {
+    return is_whole ? Result<void>{} : std::unexpected(is_whole.error());
+  }
+  if (what == Aside::everything || !is_superseded(directory, aside)) {
+    return quarantine_aside(directory);
+  }
+  Result<void> done;
+  for (const std::string& folder : {aside.log + "/log", aside.log + "/salvage", aside.data + "/snapshots",
+                                    aside.data + "/salvage", aside.data + "/history"}) {
+    done = done ? remove_files(disk, folder) : done;
+  }
+  for (const char* const name : {"founding", identity_name}) {
+    done = done ? remove_files(disk, aside.data, name) : done;
+  }
+  return done;
 }
 
 }  // namespace
@@ -107,7 +147,24 @@ bool has_set_aside(const DataDirectory& directory) {
   return directory.disk().exists(set_aside_paths(directory.paths()).data + "/" + identity_name).value_or(true);
 }
 
-Result<void> move_data_aside(DataDirectory& directory, bool drops_mark) {
+Result<Paths> next_quarantine(const DataDirectory& directory) {
+  for (std::uint64_t number = 1;; ++number) {
+    const std::string name = fmt::format("/quarantine-{}", number);
+    const Paths paths{.data = directory.paths().data + name, .log = directory.paths().log + name};
+    const Result<bool> is_taken = directory.disk().exists(paths.data + "/" + identity_name);
+    if (!is_taken || !*is_taken) {
+      return is_taken ? Result<Paths>(paths) : std::unexpected(is_taken.error());
+    }
+  }
+}
+
+Result<void> quarantine_aside(const DataDirectory& directory) {
+  const Result<Paths> to = next_quarantine(directory);
+  return to ? move_directory(directory, set_aside_paths(directory.paths()), *to, Aside::everything)
+            : std::unexpected(to.error());
+}
+
+Result<void> move_data_aside(DataDirectory& directory, bool drops_mark, Aside what) {
   Disk& disk = directory.disk();
   const Paths aside = set_aside_paths(directory.paths());
   for (const std::string& folder : {directory.log_directory(), directory.snapshot_directory()}) {
@@ -117,9 +174,8 @@ Result<void> move_data_aside(DataDirectory& directory, bool drops_mark) {
   }
   auto segments = directory.names_in(directory.log_directory());
   auto snapshots = directory.names_in(directory.snapshot_directory());
-  const auto founding = disk.exists(directory.founding_path());
-  if (!segments || !snapshots || !founding) {
-    return std::unexpected(!segments ? segments.error() : !snapshots ? snapshots.error() : founding.error());
+  if (!segments || !snapshots) {
+    return std::unexpected(segments ? snapshots.error() : segments.error());
   }
   if (auto removed = remove_needless(disk, directory.log_directory(), *segments); !removed) {
     return removed;
@@ -127,28 +183,15 @@ Result<void> move_data_aside(DataDirectory& directory, bool drops_mark) {
   if (auto removed = remove_needless(disk, directory.snapshot_directory(), *snapshots); !removed) {
     return removed;
   }
-  if (auto removed = remove_former_aside(directory, aside); !removed) {
+  if (auto removed = vacate(directory, aside, what); !removed) {
     return removed;
   }
   if (auto declared = directory.record_abandoned(newest_segment_in(*segments), drops_mark); !declared) {
     return declared;
   }
-  const std::vector<Move> moves = {
-      {.from = directory.log_directory(), .to = aside.log + "/log", .names = *segments, .may_be_lost = true},
-      {.from = directory.snapshot_directory(),
-       .to = aside.data + "/snapshots",
-       .names = *snapshots,
-       .may_be_lost = true},
-      {.from = directory.paths().data,
-       .to = aside.data,
-       .names = std::vector<std::string>(*founding ? 1 : 0, "founding")},
-      {.from = directory.paths().data, .to = aside.data, .names = {identity_name}}};
-  for (const Move& move : moves) {
-    if (auto moved = carry_out(disk, move); !moved) {
-      return moved;
-    }
-  }
-  return {};
+  // An acceptance names a segment number, which the next log will use again.
+  const Result<void> withdrawn = withdraw_acceptance(directory);
+  return withdrawn ? move_directory(directory, directory.paths(), aside, what) : withdrawn;
 }
 
 }  // namespace quorate::storage

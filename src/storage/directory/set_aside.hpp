@@ -11,9 +11,14 @@
 
 namespace quorate::storage {
 
-// Moves the data durably, and replaces any data that was set aside earlier. After a crash at any point of the move, the
+// Moves the data durably, and makes room for it first. After a crash at any point of the move, the
 // directory still counts as damaged. To ensure that, the identity file first records a segment that does not exist, and
 // is moved last.
-Result<void> move_data_aside(DataDirectory& directory, bool drops_mark);
+Result<void> move_data_aside(DataDirectory& directory, bool drops_mark, Aside what);
+
+// Returns the first folder `quarantine-<n>` that holds no data directory.
+Result<Paths> next_quarantine(const DataDirectory& directory);
+// Moves the data in `damaged` to next_quarantine(), where it stays until an operator removes it.
+Result<void> quarantine_aside(const DataDirectory& directory);
 
 }  // namespace quorate::storage

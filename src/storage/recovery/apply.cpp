@@ -194,6 +194,9 @@ Result<void> hand_over_loss(DataDirectory& directory, Recovery& recovery) {
 }  // namespace
 
 Result<void> give_new_identity(DataDirectory& directory, const Plan& plan, const Identity& fresh) {
+  if (plan.action == Action::settle_copy) {
+    return directory.begin_anew(fresh, /*drops_mark=*/!directory.loss(), Aside::everything);
+  }
   return plan.action == Action::create ? directory.create(fresh)
                                        : directory.begin_anew(fresh, /*drops_mark=*/plan.reason == Reason::damaged_log);
 }

@@ -13,7 +13,8 @@
 
 namespace quorate::storage {
 
-// Carries out `create`, `set_aside` and `resync`. Afterwards the directory is empty, and has the identity `fresh`.
+// Carries out `create`, `set_aside`, `resync` and `settle_copy`. Afterwards the directory is empty, and has the
+// identity `fresh`.
 Result<void> give_new_identity(DataDirectory& directory, const Plan& plan, const Identity& fresh);
 
 // Makes a start's first writes: it removes leftover files, and raises the start counter. A second call does

@@ -100,6 +100,10 @@ constexpr auto rows = std::to_array<Row>({
     {24, none,     in_cluster,   accepted,          fits | by_itself,   resume_repair},
     {25, none,     in_cluster,   intact,            sole_voter,         ask_then_start},
     {26, none,     in_cluster,   intact,            member | by_itself, start},
+  // A copy never runs as a member, but its log may be the best one. A standalone server has nobody to wait for.
+  {27, staying,  copy,         unread,            any,                read_log},
+  {28, staying,  copy,         usable | damaged,  any,                settle_copy,    Reason::wrong_id},
+  {29, staying,  unproven,     any,               any,                refuse,         Reason::no_data},
 });
 // clang-format on
 
@@ -116,6 +120,16 @@ Order order_of(const Findings& findings, const StartSettings& settings) {
     return Order::rejoin;
   }
   return findings.divergence == Divergence::resync ? Order::heal : Order::none;
+}
+
+DirectoryState directory_of(const Findings& findings, const StartSettings& settings) {
+  if (findings.directory == DirectoryState::empty && settings.is_standalone && !settings.may_be_empty) {
+    return DirectoryState::unproven;
+  }
+  if (findings.directory == DirectoryState::other_server && !settings.is_standalone && !settings.is_library) {
+    return DirectoryState::copy;
+  }
+  return findings.directory;
 }
 
 Role role_of(const Members& members, const StartSettings& settings) {
@@ -157,7 +171,7 @@ std::vector<Plan> matching_rows(const Case& found) {
 
 Plan decide(const Findings& findings, const StartSettings& settings) {
   Plan plan = look_up({.order = order_of(findings, settings),
-                       .directory = findings.directory,
+                       .directory = directory_of(findings, settings),
                        .log = findings.log,
                        .role = role_of(findings.members, settings)});
   // A lost acknowledgement or vote matters only if another server may have received it. The server lines count too,

@@ -18,8 +18,9 @@ struct StartSettings {
   bool lists_others = false;   // The configuration has a line for another server.
   bool is_observer = false;    // The server's own line says observer.
   std::vector<NodeId> listed_voters{};
-  bool is_leaving = false;  // The server has decided to leave its cluster after an accepted loss.
-  bool is_removed = false;  // The cluster has removed this directory, or refused it as a copy (R-413, F-706).
+  bool is_leaving = false;   // The server has decided to leave its cluster after an accepted loss.
+  bool is_removed = false;   // The cluster has removed this directory, or refused it as a copy (R-413, F-706).
+  bool may_be_empty = true;  // An empty directory may become an empty cluster.
 };
 
 // A decision about the directory that was made before this start. If several apply, the first in this list wins.
@@ -60,6 +61,10 @@ enum class Action : std::uint8_t {
   // Wait until the other servers have a leader, and then do the same as `set_aside`. A diverged server waits
   // indefinitely. A damaged one times out, and exits with its directory unchanged.
   resync,
+  // Wait until the copy's cluster has a leader, or can start anew from the listed servers' data. Then set the data
+  // aside
+  //
+  settle_copy,
 
   // These open the log.
   start,
@@ -70,7 +75,7 @@ enum class Action : std::uint8_t {
   refuse,  // Exit, and change nothing.
 };
 
-// The reason for `refuse` or `resync`.
+// The reason for `refuse`, `resync` or `settle_copy`.
 enum class Reason : std::uint8_t {
   none,
   // The server exits with 25.
@@ -85,6 +90,7 @@ enum class Reason : std::uint8_t {
   needs_lines,
   has_voters,
   must_vote,
+  no_data,
 };
 
 struct Plan {

@@ -49,7 +49,9 @@ TEST(Decide, exactly_one_row_matches_each_case_and_each_row_matches_some_case) {
 TEST(Decide, only_a_refusal_or_a_resync_has_a_reason) {
   for (const Case& each : all_cases()) {
     const Plan plan = matching_rows(each).front();
-    EXPECT_EQ(plan.reason != Reason::none, plan.action == Action::refuse || plan.action == Action::resync) << plan.row;
+    EXPECT_EQ(plan.reason != Reason::none,
+              plan.action == Action::refuse || plan.action == Action::resync || plan.action == Action::settle_copy)
+        << plan.row;
   }
 }
 

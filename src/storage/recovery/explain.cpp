@@ -76,8 +76,7 @@ std::string explain_kept_out(const DataDirectory& directory, const Inspection& i
     return "this server's state has diverged, and the details cannot be read: " + inspection.marker_error;
   }
   return fmt::format(
-      "this server's state has diverged from the cluster's (details in {}). Start it with an empty data directory. If "
-      "the other servers were wrong and have been shut down, remove that file instead",
+      "this server's state has diverged from the cluster's (details in {}). Keep its data, which may be the best copy",
       note_path(directory, divergence_file));
 }
 
@@ -95,7 +94,7 @@ std::string explain_damaged(const std::string& path, const Inspection& inspectio
   if (inspection.findings.log == LogState::incomplete) {
     return fmt::format(
         "the data in {} is damaged, and its repair needs the other servers, but the configuration is standalone: add "
-        "the server lines of all members. If they are gone for good, restore a backup, or see what would be lost with: "
+        "the server lines of all members. If they are gone for good, see what would be lost with: "
         "{}",
         path, verify_command);
   }
@@ -107,7 +106,7 @@ std::string explain_damaged(const std::string& path, const Inspection& inspectio
     text += ". Nothing was changed, so start again if the read errors pass";
   }
   if (plan.action == Action::refuse) {
-    text += fmt::format("; restore a backup, or see what would be lost with: {}", verify_command);
+    text += fmt::format("; see what would be lost with: {}", verify_command);
   }
   return text;
 }
@@ -119,7 +118,7 @@ std::string explain_other_voters(const std::string& path, const Members& members
   }
   return fmt::format(
       "the data in {} belongs to a cluster in which server {} is also a voter, but the configuration is standalone: "
-      "add the server lines of all members, or use quorate rescue if the others are gone for good",
+      "add the server lines of all members. If the others are gone for good, quorate doctor may advise quorate rescue",
       path, others);
 }
 
@@ -189,6 +188,9 @@ std::vector<Notice> explain_action(const DataDirectory& directory, const Inspect
       return {as_warning(
           "resyncing from the leader; this server votes again once it has caught up. The damaged data is kept in " +
           aside)};
+    case Action::settle_copy:
+      return {
+          as_warning("this server joins with empty data. The copy of another server's directory is kept in " + aside)};
     case Action::start:
     case Action::ask_then_start:
     case Action::cut_and_fetch:
@@ -216,10 +218,17 @@ std::string explain_reason(const DataDirectory& directory, const Inspection& ins
     case Reason::damaged_log:
       return explain_damaged(path, inspection, plan, verify_command, is_dry_run);
     case Reason::wrong_id:
+      if (plan.action == Action::settle_copy) {
+        return fmt::format(
+            "{} belongs to server {}, so it counts as a copy, which never votes. If that is a mistake, correct dataDir "
+            "or myid",
+            path, raw(directory.identity().node));
+      }
       return inspection.file_error;
+    case Reason::no_data:
+      return explain_unproven(directory.paths());
     case Reason::old_log:
-      return directory.log_directory() +
-             " holds a log from before the restore: move it away, and start the server again";
+      return directory.log_directory() + " holds a log from before the restore, which has to be set aside";
     case Reason::needs_lines:
       return fmt::format(
           "the data directory {} was created for a cluster, but the configuration is standalone: add the server lines, "
@@ -241,6 +250,22 @@ std::string explain_no_leader(std::string_view verify_command) {
       "cannot resync: no listed server reports a leader. Nothing was changed. Start a majority of the servers and then "
       "this one, or see what would be lost with: {}",
       verify_command);
+}
+
+std::string explain_unproven(const Paths& paths) {
+  return fmt::format(
+      "{0} is empty, and no empty cluster may start from it, because db.autocreate is false or a restore into it is "
+      "unfinished. Check that its volume is mounted, or run the restore again. Only for the first start of a new "
+      "cluster, create the file {0}/initialize",
+      paths.data);
+}
+
+std::string explain_acceptance(const DataDirectory& directory) {
+  const Paths& paths = directory.paths();
+  return fmt::format(
+      "an acceptance of the loss is pending, and lapses an hour after it was given. To withdraw it, run quorate repair "
+      "{}{} --withdraw",
+      paths.data, paths.log == paths.data ? "" : " --log-dir " + paths.log);
 }
 
 std::string explain_passed_fault(const DataDirectory& directory) {
@@ -265,6 +290,9 @@ std::string describe(const DataDirectory& directory, const Inspection& inspectio
   if (recovery.is_incomplete) {
     text += fmt::format("- an earlier start has moved damaged segments to {}, and the log is not complete again yet\n",
                         directory.salvage_directory());
+  }
+  if (inspection.findings.log == LogState::accepted) {
+    text += fmt::format("- {}\n", explain_acceptance(directory));
   }
   if (recovery.has_unreadable && verdict != Verdict::sound) {
     text +=

@@ -31,6 +31,10 @@ struct Notice {
 // These two explain why a resync was called off: the other servers have no leader, or the data is readable again.
 [[nodiscard]] std::string explain_no_leader(std::string_view verify_command);
 [[nodiscard]] std::string explain_passed_fault(const DataDirectory& directory);
+// Says why an empty directory does not become an empty cluster.
+[[nodiscard]] std::string explain_unproven(const Paths& paths);
+// The sentence with which every tool shows a pending `quorate repair --accept-loss`.
+[[nodiscard]] std::string explain_acceptance(const DataDirectory& directory);
 // The warning for DataDirectory::expects_late_mount().
 [[nodiscard]] std::string explain_late_mount(const DataDirectory& directory);
 

@@ -75,7 +75,8 @@ constexpr auto fault_sentences = std::to_array<FaultText>({
 
 constexpr std::string_view log_advice =
     "; do not edit or delete files. A member of a cluster is repaired by the others. For a standalone server, run "
-    "`quorate verify` for a full report; then restore a backup, or truncate the log with `quorate repair`";
+    "`quorate verify` for a full report; `quorate doctor` says whether a backup or the journal has more than `quorate "
+    "repair` would keep";
 
 std::string introduction(Damage::Kind kind) {
   if (kind == Damage::Kind::corrupt_record) {

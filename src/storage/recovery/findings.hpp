@@ -29,6 +29,9 @@ enum class Divergence : std::uint8_t {
 enum class DirectoryState : std::uint8_t {
   empty,         // There is no identity file, no log and no snapshot.
   other_server,  // The identity file has another server id than the configuration.
+  // decide() puts the next two in place of the first two, depending on the settings.
+  unproven,      // The directory of a standalone server is empty, but its data may be elsewhere.
+  copy,          // The directory has another server id, and there are server lines.
   no_identity,   // Both slots of the identity file are damaged, or there is data without that file.
   bad_record,    // The bootstrap record is damaged and has no valid copy, or it names another cluster.
   over_old_log,  // The same as `restored`, but dataLogDir still has files from before the restore.

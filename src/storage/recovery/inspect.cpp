@@ -42,11 +42,15 @@ Result<DirectoryState> inspect_identity(DataDirectory& directory, NodeId node, c
   if (!*exists) {
     return DirectoryState::empty;
   }
+  Result<paxos::FoundingState> bootstrap = founding_state(directory, own_address);
   if (const Result<void> owned = directory.check_owner(node); !owned) {
+    if (bootstrap && !bootstrap->cluster && directory.identity().cluster_high == 0) {
+      return DirectoryState::empty;  // The other server had not joined a cluster, so there is no data.
+    }
     inspection.file_error = owned.error().message;
+    inspection.bootstrap = bootstrap.value_or(paxos::FoundingState{});
     return DirectoryState::other_server;
   }
-  Result<paxos::FoundingState> bootstrap = founding_state(directory, own_address);
   if (!bootstrap) {
     return if_corrupt(bootstrap.error(), DirectoryState::bad_record, inspection);
   }

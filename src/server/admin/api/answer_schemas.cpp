@@ -283,7 +283,35 @@ Finding
   servers             decimal[]
   problem             string
   next_step           string
+ServerRow
+  server              decimal
+  host                string
+  voter               boolean
+  state               not_seen|stopped|loading|waiting|serving
+  directory           unknown|empty|unfinished|restored|own|copy
+  cluster             string?        The first half of its id.
+  voters              decimal[]      As its log names them.
+  term                decimal
+  entry               decimal
+  zxid                hex?
+  damage              none|log|unusable|diverged|old_log
+  journal_zxid        hex?
+  has_set_aside       boolean
+  acceptance_pending  boolean
+  notes               string
+  encoded             string         For quorate doctor --rows.
+Instruction
+  server              decimal?       On whose host it is carried out.
+  text                string
+  command             string?
+Step
+  id                  string         docs/doctor.md lists the steps.
+  reason              string
+  loss                string?
+  instructions        Instruction[]
 Findings +Surveyed
+  rows                ServerRow[]    One for each listed server.
+  step                Step
   members             integer
   findings            Finding[]      Worst first.
 LeaderChange

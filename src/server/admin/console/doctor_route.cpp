@@ -1,10 +1,15 @@
 // GET doctor: this server looks for large znodes and high sequence counters, and then asks all members for their
 // checkups.
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "admin/doctor/findings.hpp"
+#include "host/member/member.hpp"
+#include "net/clock.hpp"
+#include "recovery/advice.hpp"
+#include "recovery/row_text.hpp"
 #include "server/admin/cluster/cluster_desk.hpp"
 #include "server/admin/console/console_api.hpp"
 #include "server/admin/console/tree_walk.hpp"
@@ -61,10 +66,58 @@ class SizeWalk final : public TreeWalk {
   std::size_t visits_ = 0;
 };
 
+void reply_with_rows(const ApiCall& call, JsonWriter json, const formats::ServerRows& rows) {
+  recovery::write_rows(json, rows);
+  recovery::write_advice(json, recovery::advise(rows, recovery::next_step(rows, {}), {}));
+  call.reply(json);
+}
+
+// A server that has no main loop yet knows only the rows.
+void reply_while_starting(ConsoleApi& api, const ApiCall& call) {
+  const formats::ServerRows rows = api.router().loop().rows();
+  if (rows.empty()) {
+    call.fail(LoopScans::no_loop.status, LoopScans::no_loop.code, LoopScans::no_loop.message);
+  } else {
+    reply_with_rows(call, admin::doctor_json(api.router().config().node, net::wall_now(), rows), rows);
+  }
+}
+
+// Gives the other servers a moment to send their rows. A member of an older release has none, but may be known to
+// serve.
+void await_rows(ConsoleApi& api, const ApiCall& call, const admin::Survey& survey, const admin::Diagnoses& findings,
+                int looks_left = 10) {
+  constexpr std::int64_t look_interval_ms = 50;
+  formats::ServerRows rows = api.router().loop().rows();
+  if (looks_left > 0 && !std::ranges::all_of(rows, &formats::ServerRow::is_running)) {
+    api.router().service().after(look_interval_ms, [&api, call, survey, findings, looks_left] {
+      await_rows(api, call, survey, findings, looks_left - 1);
+    });
+    return;
+  }
+  const auto own = std::ranges::find(rows, survey.self, &formats::ServerRow::server);
+  for (const admin::MemberAnswer& member : survey.members) {
+    const auto row = std::ranges::find(rows, member.server, &formats::ServerRow::server);
+    const bool is_serving = member.report.member ? member.report.member->is_serving
+                                                 : member.reach == admin::MemberAnswer::Reach::older_release;
+    if (row != rows.end() && own != rows.end() && !row->is_running() && is_serving &&
+        own->state == formats::ServerRow::State::serving) {
+      row->state = own->state;
+      row->directory = own->directory;
+      row->end.cluster = own->end.cluster;
+    }
+  }
+  reply_with_rows(call, admin::doctor_json(survey, findings), rows);
+}
+
 }  // namespace
 
 void add_doctor_route(ConsoleApi& api) {
   api.add("doctor", [&api](const ApiCall& call) {
+    if (api.router().loop().vitals(net::monotonic_now()).stage != admin::Stage::running) {
+      constexpr std::int64_t two_rounds_ms = 2200;  // By then, the rows show whatever happened before this call.
+      api.router().service().after(two_rounds_ms, [&api, call] { reply_while_starting(api, call); });
+      return;
+    }
     const auto examine = [&api, call, walk = std::make_shared<SizeWalk>(call.caller())](LoopView& loop,
                                                                                         MonoTime until) {
       admin::LargeZnodes large{.is_complete = false};
@@ -77,10 +130,10 @@ void add_doctor_route(ConsoleApi& api) {
         large = walk->finish(tree);
         counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
       }
+      loop.member.ask_for_rows();
       loop.cluster.survey(admin::doctor_inquiry(), [&api, call, counters, large](const admin::Survey& found) {
-        api.router().service().post([call, counters, large, survey = found] {
-          JsonWriter json = admin::doctor_json(survey, admin::diagnose(survey, large, counters));
-          call.reply(json);
+        api.router().service().post([&api, call, counters, large, survey = found] {
+          await_rows(api, call, survey, admin::diagnose(survey, large, counters));
         });
       });
       return false;

@@ -35,6 +35,16 @@ ClientPorts LoopLink::client_ports() const {
   return client_ports_;
 }
 
+formats::ServerRows LoopLink::rows() const {
+  const std::lock_guard lock(mutex_);
+  return rows_;
+}
+
+void LoopLink::set_rows(const formats::ServerRows& rows) {
+  const std::lock_guard lock(mutex_);
+  rows_ = rows;
+}
+
 void LoopLink::enter(admin::Stage stage) {
   const std::lock_guard lock(mutex_);
   view_.reset();

@@ -8,6 +8,7 @@
 
 #include "admin/probes.hpp"
 #include "base/ids.hpp"
+#include "formats/peer/server_row.hpp"
 #include "host/disk/snapshotter.hpp"
 #include "host/member/member.hpp"
 #include "net/tls/context.hpp"
@@ -70,7 +71,11 @@ class LoopLink {
   // Returns the state as of the last report(), or an empty one while no loop runs.
   [[nodiscard]] ClientPorts client_ports() const;
 
+  // Returns the latest rows of the listed servers.
+  [[nodiscard]] formats::ServerRows rows() const;
+
   // ---- Called by the server.
+  void set_rows(const formats::ServerRows& rows);
 
   // Sets the stage, which must not be `running`, and detaches the loop.
   void enter(admin::Stage stage);
@@ -84,6 +89,7 @@ class LoopLink {
   std::size_t waiting_ = 0;
   admin::Vitals vitals_;
   ClientPorts client_ports_;
+  formats::ServerRows rows_;
   MonoTime reported_{};
 };
 

@@ -8,10 +8,12 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "formats/peer/server_row.hpp"
+#include "recovery/environment.hpp"
 #include "replica/common/replica_types.hpp"
 #include "storage/disk.hpp"
 
-namespace quorate::server {
+namespace quorate::recovery {
 
 struct PointInTime {
   std::string journal{};  // A directory with the files of dataDir/history.
@@ -23,6 +25,13 @@ struct PointInTime {
 // Changes the znodes of `backup` to their state at `point`, and returns that point's zxid. The backup's last zxid
 // becomes the highest one in the backup or the journal, so that no zxid is reused. The journal is only read. Errors:
 // corrupt; refused if the journal belongs to another cluster, lacks changes, or ends before the point.
-Result<std::int64_t> move_to_point(storage::Disk& disk, replica::Restored& backup, const PointInTime& point);
+Result<std::int64_t> move_to_point(const Environment& environment, replica::Restored& backup, const PointInTime& point);
 
-}  // namespace quorate::server
+// Returns how far the journal of `directory` reaches without a gap. Its changes after `end` are read to make sure.
+[[nodiscard]] formats::JournalReach read_journal_reach(const storage::DataDirectory& directory,
+                                                       const formats::DataEnd& end);
+// The same for the journal in `folder`.
+[[nodiscard]] formats::JournalReach read_folder_reach(storage::Disk& disk, const std::string& folder,
+                                                      paxos::ClusterId cluster, std::uint64_t after_zxid);
+
+}  // namespace quorate::recovery

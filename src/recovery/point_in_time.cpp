@@ -1,4 +1,4 @@
-#include "server/startup/point_in_time.hpp"
+#include "recovery/point_in_time.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -9,9 +9,8 @@
 #include "history/tree_images.hpp"
 #include "journal/corrections_file.hpp"
 #include "journal/journal.hpp"
-#include "net/clock.hpp"
 
-namespace quorate::server {
+namespace quorate::recovery {
 namespace {
 
 std::unexpected<Error> journal_gap(const PointInTime& point, const zk::ChangePage& page) {
@@ -62,14 +61,14 @@ Result<tree::TimeCorrections> corrections_up_to(std::int64_t zxid, storage::Disk
 }
 
 Result<std::int64_t> zxid_at_time(journal::Journal& journal, const PointInTime& point,
-                                  const tree::TimeCorrections& corrections) {
+                                  const tree::TimeCorrections& corrections, WallTime now) {
   constexpr std::int64_t clock_difference_ms_max = 2000;
   const wire::JournalSpan end = *journal.end();
   const std::int64_t end_ms = corrections.cluster_time_of(end.last_time);
   if (point.time_ms == zk::end_of_history) {
     return end.last;
   }
-  if (const std::int64_t ahead_ms = end_ms - raw(net::wall_now()); ahead_ms > clock_difference_ms_max) {
+  if (const std::int64_t ahead_ms = end_ms - raw(now); ahead_ms > clock_difference_ms_max) {
     return failure(ErrorCode::refused,
                    fmt::format("the journal ends {} s in the future by this machine's clock, so an age or a time would "
                                "select the wrong point; pass a zxid to --to. The last one is 0x{:x}",
@@ -92,7 +91,9 @@ Result<std::int64_t> zxid_at_time(journal::Journal& journal, const PointInTime& 
 
 }  // namespace
 
-Result<std::int64_t> move_to_point(storage::Disk& disk, replica::Restored& backup, const PointInTime& point) {
+Result<std::int64_t> move_to_point(const Environment& environment, replica::Restored& backup,
+                                   const PointInTime& point) {
+  storage::Disk& disk = environment.disk;
   journal::Journal journal(disk, {.directory = point.journal,
                                   .cluster_high = backup.header.cluster_high,
                                   .cluster_low = backup.header.cluster_low});
@@ -112,7 +113,8 @@ Result<std::int64_t> move_to_point(storage::Disk& disk, replica::Restored& backu
   if (!corrections) {
     return std::unexpected(corrections.error());
   }
-  const Result<std::int64_t> found = point.zxid ? *point.zxid : zxid_at_time(journal, point, *corrections);
+  const Result<std::int64_t> found =
+      point.zxid ? *point.zxid : zxid_at_time(journal, point, *corrections, environment.now());
   if (!found) {
     return std::unexpected(found.error());
   }
@@ -131,8 +133,10 @@ Result<std::int64_t> move_to_point(storage::Disk& disk, replica::Restored& backu
     backup.tree.set_corrections(std::move(*corrections));
   }
   if (highest > own) {
-    backup.tree.advance(Zxid{highest}, WallTime{end.last_time});
-    backup.header.zxid_base = Zxid{raw(backup.header.zxid_base) + highest - own};
+    // The tree of a replayed log is one zxid ahead of that log.
+    const std::int64_t last = std::max(highest, raw(backup.tree.last_zxid()) + 1);
+    backup.tree.advance(Zxid{last}, WallTime{end.last_time});
+    backup.header.zxid_base = Zxid{raw(backup.header.zxid_base) + last - own};
     backup.log.time = backup.tree.last_time();
   }
   const history::Direction direction = wanted < own ? history::Direction::back : history::Direction::forward;
@@ -142,4 +146,41 @@ Result<std::int64_t> move_to_point(storage::Disk& disk, replica::Restored& backu
   return wanted;
 }
 
-}  // namespace quorate::server
+formats::JournalReach read_folder_reach(storage::Disk& disk, const std::string& folder, paxos::ClusterId cluster,
+                                        std::uint64_t after_zxid) {
+  journal::Journal journal(disk, {.directory = folder, .cluster_high = cluster.high, .cluster_low = cluster.low});
+  (void)journal.load_index(0);
+  const std::optional<wire::JournalSpan> oldest = journal.summary().oldest;
+  if (!journal.end() || !oldest) {
+    return {};
+  }
+  const wire::JournalSpan end = *journal.end();
+  formats::JournalReach reach{.last_zxid = static_cast<std::uint64_t>(end.last)};
+  std::int64_t first = std::max(oldest->first_whole(), static_cast<std::int64_t>(after_zxid) + 1);
+  wire::ChangesRequest request{.path = "/",
+                               .query = {.recursive = true, .with_data = true, .from = zk::Position{first}}};
+  for (bool has_more = first <= end.last; has_more;) {
+    const zk::ChangePage page = journal.find(request, {.applied = end.last, .resumes = end.last + 1});
+    const bool is_gap = page.state == zk::ChangePage::State::not_kept;
+    if (page.is_incomplete || (is_gap && reach.first_zxid != 0)) {
+      break;
+    }
+    if (is_gap) {
+      first = page.next.zxid + (page.next.ordinal == 0 ? 0 : 1);
+    } else {
+      reach.first_zxid = static_cast<std::uint64_t>(first);
+      reach.last_zxid = static_cast<std::uint64_t>(page.next.zxid - 1);
+    }
+    has_more = page.next.zxid <= end.last && std::exchange(request.query.from, page.next) != page.next;
+  }
+  reach.time_ms = std::cmp_equal(reach.last_zxid, end.last) ? static_cast<std::uint64_t>(end.last_time) : 0;
+  return reach;
+}
+
+formats::JournalReach read_journal_reach(const storage::DataDirectory& directory, const formats::DataEnd& end) {
+  const storage::Identity& identity = directory.identity();
+  return read_folder_reach(directory.disk(), directory.paths().data + "/history",
+                           {.high = identity.cluster_high, .low = identity.cluster_low}, end.zxid);
+}
+
+}  // namespace quorate::recovery

@@ -1,4 +1,4 @@
-#include "server/startup/accept_loss.hpp"
+#include "recovery/accept_loss.hpp"
 
 #include <fmt/format.h>
 #include <optional>
@@ -11,13 +11,15 @@
 #include "host/disk/loss_files.hpp"
 #include "host/startup/open_data.hpp"
 #include "host/startup/restored_directory.hpp"
+#include "recovery/saved_state.hpp"
 #include "replica/survivor.hpp"
-#include "server/startup/stored_state.hpp"
+#include "storage/directory/acceptance.hpp"
+#include "storage/recovery/explain.hpp"
 #include "storage/recovery/log_cut.hpp"
 #include "storage/recovery/loss_review.hpp"
 #include "wire/disk/content_format.hpp"
 
-namespace quorate::server {
+namespace quorate::recovery {
 
 namespace {
 
@@ -119,8 +121,8 @@ std::string describe_doubts(const storage::DataDirectory& directory, const stora
 
 }  // namespace
 
-Result<storage::RepairReport> accept_loss(storage::Disk& disk, const storage::Paths& paths, bool act) {
-  auto peeked = storage::DataDirectory::peek(wire::content_format, disk, paths, NodeId{});
+Result<storage::RepairReport> accept_loss(const Environment& environment, const storage::Paths& paths, bool act) {
+  auto peeked = storage::DataDirectory::peek(wire::content_format, environment.disk, paths, NodeId{});
   if (!peeked) {
     return std::unexpected(peeked.error());
   }
@@ -134,37 +136,65 @@ Result<storage::RepairReport> accept_loss(storage::Disk& disk, const storage::Pa
                    "this server is not waiting for missing entries. Start a damaged member first, so that it finds out "
                    "what it has lost. For a standalone server, run this command without --accept-loss");
   }
-  StopWatch stop(nullptr);
   tree::Tree tree = tree::Tree::for_loading();
-  MonoTime snapshot_read{};
-  Result<storage::Recovery> recovery = read_state(directory, stop, tree, snapshot_read);
-  if (!recovery) {
-    return std::unexpected(recovery.error());
+  Result<storage::Inspection> inspection = load_directory(environment, directory, tree);
+  if (!inspection) {
+    return std::unexpected(inspection.error());
   }
-  if (storage::lacks_whole_log(directory, *recovery)) {
+  storage::Recovery& recovery = inspection->recovery;
+  if (storage::lacks_whole_log(directory, recovery)) {
     return failure(ErrorCode::refused, fmt::format("{} holds no log: pass its directory (dataLogDir) with --log-dir",
                                                    directory.paths().log));
   }
-  if (const Result<void> lost = refuse_if_readable(directory, *recovery); !lost) {
+  if (const Result<void> lost = refuse_if_readable(directory, recovery); !lost) {
     return std::unexpected(lost.error());
   }
-  const Result<std::vector<NodeId>> voters = refuse_split(directory, *recovery);
+  const Result<std::vector<NodeId>> voters = refuse_split(directory, recovery);
   if (!voters) {
     return std::unexpected(voters.error());
   }
   storage::RepairReport report{.done = act,
                                .quarantine = directory.salvage_directory(),
-                               .text = describe_acceptance(directory.identity().node, recovery->log.position.last_index,
+                               .text = describe_acceptance(directory.identity().node, recovery.log.position.last_index,
                                                            loss->ceiling.index, *voters)};
-  report.text += describe_doubts(directory, *recovery);
-  const replica::Survivor survivor(with_tree(host::stored_log(directory, paxos::Cluster{}, *recovery), std::move(tree)),
-                                   Prng(0));
+  report.text += describe_doubts(directory, recovery);
+  SavedState state = state_of_directory(directory, recovery, std::move(tree));
+  report.text += describe_longer_journal(directory, state.end);
+  const replica::Survivor survivor(std::move(state.restored), Prng(0));
   Result<void> done = survivor.check_owned();
   if (done && act) {
-    done = storage::write_acceptance(directory, *loss);
+    done = storage::write_acceptance(directory, *loss, environment.now());
     report.text += "the loss is accepted; the server's log and quorate status say if it still has to wait\n";
+  }
+  if (storage::is_accepted(directory, *loss)) {
+    report.text += storage::explain_acceptance(directory) + "\n";
   }
   return done ? Result<storage::RepairReport>(std::move(report)) : std::unexpected(done.error());
 }
 
-}  // namespace quorate::server
+Result<storage::RepairReport> withdraw_acceptance(const Environment& environment, const storage::Paths& paths) {
+  const auto peeked = storage::DataDirectory::peek(wire::content_format, environment.disk, paths, NodeId{});
+  const auto departure = peeked ? host::read_departure(environment.disk, paths.data) : std::unexpected(peeked.error());
+  if (!departure) {
+    return std::unexpected(departure.error());
+  }
+  const std::optional<storage::StoredLoss> loss = *peeked ? (*peeked)->loss() : std::nullopt;
+  if (!loss || !storage::is_accepted(**peeked, *loss)) {
+    return failure(ErrorCode::refused, "no acceptance is pending here. If dataLogDir is set, pass it with --log-dir");
+  }
+  if (*departure && (*departure)->incarnation == (*peeked)->identity().incarnation_high) {
+    return failure(ErrorCode::refused,
+                   "the server has already acted on the acceptance. It keeps its old data in damaged/");
+  }
+  const Result<void> withdrawn = storage::withdraw_acceptance(**peeked);
+  if (!withdrawn) {
+    return std::unexpected(withdrawn.error());
+  }
+  return storage::RepairReport{
+      .done = true,
+      .quarantine = {},
+      .text =
+          "the acceptance is withdrawn. A running server notices that within two seconds; check with quorate doctor\n"};
+}
+
+}  // namespace quorate::recovery

@@ -1,0 +1,231 @@
+#include "cli/reports/doctor_rows.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.hpp"
+#include "cli/connect/four_letter_word.hpp"
+#include "cli/connect/text.hpp"
+#include "cli/input/input_file.hpp"
+#include "client/load/channel.hpp"
+#include "host/common/row_exchange.hpp"
+#include "net/clock.hpp"
+#include "server/config/client_tls_config.hpp"
+#include "server/startup/backup_file.hpp"
+#include "server/startup/start.hpp"
+#include "storage/posix_disk.hpp"
+
+namespace quorate::cli::reports {
+
+namespace {
+
+using formats::ServerRow;
+using formats::ServerRows;
+
+// Returns no rows if any is malformed.
+ServerRows rows_in(const Json& answer) {
+  ServerRows rows;
+  for (const Json& each : member_of(answer, "rows")) {
+    Result<ServerRow> row = formats::decode_row(Blob::copy(hex_to_bytes(text_at(each, "encoded")).value_or("")));
+    if (!row) {
+      return {};
+    }
+    rows.push_back(std::move(*row));
+  }
+  return rows;
+}
+
+// Whether both lists have a server in common. A port or a file may belong to another cluster.
+bool share_a_server(const ServerRows& one, const ServerRows& other) {
+  return std::ranges::find_first_of(one, other, [](const ServerRow& a, const ServerRow& b) {
+           return a.server == b.server && a.address == b.address;
+         }) != one.end();
+}
+
+void add_unseen(ServerRows& rows, const ServerRows& more) {
+  for (ServerRow& row : rows) {
+    if (const auto found = std::ranges::find(more, row.server, &ServerRow::server);
+        found != more.end() && row.state == ServerRow::State::not_seen) {
+      host::fill_row(row, *found);
+    }
+  }
+}
+
+// Returns this server's admin port, and then the same port of the other listed hosts, in the syntax of --admin.
+std::vector<std::string> admin_ports_of(const server::Config& config, bool is_running) {
+  const auto port = std::ranges::find_if(config.admin.ports, &server::HttpPortConfig::has_commands);
+  std::vector<std::string> ports;
+  if (port == config.admin.ports.end()) {
+    return ports;
+  }
+  const auto add = [&](const std::string& host) {
+    ports.push_back((port->security == server::HttpPortConfig::Security::tls ? "https://" : "http://") +
+                    host_and_port(host, port->port));
+  };
+  const bool is_everywhere = port->host.empty() || formats::is_wildcard(port->host);
+  const formats::ServerLine* const own = config.cluster.find(config.node);
+  if (is_running) {
+    const bool has_name = own != nullptr && !formats::is_wildcard(own->addresses.front().host);
+    add(!is_everywhere ? port->host : has_name ? own->addresses.front().host : "127.0.0.1");
+  }
+  // If the port is only for this machine, the same number on another host may belong to any program.
+  for (const formats::ServerLine& line : config.cluster.servers) {
+    if (&line != own && port->host != "127.0.0.1" && port->host != "localhost" && port->host != "::1") {
+      add(line.addresses.front().host);
+    }
+  }
+  return ports;
+}
+
+// Without its admin port, only the client port can say whether the local server serves. Returns nothing if it does not
+// say.
+std::optional<bool> is_serving_clients(const server::Config& config, const ConnectionOptions& connection) {
+  const std::string& listen = config.has_plain_port ? config.listen_host : config.client_tls->listen_host;
+  const std::string host = listen.empty() || formats::is_wildcard(listen) ? "127.0.0.1" : listen;
+  const auto tls = client::TlsConnector::open(config.has_plain_port ? zk::TlsOptions{} : connection.tls);
+  const auto found = tls ? client::resolve_servers(
+                               host_and_port(host, config.has_plain_port ? config.port : config.client_tls->port), *tls)
+                         : std::unexpected(tls.error());
+  const std::string answer = found && !found->empty() ? ask_word(found->front(), "srvr") : "";
+  if (answer.contains("not currently serving") || answer.contains("Mode: read-only")) {
+    return false;
+  }
+  return answer.contains("Mode: ") ? std::optional(true) : std::nullopt;
+}
+
+ServerRow read_local_row(const server::Config& config, const ConnectionOptions& connection, bool is_running) {
+  storage::PosixDisk disk;
+  ServerRow row = server::read_row(config, disk);
+  if (!is_running) {
+    constexpr std::uint64_t free_bytes_min = 1U << 20;
+    for (const std::string& path : {row.data_path, row.log_path}) {
+      if (disk.exists(path).value_or(false) && ::access(path.c_str(), W_OK) != 0) {
+        row.obstacle = "this user cannot write to " + path;
+      } else if (disk.free_bytes(path).value_or(free_bytes_min) < free_bytes_min) {
+        row.obstacle = fmt::format("the disk of {} is full", path);
+      }
+    }
+    return row;
+  }
+  const std::optional<bool> is_serving = is_serving_clients(config, connection);
+  row.state = is_serving == true ? ServerRow::State::serving : ServerRow::State::waiting;
+  if (is_serving == true) {  // A log that is being written may look damaged.
+    row.damage = ServerRow::Damage::none;
+    row.lost_through = Index{};
+    row.obstacle.clear();
+  } else if (!is_serving) {
+    row.obstacle =
+        "its directory is locked, but it answers on no port. It may still be loading, or the doctor may need a login "
+        "or the TLS flags";
+  }
+  // A server writes its identity file at each start, and whenever its log grows.
+  if (struct stat file{}; ::stat((row.data_path + "/identity").c_str(), &file) == 0) {
+    const std::int64_t idle_ms = std::abs(raw(net::wall_now()) - std::int64_t{file.st_ctime} * 1000);
+    row.idle_timeouts = static_cast<std::uint64_t>(idle_ms / std::max<std::int64_t>(config.cluster.election_ms, 1000));
+  }
+  return row;
+}
+
+Result<void> ask_servers(const ReportOptions& options, const server::Config* local, Examination& found) {
+  const ApiRequest request{.route = "doctor", .key = "findings"};
+  if (local == nullptr) {
+    Result<ApiAnswer> answer = ask_any_admin("doctor", options.connection, request);
+    found.answer = answer ? std::move(answer->json) : Json();
+    found.rows = rows_in(found.answer);
+    return answer ? Result<void>() : std::unexpected(answer.error());
+  }
+  storage::PosixDisk disk;
+  const bool is_running = server::is_in_use(*local, disk);
+  found.rows = host::listed_rows(local->cluster.servers, local->node);
+  ConnectionOptions connection = options.connection;
+  const bool is_named = !connection.admin.empty() || !connection.servers.empty() || connection.up_directory;
+  for (const std::string& port : is_named ? std::vector{connection.admin} : admin_ports_of(*local, is_running)) {
+    connection.admin = port;
+    Result<ApiAnswer> answer = ask_any_admin("doctor", connection, request);
+    if (!answer && answer.error().code == ErrorCode::invalid) {
+      return std::unexpected(answer.error());
+    }
+    ServerRows rows = answer ? rows_in(answer->json) : ServerRows();
+    if (share_a_server(found.rows, rows) &&
+        (!local->cluster.is_alone() || rows.front().data_path == local->data_directory)) {
+      std::erase_if(rows, [&](const ServerRow& row) { return row.server == local->node && !is_running; });
+      add_unseen(found.rows, rows);
+      found.answer = std::move(answer->json);
+      break;
+    }
+    if (!answer && !answer.error().message.contains("Connection refused")) {
+      report("doctor", answer.error().message);
+    }
+  }
+  if (recovery::row_at(found.rows, local->node).state == ServerRow::State::not_seen) {
+    add_unseen(found.rows, {read_local_row(*local, options.connection, is_running)});
+  }
+  return {};
+}
+
+Result<void> add_rows_of_file(const std::string& file, ServerRows& rows) {
+  constexpr std::size_t file_bytes_max = 32U << 20;
+  constexpr std::int64_t age_ms_max = 3'600'000;
+  const Result<std::string> text = read_text_file(file, file_bytes_max);
+  if (!text) {
+    return failure(ErrorCode::invalid, "--rows: " + text.error().message);
+  }
+  const Json answer = parse_answer(*text);
+  const ServerRows more = rows_in(answer);
+  if (!share_a_server(rows, more)) {
+    return failure(ErrorCode::invalid,
+                   fmt::format("--rows: {} is not the output of quorate doctor --json for these servers", file));
+  }
+  if (parse_number<std::int64_t>(text_at(answer, "time_ms")).value_or(0) < raw(net::wall_now()) - age_ms_max) {
+    return failure(ErrorCode::invalid, fmt::format("--rows: {} is more than an hour old; make it again", file));
+  }
+  add_unseen(rows, more);
+  return {};
+}
+
+Result<recovery::Statements> read_statements(const ReportOptions& options, const ServerRows& rows) {
+  const auto id_of = [](std::int64_t number) { return node_id(static_cast<std::uint64_t>(number)); };
+  recovery::Statements said{.kept = options.kept ? id_of(*options.kept) : NodeId{}};
+  std::ranges::transform(options.gone, std::back_inserter(said.gone), id_of);
+  std::ranges::transform(options.mounts_checked, std::back_inserter(said.mounts_checked), id_of);
+  if (options.kept && std::ranges::count(rows, said.kept, &ServerRow::server) == 0) {
+    return failure(ErrorCode::invalid, fmt::format("--keep: server {} is not listed", *options.kept));
+  }
+  for (const ServerRow& row : rows) {
+    if (row.state != ServerRow::State::not_seen && recovery::has_id(said.gone, row.server)) {
+      return failure(ErrorCode::invalid,
+                     fmt::format("--gone: server {} is not gone, because the doctor sees it", raw(row.server)));
+    }
+  }
+  if (!options.backup.empty()) {
+    const Result<server::BackupFacts> backup = server::check_backup(options.backup, [](std::size_t) {});
+    if (!backup) {
+      return failure(ErrorCode::invalid, "--backup: " + backup.error().message);
+    }
+    said.backup = backup->end;
+  }
+  return said;
+}
+
+}  // namespace
+
+Result<Examination> examine(const ReportOptions& options, const server::Config* local) {
+  Examination found;
+  Result<void> done = ask_servers(options, local, found);
+  for (const std::string& file : options.row_files) {
+    done = done ? add_rows_of_file(file, found.rows) : done;
+  }
+  Result<recovery::Statements> said = done ? read_statements(options, found.rows) : std::unexpected(done.error());
+  if (!said) {
+    return std::unexpected(said.error());
+  }
+  found.invocation = {.command = options.doctor_command,
+                      .said = std::move(*said),
+                      .backup_file = options.backup,
+                      .row_files = options.row_files};
+  return found;
+}
+
+}  // namespace quorate::cli::reports

@@ -1,0 +1,120 @@
+#include "formats/peer/server_row.hpp"
+
+#include <utility>
+
+#include "formats/peer/payload_fields.hpp"
+
+namespace quorate::formats {
+
+namespace {
+
+void pass_text(FieldWriter& io, const std::string& text) {
+  constexpr std::size_t text_bytes_max = 4096;
+  io.blob(Blob::copy(ByteView(text).substr(0, text_bytes_max)));
+}
+
+void pass_text(FieldReader& io, std::string& text) {
+  Blob bytes;
+  io.blob(bytes);
+  text = bytes.view();
+}
+
+void pass_choice(auto& io, auto& choice, auto last) {
+  io.number(choice);
+  io.require(choice <= last);
+}
+
+void pass_end(auto& io, Is<DataEnd> auto& end) {
+  io.fixed(end.cluster);
+  io.number(end.term);
+  io.number(end.index);
+  io.number(end.zxid);
+  io.number(end.time_ms);
+}
+
+void pass_row(auto& io, Is<ServerRow> auto& row) {
+  io.server(row.server);
+  io.flag(row.is_voter);
+  io.fixed(row.address);
+  for (auto* text : {&row.host, &row.config_file, &row.data_path, &row.log_path, &row.obstacle}) {
+    pass_text(io, *text);
+  }
+  pass_choice(io, row.state, ServerRow::State::serving);
+  io.number(row.idle_timeouts);
+  io.list(row.unheard, 1, [](auto& to, auto& id) { to.server(id); });
+  pass_choice(io, row.directory, ServerRow::Directory::copy);
+  io.number(row.owner);
+  io.fixed(row.incarnation);
+  io.flag(row.is_file_copy);
+  pass_end(io, row.end);
+  pass_choice(io, row.damage, ServerRow::Damage::old_log);
+  io.number(row.lost_through);
+  io.list(row.voter_sets, 1, [](auto& outer, auto& voters) {
+    outer.list(voters, 1, [](auto& to, auto& voter) {
+      to.server(voter.id);
+      to.fixed(voter.incarnation);
+      to.fixed(voter.address);
+    });
+  });
+  for (auto* end : {&row.origin, &row.aside}) {
+    io.maybe(*end, [](auto& to, auto& known) { pass_end(to, known); });
+  }
+  io.flag(row.has_left);
+  io.number(row.journal.first_zxid);
+  io.number(row.journal.last_zxid);
+  io.number(row.journal.time_ms);
+  pass_choice(io, row.acceptance, ServerRow::Acceptance::pending);
+}
+
+// A journal has only committed entries. A log that is longer but older ends with entries that a later leader replaced.
+bool journal_has_more(const DataEnd& journal, const DataEnd& log) {
+  return journal.index > log.index || (log.time_ms != 0 && journal.time_ms > log.time_ms);
+}
+
+}  // namespace
+
+bool is_behind(const DataEnd& one, const DataEnd& other) {
+  if (one.cluster != other.cluster) {
+    return false;
+  }
+  if (other.term == Term{}) {
+    return journal_has_more(other, one);
+  }
+  if (one.term == Term{}) {
+    return other.index > one.index && !journal_has_more(one, other);
+  }
+  return std::pair(one.term, one.index) < std::pair(other.term, other.index);
+}
+
+bool covers(const DataEnd& one, const DataEnd& other) {
+  return one.cluster == other.cluster && !is_behind(one, other);
+}
+
+DataEnd with_journal(const DataEnd& data, const JournalReach& journal) {
+  if (journal.first_zxid == 0 || journal.first_zxid > data.zxid + 1 || journal.last_zxid <= data.zxid) {
+    return data;
+  }
+  return {.cluster = data.cluster,
+          .index = Index{raw(data.index) + journal.last_zxid - data.zxid},
+          .zxid = journal.last_zxid,
+          .time_ms = journal.time_ms};
+}
+
+std::string encode_row(const ServerRow& row) {
+  std::string bytes;
+  FieldWriter writer(bytes);
+  pass_row(writer, row);
+  return bytes;
+}
+
+Result<ServerRow> decode_row(const Blob& bytes) {
+  FieldReader reader(bytes);
+  reader.require(bytes.size() <= server_row_bytes_max);
+  ServerRow row;
+  pass_row(reader, row);
+  (void)reader.rest();
+  return reader.finished() ? Result<ServerRow>(std::move(row))
+                           : failure(ErrorCode::corrupt, "a server's row is malformed");
+}
+
+}  // namespace quorate::formats

@@ -1,0 +1,124 @@
+#pragma once
+
+// A row says what one server does and what its data directory holds. Servers send their rows to each other, and
+// `quorate doctor` derives its advice from the rows of all listed servers.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/result.hpp"
+
+namespace quorate::formats {
+
+// The last entry of a log, a backup or a journal.
+struct DataEnd {
+  std::uint64_t cluster = 0;  // The first half of the cluster's id, or 0 if there is no data.
+  Term term{};                // A journal records no terms, and has 0 here.
+  Index index{};
+  std::uint64_t zxid = 0;
+  std::uint64_t time_ms = 0;  // It is 0 if unknown.
+
+  friend bool operator==(const DataEnd&, const DataEnd&) = default;
+};
+
+// Whether `other` belongs to the same cluster, and may have an acknowledged write that `one` lacks.
+[[nodiscard]] bool is_behind(const DataEnd& one, const DataEnd& other);
+// Whether `one` has every acknowledged write of `other`.
+[[nodiscard]] bool covers(const DataEnd& one, const DataEnd& other);
+
+// The first stretch of a journal that lies beyond the server's log and has no gap.
+struct JournalReach {
+  std::uint64_t first_zxid = 0;  // It is 0 if there is none. `last_zxid` is then the journal's end.
+  std::uint64_t last_zxid = 0;
+  std::uint64_t time_ms = 0;
+
+  friend bool operator==(const JournalReach&, const JournalReach&) = default;
+};
+
+// Returns where `data` ends once the changes of its cluster's journal are added. That is `data` if none follow it.
+[[nodiscard]] DataEnd with_journal(const DataEnd& data, const JournalReach& journal);
+
+// A voter, as a configuration in the log names it.
+struct LoggedVoter {
+  NodeId id{};
+  std::uint64_t incarnation = 0;
+  std::uint64_t address = 0;  // Its address_digest(), or 0 for a wildcard.
+
+  friend bool operator==(const LoggedVoter&, const LoggedVoter&) = default;
+};
+using LoggedVoters = std::vector<LoggedVoter>;
+
+struct ServerRow {
+  // A server is `loading` while it reads its data or receives a snapshot.
+  enum class State : std::uint8_t { not_seen, stopped, loading, waiting, serving };
+  enum class Directory : std::uint8_t {
+    unknown,
+    empty,
+    unfinished,  // A restore into the empty directory was interrupted.
+    restored,    // It holds the result of a restore or a rescue, from which no cluster has started yet.
+    own,
+    copy,  // It was written under another server number.
+  };
+  enum class Damage : std::uint8_t {
+    none,
+    log,       // Entries are missing. The server runs, and fetches them if another one has them.
+    unusable,  // The server cannot run with this data, but can resync from a leader.
+    diverged,  // The data contradicts that of the cluster's leader, and the server refuses to start.
+    old_log,   // dataLogDir still holds a log from before the restore, and the server refuses to start.
+  };
+  enum class Acceptance : std::uint8_t { none, possible, pending };  // Of `quorate repair --accept-loss`.
+
+  // ---- The server's line and files.
+  NodeId server{};
+  bool is_voter = true;
+  std::string host{};
+  std::uint64_t address = 0;  // The address_digest() of the line.
+  std::string config_file{};
+  std::string data_path{};
+  std::string log_path{};
+
+  // ---- The process.
+  State state = State::not_seen;
+  // How long the server has been in this state without progress. The unit is its election timeout, or 1 s if that is
+  // more.
+  std::uint64_t idle_timeouts = 0;
+  std::vector<NodeId> unheard{};  // The listed servers that do not answer this one.
+  std::string obstacle{};         // A cause outside the data that keeps the server from working, such as a full disk.
+
+  // ---- The directory.
+  Directory directory = Directory::unknown;
+  NodeId owner{};  // The server number under which it was written.
+  std::uint64_t incarnation = 0;
+  bool is_file_copy = false;  // Its files were copied, so it may be older than the original (F-706).
+  DataEnd end{};              // For restored data, this is the end of its source.
+  Damage damage = Damage::none;
+  Index lost_through{};  // The log reached this entry before it was damaged. It is 0 if that is unknown.
+  // The newest voters first, and then the earlier ones that some member may still go by.
+  std::vector<LoggedVoters> voter_sets{};
+  std::optional<DataEnd> origin{};  // The data that this directory was restored from.
+  bool has_left = false;            // The server has written that itself, when it left its cluster.
+  JournalReach journal{};
+  // It is set if there is data in the folder `damaged`. A member with intact data does not read it, and leaves zeros.
+  std::optional<DataEnd> aside{};
+  Acceptance acceptance = Acceptance::none;
+
+  [[nodiscard]] bool is_running() const { return state >= State::loading; }
+  [[nodiscard]] bool is_empty() const { return directory == Directory::empty || directory == Directory::unfinished; }
+  // Whether the directory holds restored data that has not been served, under any server number.
+  [[nodiscard]] bool is_restored() const { return origin == end; }
+
+  friend bool operator==(const ServerRow&, const ServerRow&) = default;
+};
+using ServerRows = std::vector<ServerRow>;
+
+inline constexpr std::size_t server_row_bytes_max = 48U << 10;
+
+[[nodiscard]] std::string encode_row(const ServerRow& row);
+// It ignores bytes after the last field, which a later release may add. Error: corrupt.
+Result<ServerRow> decode_row(const Blob& bytes);
+
+}  // namespace quorate::formats

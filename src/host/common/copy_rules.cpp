@@ -1,0 +1,87 @@
+#include "host/common/copy_rules.hpp"
+
+#include <algorithm>
+
+namespace quorate::host {
+
+namespace {
+
+// Whether the row allows a start anew from `best`. A listed observer need not answer.
+bool agrees_with(const ServerRow& row, const ServerRow& best) {
+  constexpr std::uint64_t idle_timeouts_min = 3;
+  if (row.state == ServerRow::State::not_seen) {
+    return !row.is_voter;
+  }
+  const bool is_covered = row.directory == ServerRow::Directory::empty ||
+                          (!row.is_restored() && covers(best.end, with_journal(row.end, row.journal)));
+  return row.state == ServerRow::State::waiting && row.idle_timeouts >= idle_timeouts_min && is_covered &&
+         row.damage == ServerRow::Damage::none && !is_behind(best.end, row.aside.value_or(DataEnd{}));
+}
+
+// Whether the voter may still vote in the old cluster. Its number proves nothing, because a clone takes over the number
+// while the original runs elsewhere.
+bool may_still_vote(const formats::LoggedVoter& voter, const ServerRows& rows) {
+  bool is_accounted_for = false;
+  for (const ServerRow& row : rows) {
+    if (holds_directory_of(row, voter) && row.directory == ServerRow::Directory::own) {
+      return true;
+    }
+    const bool is_at_its_address = row.is_running() && voter.address != 0 && row.address == voter.address;
+    is_accounted_for = is_accounted_for || is_at_its_address || (holds_directory_of(row, voter) && !row.is_file_copy);
+  }
+  return !is_accounted_for;
+}
+
+// The directories of a quorum have every acknowledged write between them. File copies may be old, so they do not count
+// if a voter is empty: its real directory may be newer, and only not mounted.
+bool has_quorum_of_directories(const formats::LoggedVoters& voters, const ServerRows& rows) {
+  const bool has_empty = std::ranges::any_of(rows, [](const ServerRow& row) { return row.is_voter && row.is_empty(); });
+  return is_majority_of(voters, [&](const formats::LoggedVoter& voter) {
+    return std::ranges::any_of(
+        rows, [&](const ServerRow& row) { return holds_directory_of(row, voter) && !(has_empty && row.is_file_copy); });
+  });
+}
+
+}  // namespace
+
+bool holds_directory_of(const ServerRow& row, const formats::LoggedVoter& voter) {
+  return row.owner == voter.id && row.incarnation == voter.incarnation;
+}
+
+bool is_majority_of(const formats::LoggedVoters& voters,
+                    const std::function<bool(const formats::LoggedVoter&)>& counts) {
+  return 2 * std::ranges::count_if(voters, counts) > std::ssize(voters);
+}
+
+NodeId find_copy_founder(const ServerRows& rows) {
+  const ServerRow* best = nullptr;
+  bool has_copy = false;
+  for (const ServerRow& row : rows) {
+    has_copy = has_copy || (row.is_voter && row.directory == ServerRow::Directory::copy);
+    if (row.is_voter && row.end.index != Index{} && (best == nullptr || is_behind(best->end, row.end))) {
+      best = &row;
+    }
+  }
+  if (!has_copy || best == nullptr || best->voter_sets.empty() ||
+      !std::ranges::all_of(rows, [best](const ServerRow& row) { return agrees_with(row, *best); })) {
+    return NodeId{};
+  }
+  const bool are_all_equal =
+      std::ranges::all_of(rows, [best](const ServerRow& row) { return !row.is_voter || covers(row.end, best->end); });
+  for (const formats::LoggedVoters& voters : best->voter_sets) {
+    const bool may_elect = is_majority_of(voters, [&rows](const auto& voter) { return may_still_vote(voter, rows); });
+    if (may_elect || !(are_all_equal || has_quorum_of_directories(voters, rows))) {
+      return NodeId{};
+    }
+  }
+  return best->server;
+}
+
+bool is_copy_superseded(const ServerRow& own, const ServerRows& rows) {
+  return own.damage == ServerRow::Damage::none && std::ranges::any_of(rows, [&own](const ServerRow& row) {
+           return row.is_voter && row.directory != ServerRow::Directory::copy && row.origin &&
+                  covers(*row.origin, own.end) && (row.has_left || own.is_restored());
+         });
+}
+
+}  // namespace quorate::host

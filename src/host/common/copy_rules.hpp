@@ -1,0 +1,23 @@
+#pragma once
+
+// Decides when a cluster starts anew by itself, because directories are under other server numbers. That
+// happens when a runbook unpacks one archive on all members, or renumbers the servers. Every server applies these rules
+// to the same rows. In any other case the servers wait, and `quorate doctor` decides.
+
+#include "host/common/row_exchange.hpp"
+
+namespace quorate::host {
+
+// Returns the server from whose log the cluster starts anew, or NodeId{} if it must not.
+[[nodiscard]] NodeId find_copy_founder(const ServerRows& rows);
+
+// Whether the server with the copy `own` may set it aside, because another one starts a cluster that has all its data.
+[[nodiscard]] bool is_copy_superseded(const ServerRow& own, const ServerRows& rows);
+
+// Whether the row's directory is that of `voter`, or a copy of it.
+[[nodiscard]] bool holds_directory_of(const ServerRow& row, const formats::LoggedVoter& voter);
+// Whether `counts` holds for more than half of the voters.
+[[nodiscard]] bool is_majority_of(const formats::LoggedVoters& voters,
+                                  const std::function<bool(const formats::LoggedVoter&)>& counts);
+
+}  // namespace quorate::host

@@ -1,0 +1,36 @@
+#include "host/member/member_row.hpp"
+
+namespace quorate::host {
+
+ServerRow updated_row(ServerRow row, const node::Node& node, StorageService& storage, bool is_led) {
+  using enum ServerRow::State;
+  const raft::Core& core = node.core();
+  row.state = waiting;
+  if (is_led && node.is_serving() && !node.is_forming()) {
+    row.state = serving;
+  } else if (core.is_receiving_snapshot() && core.leader() != NodeId{}) {
+    row.state = loading;
+  }
+  row.obstacle = storage.log().is_disk_full() && row.state != serving ? "its disk is full" : "";
+  row.is_file_copy = row.is_file_copy && row.state != serving;
+
+  const raft::LogId last = core.log().last();
+  row.end.term = last.term;
+  row.end.index = last.index;
+  row.end.zxid = static_cast<std::uint64_t>(raw(node.snapshot_header().zxid_base)) + raw(last.index);
+  row.end.time_ms = static_cast<std::uint64_t>(raw(core.newest_time()));
+  row.voter_sets = voter_sets_of(core.configuration(), core.configuration_at(core.commit_index()).configuration);
+
+  row.damage = core.repair().is_active() ? ServerRow::Damage::log : ServerRow::Damage::none;
+  row.acceptance = ServerRow::Acceptance::none;
+  if (row.damage == ServerRow::Damage::none) {
+    row.lost_through = Index{};
+  } else if (storage.loss().is_accepted()) {
+    row.acceptance = ServerRow::Acceptance::pending;
+  } else if (!is_led && !storage.loss().refusal()) {
+    row.acceptance = ServerRow::Acceptance::possible;
+  }
+  return row;
+}
+
+}  // namespace quorate::host

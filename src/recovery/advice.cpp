@@ -1,0 +1,354 @@
+#include "recovery/advice.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+#include "base/text.hpp"
+#include "host/common/split_risk.hpp"
+#include "recovery/row_text.hpp"
+#include "recovery/shell_word.hpp"
+
+namespace quorate::recovery {
+
+namespace {
+
+using host::servers_named;
+
+std::string flag_with_ids(std::string_view flag, std::vector<NodeId> ids) {
+  std::ranges::sort(ids);
+  std::string list;
+  for (const NodeId id : ids) {
+    append_item(list, std::to_string(raw(id)), ",");
+  }
+  return list.empty() ? "" : fmt::format(" {} {}", flag, list);
+}
+
+std::string command_of(const Invocation& call) {
+  std::string command = call.command + flag_with_ids("--gone", call.said.gone) +
+                        flag_with_ids("--mounts-checked", call.said.mounts_checked);
+  command += call.said.kept == NodeId{} ? "" : flag_with_ids("--keep", {call.said.kept});
+  command += call.backup_file.empty() ? "" : " --backup " + shell_word(call.backup_file);
+  for (const std::string& file : call.row_files) {
+    command += " --rows " + shell_word(file);
+  }
+  return command;
+}
+
+std::string log_flag(const ServerRow& row, std::string_view flag = "--log-dir") {
+  return row.log_path == row.data_path ? "" : fmt::format(" {} {}", flag, shell_word(row.log_path));
+}
+
+std::string place_of(const ServerRow& row) {
+  return fmt::format("server {}{}", raw(row.server), row.host.empty() ? "" : " (" + row.host + ")");
+}
+
+std::string describe_side(const Side& side) {
+  return fmt::format("the data of {} (cluster {}{}), which ends at {}{}", servers_named(side.servers),
+                     hex_digits(side.end.cluster).substr(0, 8), side.is_serving ? ", serving" : "",
+                     describe_end(side.end),
+                     side.origin ? fmt::format(" and was started from {} of cluster {}", describe_end(*side.origin),
+                                               hex_digits(side.origin->cluster).substr(0, 8))
+                                 : "");
+}
+
+// Adviser collects the instructions for one step.
+class Adviser {
+ public:
+  Adviser(const ServerRows& rows, const Step& step, const Invocation& call) : rows_(rows), step_(step), call_(call) {}
+
+  Advice advise();
+
+ private:
+  void explain();
+  void remove_cause();
+  void look();
+  void check_mounts();
+  void name_backup();
+  void choose();
+  void restart_with_new_data();
+  void write_source(const ServerRow& target);
+  [[nodiscard]] std::string describe_source() const;
+  [[nodiscard]] std::string describe_loss() const;
+
+  void say(std::string text, std::string command = {}) {
+    advice_.instructions.push_back({.text = std::move(text), .command = std::move(command)});
+  }
+  void run_on(const ServerRow& row, std::string command) {
+    advice_.instructions.push_back({.server = row.server,
+                                    .text = fmt::format("On {}, as the server's user, run:", place_of(row)),
+                                    .command = std::move(command)});
+  }
+  // Rows from files are out of date once anything has changed.
+  void ask_again(std::string text = "Ask again:") {
+    Invocation next = call_;
+    next.row_files.clear();
+    say(std::move(text), command_of(next));
+  }
+
+  const ServerRows& rows_;
+  const Step& step_;
+  const Invocation& call_;
+  const std::string servers_ = servers_named(step_.servers);
+  Advice advice_;
+};
+
+Advice Adviser::advise() {
+  constexpr auto ids = std::to_array<std::string_view>(
+      {"none", "wait", "remove_cause", "start", "look", "check_network", "read_log", "check_mounts", "list_members",
+       "add_voter", "name_backup", "choose", "set_aside", "accept_loss", "go_on"});
+  advice_.id = ids.at(std::to_underlying(step_.kind));
+  advice_.loss = describe_loss();
+  explain();
+  return advice_;
+}
+
+void Adviser::explain() {
+  switch (step_.kind) {
+    case Step::Kind::none:
+      return;
+    case Step::Kind::look:
+      return look();
+    case Step::Kind::check_mounts:
+      return check_mounts();
+    case Step::Kind::name_backup:
+      return name_backup();
+    case Step::Kind::choose:
+      return choose();
+    case Step::Kind::wait:
+      advice_.reason = fmt::format(
+          "Something has changed in the last seconds, so {} may still come up without help. If a server keeps "
+          "restarting, read its log.",
+          servers_);
+      say("Wait 10 seconds.");
+      break;
+    case Step::Kind::remove_cause:
+      remove_cause();
+      break;
+    case Step::Kind::start:
+      advice_.reason = fmt::format(
+          "Nothing in the rows speaks against starting {}. If a server exits again, its log says why.", servers_);
+      say(fmt::format("Start {}.", servers_));
+      break;
+    case Step::Kind::check_network:
+      advice_.reason = fmt::format("Not all running servers answer {}.", servers_);
+      say("Check the network, the server lines and the peer security settings. The logs name each failed connection.");
+      break;
+    case Step::Kind::read_log:
+      advice_.reason = fmt::format("The data does not explain why {} cannot serve, so do not change it.", servers_);
+      say(fmt::format("Read the log of {}, and remove the cause that it names.", servers_));
+      break;
+    case Step::Kind::list_members:
+      advice_.reason =
+          fmt::format("The log names {} among the voters. They are not listed, and may still serve.", servers_);
+      say(fmt::format("Add their server lines, and restart the servers. If they are gone for good, add{} below.",
+                      flag_with_ids("--gone", step_.servers)));
+      break;
+    case Step::Kind::add_voter:
+      advice_.reason = "All listed voters are gone.";
+      say("Set up a new machine for one of them, but do not start its server yet. Take it out of --gone below.");
+      break;
+    case Step::Kind::accept_loss: {
+      const ServerRow& row = row_at(rows_, step_.target);
+      advice_.reason = describe_source();
+      run_on(row, fmt::format("quorate repair {}{} --accept-loss --yes", shell_word(row.data_path), log_flag(row)));
+      say("Wait 10 seconds.");
+      break;
+    }
+    case Step::Kind::set_aside:
+    case Step::Kind::go_on:
+      restart_with_new_data();
+      break;
+  }
+  ask_again();
+}
+
+void Adviser::remove_cause() {
+  const ServerRow& row = row_at(rows_, step_.servers.front());
+  advice_.reason = fmt::format("Server {} cannot work: {}.", raw(row.server), row.obstacle);
+  say(
+      fmt::format("On {}, remove that cause, but delete nothing in {}. The server's user must own its files, and the "
+                  "doctor must run as that user.",
+                  place_of(row), row.data_path));
+}
+
+void Adviser::look() {
+  advice_.reason = fmt::format("There is no answer from {}, whose data may matter.", servers_);
+  const auto known = std::ranges::find_if(rows_, [](const ServerRow& row) { return !row.config_file.empty(); });
+  Invocation next = call_;
+  for (const NodeId id : step_.servers) {
+    const std::string file = fmt::format("server-{}.json", raw(id));
+    advice_.instructions.push_back(
+        {.server = id,
+         .text = fmt::format("On {}, as the server's user and with that server's configuration file, run this, and "
+                             "copy the result here:",
+                             place_of(row_at(rows_, id))),
+         .command = fmt::format("quorate doctor --config {} --json > {}",
+                                known == rows_.end() ? "zoo.cfg" : shell_word(known->config_file), file)});
+    std::erase(next.row_files, file);
+    next.row_files.push_back(file);
+  }
+  say("Ask again. For a server N that is gone for good with its data, write --gone N in place of its --rows:",
+      command_of(next));
+}
+
+void Adviser::check_mounts() {
+  advice_.reason =
+      "A directory that is empty or outdated proves nothing. The real one may be on a volume that is not mounted, or "
+      "hidden below a volume that was mounted late.";
+  for (const NodeId id : step_.servers) {
+    const ServerRow& row = row_at(rows_, id);
+    advice_.instructions.push_back(
+        {.server = id,
+         .text = fmt::format("On {}, check the mounts of {}{}.", place_of(row), row.data_path,
+                             row.log_path == row.data_path ? "" : " and " + row.log_path)});
+  }
+  say("Where a volume is missing, stop the server and mount it. Where a server has run as a member without its volume, "
+      "its newer data is below the mount: stop the server and unmount the volume.");
+  ask_again("If you have changed a mount, ask again:");
+  Invocation next = call_;
+  next.said.mounts_checked.insert(next.said.mounts_checked.end(), step_.servers.begin(), step_.servers.end());
+  say("If the mounts are right, or a volume is gone for good, say so:", command_of(next));
+}
+
+void Adviser::name_backup() {
+  advice_.reason = "No server has usable data.";
+  if (std::ranges::all_of(
+          rows_, [](const ServerRow& row) { return row.directory == ServerRow::Directory::empty && !row.aside; })) {
+    say("Only if this cluster is new, create the file initialize in each dataDir, and start all servers.");
+  }
+  Invocation next = call_;
+  next.backup_file = "FILE";
+  say("Name your newest backup of this cluster:", command_of(next));
+}
+
+void Adviser::choose() {
+  advice_.reason =
+      "The servers hold different histories, and each may have acknowledged writes that the others lack. They cannot "
+      "be merged. The one that you do not keep is set aside, and can still be read. If in doubt, take the first.";
+  for (const Side& side : step_.sides) {
+    Invocation next = call_;
+    next.said.kept = side.best;
+    say(fmt::format("{} {}:", advice_.instructions.empty() ? "Either keep" : "Or keep", describe_side(side)),
+        command_of(next));
+  }
+}
+
+void Adviser::restart_with_new_data() {
+  advice_.reason = step_.source
+                       ? describe_source()
+                       : fmt::format("The cluster serves, and {} cannot join it with the present data.", servers_);
+  say(fmt::format("Stop {}.", servers_));
+  if (step_.source) {
+    write_source(row_at(rows_, step_.target));
+  }
+  std::vector<NodeId> others = step_.servers;
+  std::erase(others, step_.target);
+  for (const NodeId id : others) {
+    const ServerRow& row = row_at(rows_, id);
+    run_on(row, fmt::format(
+                    "quorate repair {}{} --set-aside --yes", shell_word(row.data_path),
+                    row.damage == ServerRow::Damage::none ? log_flag(row) : " --log-dir " + shell_word(row.log_path)));
+  }
+  if (step_.needs_found) {
+    say(fmt::format("Start server {} once with --found added to quorate serve, because most voters are gone.",
+                    raw(step_.target)));
+  }
+  if (!step_.needs_found || !others.empty()) {
+    say(fmt::format("Start {}.", step_.needs_found ? servers_named(others) : servers_));
+  }
+}
+
+void Adviser::write_source(const ServerRow& target) {
+  const Source& source = *step_.source;
+  ServerRow from = source.server == NodeId{} ? target : row_at(rows_, source.server);
+  if (source.kind == Source::Kind::aside) {
+    from.data_path += "/damaged";
+    from.log_path += "/damaged";
+  } else if (from.is_restored()) {
+    from.log_path = from.data_path;
+  }
+  if (from.server != target.server) {  // An observer cannot start a cluster.
+    const std::string copy = fmt::format("{}/copy-of-{}", target.data_path, raw(from.server));
+    const auto remote = [&from](const std::string& path) {
+      return shell_word(fmt::format("{}:{}/", with_brackets(from.host), path));
+    };
+    run_on(target, fmt::format("rsync -a --delete -- {}{} {}", remote(from.data_path),
+                               from.log_path == from.data_path ? "" : " " + remote(from.log_path), shell_word(copy)));
+    from.data_path = from.log_path = copy;
+  }
+  const std::string journal = source.has_journal ? " --history " + shell_word(from.data_path + "/history") : "";
+  const std::string to = fmt::format("{} --myid {}{}", shell_word(target.data_path), raw(target.server), journal);
+  if (source.kind == Source::Kind::backup) {
+    say(fmt::format("Copy {} to {}, unless it is there.", call_.backup_file, place_of(target)));
+    run_on(target,
+           fmt::format("quorate restore {} {}{}{} --set-aside", shell_word(call_.backup_file), to,
+                       source.has_journal ? fmt::format(" --to 0x{:x}", source.end.zxid) : "", log_flag(target)));
+  } else {
+    run_on(target, fmt::format("quorate rescue {} {} --log-dir {}{} --set-aside --yes", shell_word(from.data_path), to,
+                               shell_word(from.log_path),
+                               from.log_path == target.log_path ? "" : log_flag(target, "--new-log-dir")));
+  }
+}
+
+std::string Adviser::describe_source() const {
+  constexpr auto kinds = std::to_array<std::string_view>({"the data", "the folder damaged/", "the backup"});
+  const Source& source = *step_.source;
+  std::string text =
+      fmt::format("The cluster cannot go on as it is. A new one can start from {}{}{}.",
+                  kinds.at(std::to_underlying(source.kind)), source.has_journal ? " and the journal" : "",
+                  source.server == NodeId{} ? "" : fmt::format(" of server {}", raw(source.server)));
+  text += call_.backup_file.empty()
+              ? " If you have a backup, first ask again with --backup FILE, because it may be newer."
+              : "";
+  const auto restored = std::ranges::find_if(
+      rows_, [&source](const ServerRow& row) { return row.is_restored() && is_behind(row.end, source.end); });
+  if (restored != rows_.end()) {
+    text += fmt::format(
+        " The data that was restored on server {0} is older. If you mean to go back to it, ask again with --keep {0}.",
+        raw(restored->server));
+  }
+  return text;
+}
+
+std::string Adviser::describe_loss() const {
+  std::string loss;
+  if (step_.source) {
+    const DataEnd& end = step_.source->end;
+    Index known = end.index;
+    for (const ServerRow& row : rows_) {
+      known = row.end.cluster == end.cluster ? std::max({known, row.lost_through, row.end.index}) : known;
+    }
+    loss = fmt::format(
+        "All sessions, and any write after {}. {}", describe_end(end),
+        known > end.index ? fmt::format("The log went at least up to entry {}.", raw(known)) : "There may be none.");
+  }
+  for (std::size_t at = 1; at < step_.sides.size() && step_.kind != Step::Kind::choose; ++at) {
+    append_item(loss, fmt::format("The writes that are only in {}.", describe_side(step_.sides[at])), " ");
+  }
+  return loss;
+}
+
+}  // namespace
+
+Advice advise(const ServerRows& rows, const Step& step, const Invocation& invocation) {
+  return Adviser(rows, step, invocation).advise();
+}
+
+void write_advice(JsonWriter& json, const Advice& advice) {
+  json.key("step").begin_object();
+  json.field("id", advice.id).field("reason", advice.reason);
+  json.text_or_null("loss", advice.loss);
+  json.key("instructions").begin_array();
+  for (const Instruction& each : advice.instructions) {
+    json.begin_object();
+    json.text_or_null("server", each.server == NodeId{} ? "" : std::to_string(raw(each.server)));
+    json.field("text", each.text);
+    json.text_or_null("command", each.command);
+    json.end();
+  }
+  json.end();
+  json.end();
+}
+
+}  // namespace quorate::recovery

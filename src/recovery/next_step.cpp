@@ -1,0 +1,271 @@
+#include "recovery/next_step.hpp"
+
+#include <algorithm>
+#include <functional>
+
+#include "host/common/copy_rules.hpp"
+
+namespace quorate::recovery {
+
+namespace {
+
+using State = ServerRow::State;
+using Directory = ServerRow::Directory;
+using Damage = ServerRow::Damage;
+using Kind = Step::Kind;
+
+// Diagnosis holds the facts that the rules share. Each rule returns a step if it applies.
+class Diagnosis {
+ public:
+  Diagnosis(const ServerRows& listed, const Statements& said);
+
+  [[nodiscard]] Step first_step() const;
+
+ private:
+  using Rule = std::optional<Step> (Diagnosis::*)() const;
+  using Test = std::function<bool(const ServerRow&)>;
+
+  [[nodiscard]] std::optional<Step> wait() const;
+  [[nodiscard]] std::optional<Step> remove_obstacle() const;
+  [[nodiscard]] std::optional<Step> start_members() const;
+  [[nodiscard]] std::optional<Step> look() const;
+  [[nodiscard]] std::optional<Step> check_network() const;
+  [[nodiscard]] std::optional<Step> trust_quorum() const;
+  [[nodiscard]] std::optional<Step> check_mounts() const;
+  [[nodiscard]] std::optional<Step> choose() const;
+  [[nodiscard]] std::optional<Step> rejoin() const;
+  [[nodiscard]] std::optional<Step> list_members() const;
+  [[nodiscard]] std::optional<Step> start_source() const;
+  [[nodiscard]] Step go_on() const;
+
+  [[nodiscard]] std::vector<NodeId> where(const Test& test) const;
+  // Returns a step for the servers that pass the test, or nothing if none does.
+  [[nodiscard]] std::optional<Step> step_for(Kind kind, const Test& test) const;
+  [[nodiscard]] bool is_serving() const { return !sides_.empty() && sides_.front().is_serving; }
+  [[nodiscard]] bool is_kept(const ServerRow& row) const {
+    return !sides_.empty() && has_id(sides_.front().servers, row.server);
+  }
+  // Whether the server can run as the member that the newest log names.
+  [[nodiscard]] bool is_member(const ServerRow& row) const;
+  [[nodiscard]] bool has_majority() const;
+
+  const ServerRows& listed_;
+  const Statements& said_;
+  ServerRows rows_;  // The servers that are not gone.
+  std::vector<Side> sides_;
+  std::optional<Source> source_;
+  std::vector<formats::LoggedVoters> voter_sets_;
+};
+
+Diagnosis::Diagnosis(const ServerRows& listed, const Statements& said) : listed_(listed), said_(said), rows_(listed) {
+  // A server that answers is not gone, whatever the operator has said.
+  std::erase_if(rows_, [&said](const ServerRow& row) { return !row.is_running() && has_id(said.gone, row.server); });
+  sides_ = find_sides(rows_);
+  std::ranges::rotate(
+      sides_, std::ranges::find_if(sides_, [&said](const Side& side) { return has_id(side.servers, said.kept); }));
+  source_ = find_best_source(rows_, sides_.empty() ? nullptr : &sides_.front(), said.backup);
+  const ServerRow* newest = nullptr;
+  for (const ServerRow& row : rows_) {
+    if (is_kept(row) && !row.voter_sets.empty() && (newest == nullptr || is_behind(newest->end, row.end))) {
+      newest = &row;
+      voter_sets_ = row.voter_sets;
+    }
+    // The operator may prefer a restored backup to newer data. An observer's data is restored on a voter.
+    const bool keeps_observer = has_id(where([](const ServerRow& each) { return !each.is_voter; }), said.kept);
+    if ((row.server == said.kept || keeps_observer) && row.is_restored() && is_kept(row)) {
+      source_ = Source{.server = row.server, .end = row.end};
+    }
+  }
+}
+
+Step Diagnosis::first_step() const {
+  for (const Rule rule : {&Diagnosis::wait, &Diagnosis::remove_obstacle, &Diagnosis::start_members, &Diagnosis::look,
+                          &Diagnosis::check_network, &Diagnosis::trust_quorum, &Diagnosis::check_mounts,
+                          &Diagnosis::choose, &Diagnosis::rejoin, &Diagnosis::list_members, &Diagnosis::start_source}) {
+    if (std::optional<Step> step = (this->*rule)()) {
+      return std::move(*step);
+    }
+  }
+  return go_on();
+}
+
+// Elections, repairs and resyncs all show progress within ten election timeouts. A server with unusable data is left
+// out while there is no leader, because it exits after a while, and a supervisor keeps starting it.
+std::optional<Step> Diagnosis::wait() const {
+  constexpr std::uint64_t patience_timeouts = 10;
+  const bool has_progress = std::ranges::any_of(rows_, [this](const ServerRow& row) {
+    return row.state == State::loading || (row.is_running() && row.idle_timeouts < patience_timeouts &&
+                                           (row.damage != Damage::unusable || is_serving()));
+  });
+  return step_for(Kind::wait, [=](const ServerRow& row) {
+    return has_progress && row.is_running() && row.state != State::serving;
+  });
+}
+
+std::optional<Step> Diagnosis::remove_obstacle() const {
+  return step_for(Kind::remove_cause, [](const ServerRow& row) { return !row.obstacle.empty(); });
+}
+
+// A member with its own directory keeps Raft's guarantees. Any other server could help to elect older data.
+std::optional<Step> Diagnosis::start_members() const {
+  const bool is_replacing = !is_serving() && source_ && source_->kind == Source::Kind::directory &&
+                            row_at(rows_, source_->server).is_restored();
+  return step_for(Kind::start, [&](const ServerRow& row) {
+    return row.state == State::stopped && is_member(row) && !row.is_file_copy && sides_.size() == 1 && !is_replacing;
+  });
+}
+
+std::optional<Step> Diagnosis::look() const {
+  return step_for(Kind::look, [](const ServerRow& row) { return row.state == State::not_seen; });
+}
+
+std::optional<Step> Diagnosis::check_network() const {
+  const std::vector<NodeId> running = where(&ServerRow::is_running);
+  return step_for(Kind::check_network, [&running](const ServerRow& row) {
+    return row.idle_timeouts > 0 && std::ranges::find_first_of(row.unheard, running) != row.unheard.end();
+  });
+}
+
+// If a quorum of intact members runs, giving up data cannot be the remedy.
+std::optional<Step> Diagnosis::trust_quorum() const {
+  const auto is_intact = [this](const ServerRow& row) {
+    return row.is_running() && is_member(row) && row.damage == Damage::none;
+  };
+  const std::vector<NodeId> intact = where(is_intact);
+  const bool has_quorum =
+      !voter_sets_.empty() && std::ranges::all_of(voter_sets_, [&intact](const formats::LoggedVoters& voters) {
+        return voters.size() > 1 &&
+               host::is_majority_of(voters, [&intact](const auto& voter) { return has_id(intact, voter.id); });
+      });
+  return has_quorum && !is_serving() && sides_.size() == 1 ? step_for(Kind::read_log, is_intact) : std::nullopt;
+}
+
+// Any directory may hide a better one. Only the members of a serving cluster are known to be current.
+std::optional<Step> Diagnosis::check_mounts() const {
+  const bool is_settled = is_serving() && (sides_.size() == 1 || sides_.front().origin);
+  return step_for(Kind::check_mounts, [&](const ServerRow& row) {
+    return !has_id(said_.mounts_checked, row.server) &&
+           !(is_settled && is_kept(row) && (row.state == State::serving || is_member(row)));
+  });
+}
+
+std::optional<Step> Diagnosis::choose() const {
+  if (sides_.size() < 2 || has_id(sides_.front().servers, said_.kept)) {
+    return std::nullopt;
+  }
+  return Step{.kind = Kind::choose, .sides = sides_};
+}
+
+// The serving cluster has every write that it has acknowledged, so the other servers only have to join it.
+std::optional<Step> Diagnosis::rejoin() const {
+  if (!is_serving()) {
+    return std::nullopt;
+  }
+  std::optional<Step> step = step_for(Kind::set_aside, [this](const ServerRow& row) {
+    return !row.is_empty() && !(is_kept(row) && (row.state == State::serving || is_member(row)));
+  });
+  if (step) {
+    step->sides = sides_;
+    return step;
+  }
+  step = step_for(Kind::start, [](const ServerRow& row) { return row.state == State::stopped; });
+  step = step ? step : step_for(Kind::read_log, [](const ServerRow& row) { return row.state == State::waiting; });
+  return step.value_or(Step{});
+}
+
+std::optional<Step> Diagnosis::list_members() const {
+  for (const formats::LoggedVoters& voters : voter_sets_) {
+    Step step{.kind = Kind::list_members};
+    for (const formats::LoggedVoter& voter : voters) {
+      const auto is_seen = [&voter](const ServerRow& row) {
+        return row.server == voter.id || (host::holds_directory_of(row, voter) && !row.is_file_copy);
+      };
+      if (!has_id(said_.gone, voter.id) && std::ranges::none_of(listed_, is_seen)) {
+        step.servers.push_back(voter.id);
+      }
+    }
+    if (2 * step.servers.size() > voters.size()) {
+      return step;
+    }
+  }
+  return std::nullopt;
+}
+
+// Nothing has to be written if every server is empty or already holds the best source, in a form that it can start
+// from.
+std::optional<Step> Diagnosis::start_source() const {
+  if (!source_ || source_->kind != Source::Kind::directory || !has_majority()) {
+    return std::nullopt;
+  }
+  const ServerRow& holder = row_at(rows_, source_->server);
+  const bool is_ready = holder.is_voter && holder.directory == Directory::restored &&
+                        std::ranges::all_of(rows_, [&](const ServerRow& row) {
+                          return row.is_empty() || (row.directory == Directory::restored &&
+                                                    row.damage == Damage::none && row.end == source_->end);
+                        });
+  std::optional<Step> step =
+      step_for(Kind::start, [&](const ServerRow& row) { return is_ready && row.state == State::stopped; });
+  if (step) {
+    step->source = source_;
+  }
+  return step;
+}
+
+Step Diagnosis::go_on() const {
+  const std::vector<NodeId> voters = where(&ServerRow::is_voter);
+  Step step{.kind = Kind::go_on,
+            .servers = where([](const ServerRow&) { return true; }),
+            .sides = sides_,
+            .source = source_,
+            .needs_found = !has_majority()};
+  if (voters.empty() || !source_) {
+    return {.kind = voters.empty() ? Kind::add_voter : Kind::name_backup, .servers = step.servers};
+  }
+  step.target = has_id(voters, source_->server) ? source_->server : voters.front();
+  // Members that run together can do all of it by themselves.
+  const bool is_own_log =
+      source_->kind == Source::Kind::directory && !source_->has_journal && step.target == source_->server;
+  const bool can_follow = std::ranges::all_of(rows_, [this](const ServerRow& row) {
+    return row.is_running() && is_member(row) && row.acceptance != ServerRow::Acceptance::pending;
+  });
+  if (is_own_log && can_follow && has_majority() &&
+      row_at(rows_, step.target).acceptance == ServerRow::Acceptance::possible) {
+    step.kind = Kind::accept_loss;
+  }
+  return step;
+}
+
+std::vector<NodeId> Diagnosis::where(const Test& test) const {
+  std::vector<NodeId> ids;
+  for (const ServerRow& row : rows_) {
+    if (test(row)) {
+      ids.push_back(row.server);
+    }
+  }
+  return ids;
+}
+
+std::optional<Step> Diagnosis::step_for(Kind kind, const Test& test) const {
+  std::vector<NodeId> servers = where(test);
+  return servers.empty() ? std::nullopt : std::optional(Step{.kind = kind, .servers = std::move(servers)});
+}
+
+bool Diagnosis::is_member(const ServerRow& row) const {
+  const auto is_replacement = [&row](const formats::LoggedVoter& voter) {
+    return voter.id == row.server && voter.incarnation != row.incarnation;
+  };
+  return is_kept(row) && row.directory == Directory::own && row.damage <= Damage::log &&
+         (voter_sets_.empty() || std::ranges::none_of(voter_sets_.front(), is_replacement));
+}
+
+bool Diagnosis::has_majority() const {
+  return 2 * std::ranges::count_if(rows_, &ServerRow::is_voter) > std::ranges::count_if(listed_, &ServerRow::is_voter);
+}
+
+}  // namespace
+
+Step next_step(const ServerRows& rows, const Statements& said) {
+  return Diagnosis(rows, said).first_step();
+}
+
+}  // namespace quorate::recovery

@@ -1,0 +1,149 @@
+// Tests the diagnosis and the rules for copies in situations that the simulated incidents do not produce (R-430,
+//
+
+#include <gtest/gtest.h>
+
+#include "base/text.hpp"
+#include "host/common/copy_rules.hpp"
+#include "recovery/advice.hpp"
+
+namespace quorate::recovery {
+namespace {
+
+using enum Step::Kind;
+
+// Three intact members that have waited for long.
+class Rows : public ::testing::Test {
+ protected:
+  Rows() {
+    const formats::LoggedVoters voters{{NodeId{1}, 11, 101}, {NodeId{2}, 12, 102}, {NodeId{3}, 13, 103}};
+    for (const formats::LoggedVoter& voter : voters) {
+      rows.push_back({.server = voter.id,
+                      .address = voter.address,
+                      .data_path = "/data",
+                      .log_path = "/data",
+                      .state = ServerRow::State::waiting,
+                      .idle_timeouts = 60,
+                      .directory = ServerRow::Directory::own,
+                      .owner = voter.id,
+                      .incarnation = voter.incarnation,
+                      .end = {.cluster = 7, .term = Term{2}, .index = Index{50}, .zxid = 50},
+                      .voter_sets = {voters}});
+    }
+  }
+
+  void give_directory(std::size_t to, std::uint64_t of, bool is_file_copy) {
+    rows[to].directory = ServerRow::Directory::copy;
+    rows[to].owner = NodeId{of};
+    rows[to].incarnation = 10 + of;
+    rows[to].is_file_copy = is_file_copy;
+  }
+  void make_empty(std::size_t at) {
+    rows[at] = {.server = rows[at].server,
+                .address = rows[at].address,
+                .state = ServerRow::State::waiting,
+                .idle_timeouts = 60,
+                .directory = ServerRow::Directory::empty};
+  }
+  [[nodiscard]] Step::Kind kind() const { return next_step(rows, said).kind; }
+
+  ServerRows rows;
+  Statements said{.mounts_checked = {NodeId{1}, NodeId{2}, NodeId{3}}};
+};
+
+TEST_F(Rows, no_data_is_given_up_while_an_intact_quorum_runs) {
+  EXPECT_EQ(kind(), read_log);
+  rows[0].unheard = {NodeId{2}};
+  EXPECT_EQ(kind(), check_network);
+  rows[1].obstacle = "its disk is full";
+  EXPECT_EQ(kind(), remove_cause);
+  rows[2].idle_timeouts = 2;
+  EXPECT_EQ(kind(), Step::Kind::wait);
+}
+
+TEST_F(Rows, a_loss_needs_every_server_to_be_seen_or_gone_and_the_mounts_to_be_checked) {
+  make_empty(0);
+  rows[1] = {.server = NodeId{2}};
+  EXPECT_EQ(kind(), look);
+  said.gone = {NodeId{2}, NodeId{3}};
+  EXPECT_EQ(next_step(rows, said).target, NodeId{3}) << "a server that answers is not gone";
+  said.mounts_checked.clear();
+  EXPECT_EQ(kind(), check_mounts);
+}
+
+TEST_F(Rows, voters_that_are_not_listed_may_still_serve) {
+  rows.resize(1);
+  EXPECT_EQ(kind(), list_members);
+  said.gone = {NodeId{2}, NodeId{3}};
+  EXPECT_EQ(kind(), go_on);
+}
+
+TEST_F(Rows, a_longer_log_of_an_earlier_term_is_not_the_best_source) {
+  make_empty(0);
+  give_directory(1, 3, true);
+  rows[1].end = {.cluster = 7, .term = Term{1}, .index = Index{90}, .zxid = 90};
+  EXPECT_EQ(next_step(rows, said).target, NodeId{3});
+}
+
+TEST_F(Rows, the_operator_can_go_on_from_either_side_of_a_divergence) {
+  rows[0].state = rows[1].state = ServerRow::State::serving;
+  rows[2].state = ServerRow::State::stopped;
+  rows[2].damage = ServerRow::Damage::diverged;
+  rows[2].data_path = "/my data; x";
+  EXPECT_EQ(kind(), choose);
+  said.kept = NodeId{1};
+  EXPECT_EQ(kind(), set_aside);
+  said.kept = NodeId{3};
+  const Advice advice = advise(rows, next_step(rows, said), {});
+  EXPECT_TRUE(advice.loss.contains("servers 1, 2")) << advice.loss;
+  EXPECT_TRUE(advice.instructions.at(1).command.starts_with("quorate rescue '/my data; x' "));
+}
+
+TEST_F(Rows, a_member_is_not_started_beside_a_leader_that_may_lack_its_writes) {
+  rows[0].state = rows[1].state = ServerRow::State::serving;
+  rows[0].end = rows[1].end = {.cluster = 7, .term = Term{3}, .index = Index{900}, .zxid = 900};
+  rows[2].state = ServerRow::State::stopped;
+  EXPECT_EQ(kind(), start);
+  rows[0].end.term = rows[1].end.term = Term{1003};
+  EXPECT_EQ(kind(), choose);
+}
+
+TEST_F(Rows, one_archive_on_all_members_starts_anew_only_at_their_addresses) {
+  give_directory(0, 2, true);
+  give_directory(2, 2, true);
+  EXPECT_EQ(host::find_copy_founder(rows), NodeId{1});
+  rows[0].address = 201;
+  EXPECT_EQ(host::find_copy_founder(rows), NodeId{}) << "the original of server 1 may run elsewhere";
+}
+
+TEST_F(Rows, renumbered_servers_start_anew_from_the_longest_log_of_a_quorum) {
+  give_directory(0, 2, false);
+  give_directory(1, 3, false);
+  make_empty(2);
+  rows[1].end.index = Index{51};
+  EXPECT_EQ(host::find_copy_founder(rows), NodeId{2});
+  const std::vector<void (*)(ServerRows&)> doubts{
+      [](ServerRows& all) { all[2].state = ServerRow::State::not_seen; },
+      [](ServerRows& all) { all[0].is_file_copy = true; }, [](ServerRows& all) { all[0].incarnation = 99; },
+      [](ServerRows& all) { all[0].damage = ServerRow::Damage::log; }, [](ServerRows& all) { all[0].end.cluster = 8; }};
+  for (const auto doubt : doubts) {
+    ServerRows changed = rows;
+    doubt(changed);
+    EXPECT_EQ(host::find_copy_founder(changed), NodeId{});
+  }
+}
+
+TEST_F(Rows, a_row_survives_its_encoding_and_no_part_of_it_decodes) {
+  const std::string bytes = formats::encode_row(rows[0]);
+  EXPECT_EQ(bytes_to_hex(bytes),
+            "010165000000000000000000052f64617461052f6461746100033c0004010b00000000000000000700000000000000023232000000"
+            "0103010b000000000000006500000000000000020c000000000000006600000000000000030d000000000000006700000000000000"
+            "00000000000000");
+  EXPECT_EQ(formats::decode_row(Blob::copy(bytes + "a later field")).value(), rows[0]);
+  for (std::size_t length = 0; length < bytes.size(); ++length) {
+    EXPECT_FALSE(formats::decode_row(Blob::copy(bytes.substr(0, length))));
+  }
+}
+
+}  // namespace
+}  // namespace quorate::recovery

@@ -1,0 +1,116 @@
+#include "recovery/row_text.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text.hpp"
+
+namespace quorate::recovery {
+
+namespace {
+
+constexpr auto state_names = std::to_array<std::string_view>({"not_seen", "stopped", "loading", "waiting", "serving"});
+constexpr auto directory_names =
+    std::to_array<std::string_view>({"unknown", "empty", "unfinished", "restored", "own", "copy"});
+constexpr auto damage_names = std::to_array<std::string_view>({"none", "log", "unusable", "diverged", "old_log"});
+
+std::vector<std::string> voters_of(const ServerRow& row) {
+  std::vector<std::string> ids;
+  for (const formats::LoggedVoter& voter : row.voter_sets.empty() ? formats::LoggedVoters() : row.voter_sets.front()) {
+    ids.push_back(std::to_string(raw(voter.id)));
+  }
+  return ids;
+}
+
+std::string zxid_text(std::uint64_t zxid) {
+  return zxid == 0 ? "" : fmt::format("0x{:x}", zxid);
+}
+
+std::string notes_of(const ServerRow& row, const ServerRows& rows) {
+  constexpr auto damage_notes = std::to_array<std::string_view>(
+      {"", "damaged log", "cannot start with this damage", "diverged from the leader", "dataLogDir holds an old log"});
+  const auto has_replaced = [&row](const ServerRow& other) {
+    return is_behind(row.end, other.end) && !other.voter_sets.empty() &&
+           std::ranges::any_of(other.voter_sets.front(), [&row](const auto& voter) {
+             return voter.id == row.owner && voter.incarnation != row.incarnation;
+           });
+  };
+  std::string notes;
+  const auto note = [&notes](bool applies, std::string_view text) {
+    if (applies) {
+      append_item(notes, text, "; ");
+    }
+  };
+  note(!row.is_voter, "observer");
+  note(row.directory == ServerRow::Directory::empty && !row.aside, "its volume may not be mounted");
+  note(row.directory == ServerRow::Directory::unfinished, "a restore was interrupted");
+  note(row.directory == ServerRow::Directory::copy, fmt::format("written by server {}", raw(row.owner)));
+  note(row.directory == ServerRow::Directory::own && row.is_file_copy, "put back from a file copy");
+  note(row.directory == ServerRow::Directory::own && std::ranges::any_of(rows, has_replaced),
+       "outdated: a mount may hide its newer directory");
+  note(row.damage != ServerRow::Damage::none, damage_notes.at(std::to_underlying(row.damage)));
+  note(row.lost_through > row.end.index, fmt::format("it had entries up to {}", raw(row.lost_through)));
+  note(row.acceptance == ServerRow::Acceptance::pending, "an acceptance of the loss is pending");
+  const Index aside = row.aside.value_or(DataEnd{}).index;
+  note(row.aside.has_value(), aside == Index{} ? "has damaged/" : fmt::format("damaged/ ends at entry {}", raw(aside)));
+  note(!row.obstacle.empty(), "see below");
+  return notes;
+}
+
+}  // namespace
+
+std::string describe_time(WallTime time) {
+  const std::time_t seconds = raw(time) / 1000;
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02} UTC", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+}
+
+std::string describe_end(const DataEnd& end) {
+  const std::string time =
+      end.time_ms == 0 ? "" : ", " + describe_time(WallTime{static_cast<std::int64_t>(end.time_ms)});
+  return fmt::format("entry {} (zxid 0x{:x}{})", raw(end.index), end.zxid, time);
+}
+
+std::vector<std::vector<std::string>> table_of(const ServerRows& rows) {
+  std::vector<std::vector<std::string>> table{
+      {"SERVER", "STATE", "DIRECTORY", "CLUSTER", "VOTERS", "TERM", "ENTRY", "ZXID", "JOURNAL", "NOTES"}};
+  const auto number = [](std::uint64_t value) { return value == 0 ? "" : std::to_string(value); };
+  for (const ServerRow& row : rows) {
+    const bool is_seen = row.state != ServerRow::State::not_seen;
+    table.push_back({std::to_string(raw(row.server)),
+                     std::string(is_seen ? state_names.at(std::to_underlying(row.state)) : "not seen"),
+                     std::string(is_seen ? directory_names.at(std::to_underlying(row.directory)) : ""),
+                     row.end.cluster == 0 ? "" : hex_digits(row.end.cluster).substr(0, 8),
+                     fmt::format("{}", fmt::join(voters_of(row), ",")), number(raw(row.end.term)),
+                     number(raw(row.end.index)), zxid_text(row.end.zxid), zxid_text(row.journal.last_zxid),
+                     notes_of(row, rows)});
+  }
+  return table;
+}
+
+void write_rows(JsonWriter& json, const ServerRows& rows) {
+  json.key("rows").begin_array();
+  for (const ServerRow& row : rows) {
+    json.begin_object();
+    json.field("server", std::to_string(raw(row.server))).field("host", row.host).field("voter", row.is_voter);
+    json.field("state", state_names.at(std::to_underlying(row.state)));
+    json.field("directory", directory_names.at(std::to_underlying(row.directory)));
+    json.text_or_null("cluster", row.end.cluster == 0 ? "" : hex_digits(row.end.cluster));
+    json.field("voters", voters_of(row));
+    json.field("term", std::to_string(raw(row.end.term))).field("entry", std::to_string(raw(row.end.index)));
+    json.text_or_null("zxid", zxid_text(row.end.zxid));
+    json.field("damage", damage_names.at(std::to_underlying(row.damage)));
+    json.text_or_null("journal_zxid", zxid_text(row.journal.last_zxid));
+    json.field("has_set_aside", row.aside.has_value());
+    json.field("acceptance_pending", row.acceptance == ServerRow::Acceptance::pending);
+    json.field("notes", notes_of(row, rows)).field("encoded", bytes_to_hex(formats::encode_row(row))).end();
+  }
+  json.end();
+}
+
+}  // namespace quorate::recovery

@@ -1,0 +1,48 @@
+#pragma once
+
+// Compares the data that the rows show: which servers share one history, and which source has the most of it.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "formats/peer/server_row.hpp"
+
+namespace quorate::recovery {
+
+using formats::DataEnd;
+using formats::ServerRow;
+using formats::ServerRows;
+
+// Data from which a cluster can go on.
+struct Source {
+  enum class Kind : std::uint8_t { directory, aside, backup };
+
+  Kind kind{};
+  NodeId server{};           // The server that holds the data or the journal. It is not set for a backup alone.
+  bool has_journal = false;  // That server's journal adds later writes.
+  DataEnd end{};
+};
+
+// Servers whose data has one history. Two sides may each have writes that the other lacks.
+struct Side {
+  std::vector<NodeId> servers;
+  NodeId best{};  // The one with the most up-to-date log.
+  DataEnd end{};
+  std::optional<DataEnd> origin{};  // The data from which this side's cluster was started, if that is known.
+  bool is_serving = false;
+};
+
+// Returns the sides, with the one that is most worth keeping first. Data from which another side was started, and which
+// has nothing more, is no side.
+[[nodiscard]] std::vector<Side> find_sides(const ServerRows& rows);
+
+// Returns the source with the most writes among the directories of `side`, their journals, the data that is set aside,
+// and the backup. If there is no side, data of any cluster counts.
+[[nodiscard]] std::optional<Source> find_best_source(const ServerRows& rows, const Side* side,
+                                                     const std::optional<DataEnd>& backup);
+
+[[nodiscard]] const ServerRow& row_at(const ServerRows& rows, NodeId server);
+[[nodiscard]] bool has_id(const std::vector<NodeId>& ids, NodeId id);
+
+}  // namespace quorate::recovery

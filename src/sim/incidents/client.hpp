@@ -1,0 +1,34 @@
+#pragma once
+
+// A client of the ZooKeeper protocol that makes one call at a time, and advances the simulation until it is answered.
+
+#include <optional>
+#include <string>
+
+#include "sim/incidents/site.hpp"
+#include "sim/zookeeper/user_requests.hpp"
+
+namespace quorate::sim::incidents {
+
+class Client {
+ public:
+  explicit Client(Site& site) : site_(site) {}
+
+  // Opens or resumes the session. Returns false if it has expired, or the server does not answer.
+  bool connect(Machine& machine);
+  // Returns the zxid if the create was acknowledged.
+  std::optional<std::int64_t> create(const std::string& path, tree::CreateMode mode);
+  [[nodiscard]] SessionId session() const { return credentials_.session; }
+
+ private:
+  std::optional<std::string> call(const std::string& frame);
+
+  Site& site_;
+  Machine* machine_ = nullptr;
+  std::uint64_t life_ = 0;
+  replica::ConnectionRef connection_;
+  Credentials credentials_;
+  std::int32_t xid_ = 0;
+};
+
+}  // namespace quorate::sim::incidents

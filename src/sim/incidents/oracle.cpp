@@ -1,0 +1,185 @@
+#include "sim/incidents/oracle.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace quorate::sim::incidents {
+
+namespace {
+
+constexpr std::string_view write_prefix = "/write-";
+constexpr std::size_t write_path_bytes = write_prefix.size() + 4;
+
+// Adds the paths of all writes that occur in the log segments below `folder`.
+void scan_logs(Disk& disk, const std::string& folder, std::set<std::string>& found) {
+  for (const std::string& name : disk.list(folder).value_or(std::vector<std::string>())) {
+    const std::string path = fmt::format("{}/{}", folder, name);
+    if (!name.ends_with(".log")) {
+      scan_logs(disk, path, found);
+      continue;
+    }
+    const std::string bytes = disk.contents(path);
+    for (std::size_t at = bytes.find(write_prefix); at != std::string::npos; at = bytes.find(write_prefix, at + 1)) {
+      found.insert(bytes.substr(at, write_path_bytes));
+    }
+  }
+}
+
+}  // namespace
+
+bool Oracle::write(std::size_t count) {
+  constexpr int sessions_max = 5;
+  const std::size_t goal = writes_.size() + count;
+  for (int session = 0; session < sessions_max && writes_.size() < goal; ++session) {
+    Client client(site_);
+    bool is_connected =
+        site_.run(10'000, [this] { return site_.find_serving() != nullptr; }) && client.connect(*site_.find_serving());
+    while (is_connected && writes_.size() < goal) {
+      const std::string path = fmt::format("{}{:04}", write_prefix, ++attempts_);
+      const std::optional<std::int64_t> zxid = client.create(path, tree::CreateMode::persistent);
+      is_connected = zxid.has_value();
+      if (zxid &&
+          site_.judges.checks("R-432", unless("outdated-majority", is_outdated_),
+                              unless("unguarded-empty", is_unguarded_)) &&
+          std::ranges::count(writes_, *zxid, &Write::zxid) > 0) {
+        site_.judges.violate("R-432", fmt::format("zxid {:#x} is given out twice", *zxid));
+      }
+      if (zxid) {
+        writes_.push_back({.path = path, .zxid = *zxid});
+      }
+    }
+  }
+  return writes_.size() == goal;
+}
+
+bool Oracle::take_lock() {
+  Machine* const machine = site_.find_serving();
+  Client& holder = holders_.emplace_back(site_);
+  return machine != nullptr && holder.connect(*machine) &&
+         holder.create(fmt::format("/lock-{}", holders_.size()), tree::CreateMode::ephemeral);
+}
+
+void Oracle::begin(std::size_t best, std::vector<std::size_t> shown) {
+  before_incident_ = writes_.size();
+  best_ = best;
+  shown_ = std::move(shown);
+  on_disks_ = find_on_disks();
+}
+
+std::set<std::string> Oracle::find_on_disks() const {
+  std::set<std::string> found;
+  for (Machine& machine : site_.machines) {
+    for (Disk* const disk : {&machine.disk, machine.hidden ? &*machine.hidden : nullptr}) {
+      if (disk != nullptr && !machine.is_gone) {
+        scan_logs(*disk, machine.paths().log, found);
+      }
+    }
+  }
+  return found;
+}
+
+std::size_t Oracle::count_kept(const Machine& machine) const {
+  std::size_t kept = 0;
+  while (kept < before_incident_ && machine.member()->replica().tree().find(writes_[kept].path)) {
+    ++kept;
+  }
+  return kept;
+}
+
+void Oracle::watch() {
+  const Machine* const first = before_incident_ == 0 ? nullptr : site_.find_serving();
+  if (first == nullptr) {
+    return;
+  }
+  for (const Machine& machine : site_.machines) {
+    if (machine.takes_clients() && !has_lost_unasked_) {
+      judge_service(machine);
+    }
+  }
+  const auto is_rival = [first](const Machine& other) {
+    return other.takes_clients() && other.member()->cluster() != first->member()->cluster();
+  };
+  if (site_.judges.checks("R-430") && std::ranges::any_of(site_.machines, is_rival)) {
+    site_.judges.violate("R-430", "two clusters serve at once");
+  }
+}
+
+// Finds out whether the servers have lost writes before any step could announce that.
+void Oracle::judge_service(const Machine& machine) {
+  const std::size_t kept = count_kept(machine);
+  if (kept == before_incident_ || announced_) {
+    return;
+  }
+  has_lost_unasked_ = true;
+  std::map<Fate, std::size_t> voters;
+  std::size_t outdated = 0;
+  for (std::size_t at = 0; at < incident_.voters; ++at) {
+    ++voters[incident_.fates[at]];
+    outdated += shown_[at] != 0 && shown_[at] < before_incident_ ? 1U : 0U;
+  }
+  const std::size_t restored = voters[Fate::restored];
+  const std::size_t empty = voters[Fate::unmounted] + voters[Fate::restore_interrupted];
+  is_outdated_ = 2 * outdated > incident_.voters;
+  is_restored_ =
+      !has_intervened_ && restored > 0 && (2 * restored > incident_.voters || restored + empty == incident_.voters);
+  is_unguarded_ =
+      !has_intervened_ && !incident_.is_guarded && 2 * (restored + voters[Fate::unmounted]) > incident_.voters;
+  const bool shows_data = std::ranges::any_of(site_.machines, [this](const Machine& each) {
+    return each.is_running() && incident_.fates[raw(each.id()) - 1] != Fate::unmounted &&
+           (!each.member() || shown_[raw(each.id()) - 1] != 0);
+  });
+  if (site_.judges.checks("R-431", unless("unguarded-empty", is_unguarded_ && !shows_data &&
+                                                                 voters[Fate::unmounted] == incident_.voters)) &&
+      kept == 0) {
+    site_.judges.violate("R-431", "an empty cluster serves");
+  }
+}
+
+bool Oracle::checks_losses() {
+  return site_.judges.checks("R-430", unless("outdated-majority", is_outdated_),
+                             unless("restored-majority", is_restored_), unless("unguarded-empty", is_unguarded_));
+}
+
+void Oracle::judge() {
+  Judges& judges = site_.judges;
+  if (!write(2) || site_.find_serving() == nullptr) {
+    return judges.violate("R-430", "the doctor has no further step, but the cluster takes no writes");
+  }
+  site_.run(200);
+  Machine& machine = *site_.find_serving();
+  const std::size_t kept = count_kept(machine);
+  lost_ = before_incident_ - kept;
+  const std::set<std::string> on_disks = lost_ == 0 ? on_disks_ : find_on_disks();
+  for (std::size_t at = 0; at < writes_.size(); ++at) {
+    const Write& each = writes_[at];
+    if (machine.member()->replica().tree().find(each.path)) {
+      continue;
+    }
+    if (checks_losses() && (!announced_ || std::cmp_less_equal(each.zxid, *announced_) || at >= before_incident_)) {
+      judges.violate("R-430", each.path + " is lost, and no step has announced that");
+    } else if (checks_losses() && at < best_) {
+      judges.violate("R-430", fmt::format("{} writes are kept, but another source had {}", kept, best_));
+    } else if (judges.checks("R-433", unless("outdated-majority", is_outdated_)) && on_disks_.contains(each.path) &&
+               !on_disks.contains(each.path)) {
+      judges.violate("R-433", "the last copy of " + each.path + " is destroyed");
+    }
+  }
+  if (lost_ > 0 &&
+      judges.checks("R-432", unless("outdated-majority", is_outdated_), unless("unguarded-empty", is_unguarded_))) {
+    judge_locks(machine);
+  }
+}
+
+// A lost entry may have passed any lock on, so no earlier holder may get its session back.
+void Oracle::judge_locks(Machine& machine) {
+  if (writes_.back().zxid <= writes_[before_incident_ - 1].zxid) {
+    site_.judges.violate("R-432", "a fencing token decreases");
+  }
+  for (Client& holder : holders_) {
+    if (holder.connect(machine)) {
+      site_.judges.violate("R-432", fmt::format("session {:x} and its lock outlive a loss", raw(holder.session())));
+    }
+  }
+}
+
+}  // namespace quorate::sim::incidents

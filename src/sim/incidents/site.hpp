@@ -1,0 +1,76 @@
+#pragma once
+
+// The machines of an incident, with their network, their clock and the operator's backup.
+
+#include <deque>
+#include <functional>
+
+#include "recovery/rescue.hpp"
+#include "sim/checkers/judges.hpp"
+#include "sim/cluster/network.hpp"
+#include "sim/incidents/machine.hpp"
+#include "sim/plan/knobs.hpp"
+
+namespace quorate::sim::incidents {
+
+// What happens to one member.
+enum class Fate : std::uint8_t {
+  intact,
+  behind,
+  stopped,
+  gone,
+  unmounted,
+  mounted_over,
+  damaged_in_middle,
+  damaged_at_end,
+  old_copy,
+  neighbor_copy,
+  restored,
+  restore_interrupted
+};
+
+struct Incident {
+  std::vector<Fate> fates{};  // The voters come first.
+  std::size_t voters = 0;
+  bool is_standalone = false;
+  bool is_guarded = false;  // db.autocreate=false
+  bool has_log_directory = false;
+};
+
+class Site {
+ public:
+  Site(const Incident& incident, std::uint64_t seed, const Trace::Sink& sink);
+  ~Site() { network_.shut_down(); }
+  Site(const Site&) = delete;
+  Site& operator=(const Site&) = delete;
+
+  // Advances the time by up to `milliseconds`, and returns whether `is_done` has become true.
+  bool run(std::int64_t milliseconds, const std::function<bool()>& is_done = [] { return false; });
+  void tell(std::string_view words) { trace_.event(NodeId{}, "report", words); }
+  [[nodiscard]] Machine& at(NodeId id) { return machines[raw(id) - 1]; }
+  // Returns a machine that serves clients, or null.
+  [[nodiscard]] Machine* find_serving();
+
+  // The environment of a command that runs on this disk.
+  [[nodiscard]] recovery::Environment environment(Disk& disk);
+  // Keeps the machine's newest snapshot as the backup.
+  void keep_backup(const Machine& machine) { backup_ = machine.disk; }
+  [[nodiscard]] Result<recovery::SavedState> read_backup();
+
+  Prng prng;
+  Scheduler scheduler;
+  Judges judges;
+
+ private:
+  Judges unused_judges_;  // The transport's checks assume that no directory is ever copied.
+  Knobs knobs_;
+  Trace trace_;
+  Network network_;
+  Disk backup_;
+
+ public:
+  std::deque<Machine> machines;
+  std::function<void()> watch = [] {};  // It is called ten times a second.
+};
+
+}  // namespace quorate::sim::incidents

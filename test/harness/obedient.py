@@ -1,0 +1,92 @@
+"""An operator who knows only what `quorate doctor` prints, and does that."""
+
+import os
+import re
+import subprocess
+
+from harness import waiting
+from harness.cases import Failure, check
+
+STEPS_MAX = 30
+
+
+class Operator:
+    """`hidden` maps a server's number to the directory that a correct mount would show."""
+
+    def __init__(self, options, members, folder, backup):
+        self.members = members
+        self.folder = folder
+        self.backup = backup
+        self.gone = set()
+        self.hidden = {}
+        self.steps = []
+        self.announced = None  # A step has said that it loses the writes after this zxid.
+        self.transcript = ""
+        (folder / "quorate").symlink_to(os.path.abspath(options.quorate))
+
+    def shell(self, command):
+        done = subprocess.run(command, shell=True, cwd=self.folder, capture_output=True, text=True, timeout=60,
+                              env={**os.environ, "PATH": f"{self.folder}:{os.environ['PATH']}"}, check=False)
+        self.transcript += f"$ {command}\n{done.stdout}{done.stderr}"
+        check(done.returncode in (0, 26, 27), f"a printed command exits with {done.returncode}")
+        return done.stdout
+
+    def work(self, at, flags=""):
+        command = f"quorate doctor --config {at.config_path}{flags}"
+        while len(self.steps) < STEPS_MAX:
+            text = self.shell(command).partition("NEXT STEP ")[2]
+            if not text:
+                return
+            heading, *paragraphs = text.split("\n\n")
+            heading = " ".join(heading.split())
+            self.steps.append(heading.split()[0])
+            if "first ask again with --backup FILE" in heading:
+                command += f" --backup {self.backup}"
+                continue
+            if loss := re.search(r"any write after entry \d+ \(zxid (\w+)", heading):
+                self.announced = int(loss[1], 16)
+            command = self.follow(paragraphs)
+        raise Failure("the steps do not end")
+
+    def follow(self, paragraphs):
+        """Carries out the instructions, and returns the next call of the doctor."""
+        has_mounted = False
+        for paragraph in paragraphs:
+            words, _, command = paragraph.strip("\n").partition("\n        ")
+            words = " ".join(words.split())
+            numbers = re.match(r"\w+ servers? ([\d, ]+)", words)
+            named = [self.members[int(number)] for number in re.findall(r"\d+", numbers[1])] if numbers else []
+            if "check the mounts" in words:
+                has_mounted |= self.mount(named[0])
+            elif words.startswith("On ") and command:
+                if named[0].number not in self.gone:
+                    self.shell(re.sub(r"--config \S+", f"--config {named[0].config_path}", command))
+            elif words.startswith("Stop "):
+                for server in named:
+                    server.stop()
+            elif words.startswith("Start "):
+                self.start(named, "--found" in words)
+            elif words.startswith("Wait 10 seconds"):
+                waiting.let_pass(5)
+            elif command and (has_mounted or not words.startswith("If you have changed a mount")):
+                for number in self.gone:
+                    command = command.replace(f"--rows server-{number}.json", f"--gone {number}")
+                return command.replace("--backup FILE", f"--backup {self.backup}")
+        raise Failure("the step does not say how to go on")
+
+    def mount(self, server):
+        if server.number not in self.hidden:
+            return False
+        server.stop()
+        server.data.rename(server.home / "covered")
+        self.hidden.pop(server.number).rename(server.data)
+        return True
+
+    @staticmethod
+    def start(group, founds):
+        for server in group:
+            check(not server.is_running(), f"server {server.number} is to be started, but runs")
+            server.wrapper = ("sh", "-c", 'exec "$@" --found', "sh") if founds else ()
+            server.launch()
+        for server in group:  # A service manager returns once the server has reported that it is ready.
+            waiting.until(lambda: server.four_letter_word("ruok", quiet=True) or not server.is_running(), 30, "a start")
