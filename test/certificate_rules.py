@@ -399,7 +399,7 @@ def weak_algorithms_and_expired_anchors(site):
     said = site.check_config()
     for cause in ('"CN=small-root" has a 1024-bit RSA key', "ssl.allowWeakAlgorithms=true",
                   '"CN=expired-root" has expired'):
-        check(cause in said and cause in site.server.log_tail(200), said)
+        check(cause in said and site.server.logs(cause, 200), said)
     context = python_context(site.key_with_chain("client.pem", "sha1"))
     waiting.until(lambda: not answers(site.secure_port, context, b"ruok", b"imok")
                   and '"CN=sha1" has a SHA-1 signature' in site.server.log_tail(),

@@ -208,7 +208,7 @@ class Faults:
         load.go_on(50)
         load.end()
         follower.wait_until_serving(90)
-        check(segment.name in follower.log_tail(99), f"it does not name {segment.name}:\n{follower.log_tail(9)}")
+        check(follower.logs(segment.name, 99), f"it does not name {segment.name}:\n{follower.log_tail(9)}")
         check((follower.data / "salvage" / segment.name).exists(), "the damaged log is not kept")
         said = load.judge(self.options.quorate)
         self.needs_vote_of(follower)
@@ -226,7 +226,7 @@ class Faults:
         load.go_on(AFTER)
         load.end()
         follower.wait_until_serving(90)
-        check(snapshot.name in follower.log_tail(99), f"it does not name {snapshot.name}:\n{follower.log_tail(9)}")
+        check(follower.logs(snapshot.name, 99), f"it does not name {snapshot.name}:\n{follower.log_tail(9)}")
         said = load.judge(self.options.quorate)
         self.needs_vote_of(follower)
         return said
@@ -394,7 +394,7 @@ def leaders_log_rots(options):
         load.go_on(50)
         load.end()
         follower.wait_until_serving(30)
-        check("cannot read the log for" in leader.log_tail(50), "nobody had to read what is damaged")
+        check(leader.logs("cannot read the log for", 50), "nobody had to read what is damaged")
         return load.judge(options.quorate)
 
 

@@ -215,7 +215,7 @@ def waits_for_the_one_that_has_it(options, stops_cleanly):
         words = f"waiting for server {whole.number},"
         waiting.until(lambda: words in incomplete(damaged), 10, "srvr names the awaited server")
         serves_nobody([damaged, behind], 4)
-        check(words in damaged.log_tail(), "the log names it")
+        check(damaged.logs(words), "the log names it")
         check(words in run(options, "status", "--server", cluster.hosts(damaged)).stdout, "status names it")
         same(run(options, "repair", behind.data, "--accept-loss", "--yes").returncode, 1,
              "accepting where nothing is lost")
@@ -276,7 +276,7 @@ def scrubbing(options, file, how):
         counts = figures(server)
         check(all(int(counts[f"scrub_{name}"]) > 0 for name in ("passes", "bytes", "tree_checks")),
               "the scrubbing is not counted")
-        check("scrubbing found a damaged file" in server.log_tail(), "the log does not say so")
+        check(server.logs("scrubbing found a damaged file"), "the log does not say so")
         check("damaged_data" in doctor(options, server), "the doctor does not say so")
         server.kill()
         server.start()

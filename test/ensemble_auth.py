@@ -39,7 +39,7 @@ def with_names(options):
         counters = figures(server)
         same([counters[f"ensemble_auth_{name}"] for name in ("success", "skip", "fail")], ["3", "2", "4"], "mntr")
         if not options.zookeeper:
-            check("ensembleAuthName" in server.log_tail(), "the log does not name the cause")
+            check(server.logs("ensembleAuthName"), "the log does not name the cause")
 
         client = protocol.opened(server.port)
         identities = client.call(WHO_AM_I).body

@@ -144,7 +144,7 @@ class Members:
         cases.same(stays.create("/after", b"x").error, 0, "create on the same connection")
         stays.close_session()
         cases.same(gone.four_letter_word("srvr"), b"This ZooKeeper instance is not currently serving requests\n", "srvr")
-        check("the cluster has removed this data directory" in gone.log_tail(), "it does not say why")
+        check(gone.logs("the cluster has removed this data directory"), "it does not say why")
 
     def asked_back(self):
         """Who was removed and still runs is added again by one command: it begins anew, by itself, with everything."""

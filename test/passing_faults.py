@@ -118,7 +118,7 @@ def read_errors(options, files, crashes, is_cluster=True):
         check(all(path.exists() and path.read_bytes().startswith(old) for path, old in journals.items() if old),
               "the journal was cut")
         if is_cluster and files == ".snapshot":
-            check("is intact and is used again" in group[0].log_tail(60), "the log does not say so")
+            check(group[0].logs("is intact and is used again", 60), "the log does not say so")
 
 
 def refused_files(options):
@@ -190,7 +190,7 @@ def small_repairs_are_logged(options):
             journal.write(b"torn")
         recovers(group)
         for words in ("identity was damaged", "founding-copy is gone", "cut 4 bytes off the end of the history"):
-            check(words in server.log_tail(60), f"the log lacks: {words}")
+            check(server.logs(words, 60), f"the log lacks: {words}")
 
 
 # The stored directories of 0.3.0, and whether they hold every write. Each had a crash before its fault.

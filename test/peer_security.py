@@ -135,7 +135,7 @@ def resyncs_from_snapshot(cluster):
     reader = synced(member)
     same(reader.get("/large11").body[0], client.get("/large11").body[0], "data at the server that joined")
     have_the_same_digests(cluster)
-    check("resyncing from the leader" in log_of(member, start), "the server has joined without a snapshot")
+    waiting.until(lambda: "resyncing from the leader" in log_of(member, start), 30, "the server joins by a snapshot")
 
 
 def nothing_shows(options, cluster, *words):

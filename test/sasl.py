@@ -207,7 +207,7 @@ def attempts_have_limits(site):
         kept, error = attempt(server, "ann", "wrong")
         same((error, kept.call(WHO_AM_I).body[0]), (0, [("ip", "127.0.0.1")]), "a failed client that is kept")
         slow.expect_closed(60)
-        check("exceeded a size, time or rate limit" in server.log_tail(), server.log_tail())
+        check(server.logs("exceeded a size, time or rate limit"), server.log_tail())
 
 
 def configuration_is_honoured_or_refused(site):

@@ -151,7 +151,7 @@ def peer_ports(_options, cluster):
     """R-806: servers listen for each other where their lines say, and nowhere else; and say what that is worth without TLS."""
     for member in cluster:
         same([can_connect(host, cluster.peer_ports[member.number]) for host in ("127.0.0.1", "127.0.0.2")], [True, False], "who can connect")
-        check("neither encrypted nor authenticated" in member.log_tail(1 << 20), "nobody is warned")
+        check(member.logs("neither encrypted nor authenticated", 1 << 20), "nobody is warned")
 
 
 def can_connect(host, port):

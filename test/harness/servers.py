@@ -215,6 +215,13 @@ class Server:
         if not self.keep:
             shutil.rmtree(self.home, ignore_errors=True)
 
+    def logs(self, phrase, lines=30):
+        """Whether the phrase appears in the last lines. Another thread writes the log, so it may come after a reply."""
+        try:
+            return waiting.until(lambda: phrase in self.log_tail(lines), 10, phrase)
+        except waiting.Deadline:
+            return False
+
     def log_tail(self, lines=30):
         if not self.log_path.exists():
             return ""
