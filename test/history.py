@@ -91,7 +91,7 @@ def a_mistake(options):
         at("rm", "-r", "/app/config", "--auth", "alice:password")
 
         listed = at("history", "-R", "/app", "--since", "10m").stdout
-        check(re.search(r"alice#\w+ \(127.0.0.1\)  deleted /app/config and 5 znodes below it", listed), listed)
+        check(re.search(r"alice#\w+ \(127.0.0.1\)  deleted 6 within /app/config", listed), listed)
         same(at("get", "/app/config/box/db", "--at", first).stdout.strip(), "old", "the value before the set")
         same(at("ls", "/app/config", "--at", good).stdout.split(), ["box", "queue"], "the children before the delete")
         check("db" in at("tree", "/app", "--at", good).stdout, "the tree before the delete")

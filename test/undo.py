@@ -90,11 +90,14 @@ def mistakes(at):
             ("a move whose author is hidden", lambda: at("mv /plain/old /plain/new"), "/plain/new")]
 
 
-def a_mistake_is_undone(at, make, words):
+def a_mistake_is_undone(at, make, words, is_part):
     good = at.state()
     make()
     bad = at.state()
     hint = printed("to undo", at("history -n 1 " + words.format(recent=hex(at.client.exists("/").zxid - 30))))
+    plan = at.shell(hint)
+    same("to undo all of" in plan, is_part, f"whether the plan names a whole: {plan}")
+    hint = printed("to undo all of", plan) if is_part else hint
     # What others do afterwards must outlive the undo, and the undo of the undo.
     later = at.client.create("/plain/later-", flags=2).body[0]
     back = at.apply(hint)
@@ -131,9 +134,11 @@ def a_plan_names_what_it_leaves_out(at):
     plan = at(f"undo /new --to {point}")
     check("not undone /old: deleted" in plan, plan)
     same([each["path"] for each in json.loads(at(f"undo /new --to {point} --json"))["left_out"]], ["/old"], "in JSON")
-    check("only a part of a move of /old to /new" in at(f"undo /new --to {point} --yes"), "a script is warned")
+    check("the only copy" in at(f"undo /new --to {point} --yes", code=1), "a script is refused")
+    same(at.client.get("/new/n1").body[0], b"x", "the only copy")
+    check("only a part of" in at(f"undo /new --to {point} --yes --force"), "a script is warned")
     same((at.client.exists("/new").error, at.client.exists("/old").error), (-101, -101), "nothing outside its path")
-    check("deleted it at its new place" in at.shell(printed("to undo all of", plan) + " --yes", code=1), "a conflict")
+    check("may have taken its place" in at.shell(printed("to undo all of", plan) + " --yes", code=1), "a conflict")
     at.apply(printed("to undo all of", plan) + " --force")
     same(at.state(), good, "the znodes after the whole was undone")
 
@@ -142,7 +147,7 @@ def a_later_change_is_a_conflict(at):
     at.fill("/contested", 2)
     at("mv /contested /renamed")
     at.client.set("/renamed/n1", b"newer")
-    hint = printed("to undo", at("history /contested"))
+    hint = printed("to undo all of", at.shell(printed("to undo", at("history /contested"))))
     check("conflict /renamed/n1" in at.shell(hint) and "--force" in at.shell(hint + " --yes", code=1), "a conflict")
     same(at.client.get("/renamed/n1").body[0], b"newer", "the later value")
     at.apply(hint + " --force")
@@ -150,17 +155,18 @@ def a_later_change_is_a_conflict(at):
 
 
 def an_application_deletes_beside_its_other_work(at):
-    """Also with the commands that 0.2.0 and 0.3.0 have printed."""
-    at.fill("/app", 3)
+    """Also with the commands that 0.2.0 to 0.4.0 have printed."""
+    at.fill("/app", 4)
     at.fill("/app/orders", 4)
-    for number, older in enumerate((None, "--to {0}", "--to {0} --session {2} --action {1}")):
+    for number, older in enumerate((None, "--to {0}", "--to {0} --session {2} --action {1}",
+                                    "--to {0} --through {1} --session {2} --only deletes")):
         client = at.client
         for child in range(4):
             client.delete(f"/app/orders/n{child}")
             client.set("/app", b"beat %d" % child)
         client.delete(f"/app/n{number}")
         client.delete("/app/orders")
-        hint = printed("to undo", at("history -R /app -n 1"))
+        hint = printed("to undo", at("history -R /app/orders -n 1"))
         zxids = re.findall(r"0x\w+", hint)
         done = at(f"undo /app/orders {older.format(*zxids)} --yes") if older else at.shell(hint + " --yes")
         check("5 to create" in done and "checked: 0 znodes within /app/orders differ" in done, done)
@@ -171,7 +177,7 @@ def conflicts_are_skipped(at):
     at.fill("/jobs", 2)
     at("mv /jobs /tasks")
     at.client.delete("/tasks/n0")
-    hint = printed("to undo", at("history /jobs"))
+    hint = printed("to undo", at("history /jobs")) + " --moved-to /tasks"  # As 0.4.0 has printed it.
     check("--skip-conflicts" in at.shell(hint + " --yes", code=1), "the advice")
     to, through, session = re.findall(r"0x\w+", hint)
     api = Api(at.server, "digest super:secret")
@@ -191,7 +197,7 @@ def what_can_be_restored_is_restored(options):
         at.fill("/app", 1)
         at.client.create("/app/keys", b"secret")
         at("mv /app /moved")
-        done = at.shell(printed("to undo", at("history /app")) + " --yes", code=1)
+        done = at.shell(printed("to undo", at("history -R /")) + " --yes", code=1)
         check("partly done" in done and "history.exclude covers" in done and "or more" in done, done)
         same([at.client.get(path).body[0] for path in ("/app/n0", "/moved/keys")], [b"x", b"secret"], "the values")
 
@@ -227,6 +233,71 @@ def the_console_undoes_only_the_action(at):
     refused(api.get("undo/plan", **{**target, "path": "/elsewhere"}), 400, "BadArguments")
 
 
+def a_user_without_the_admin_permission_gets_the_same_entries(at):
+    at.fill("/team", 4, NO_ADMIN)
+    script, worker = at.client, at.client
+    script.auth("digest", "eve:secret")
+    script.delete("/team/n0")
+    point = hex(worker.delete("/team/n1").zxid)
+    script.delete("/team/n2")
+    script.set("/team/n3", b"bad")
+    script.create("/team/new", b"new", acl=NO_ADMIN)
+
+    def effects(words):
+        return re.findall(r"^\d.*  (.*?)(?:, in \d+ changes.*)?$", at(f"history -R /team {words}"), re.MULTILINE)
+
+    wanted = ["deleted 2, created 1, changed 1 within /team", 'deleted /team/n1: "x"', "created 5 within /team"]
+    same((effects(""), effects("--auth super:secret")), (wanted, wanted), "the entries")
+    same(effects("--author eve --auth super:secret"), wanted[:1], "the entries of one author")
+    check(not effects("--author eve") and "hidden" in at("history -R /team --author eve"), "an author is revealed")
+    same(effects("--kind creates"), wanted[::2], "the entries with creates")
+    same(effects(f"--since 1h --until {point} -n 1"), wanted[1:2], "the newest entry up to a point")
+    for bad in ("--kind sets", "--session tx", f"--since {point} --until 1", "--author ''"):
+        at(f"history /team {bad}", code=2)
+
+    listed = at("history -R /team -n 1")
+    check("--session t" in listed and "--session 0x" not in listed, listed)
+    opened = at.shell(re.search("to open: (.*)", listed)[1])
+    at.apply(printed("to undo", opened.partition("set /team/n3")[2]))
+    same(at.client.get("/team/n3").body[0], b"x", "the value after its part was undone")
+    at.apply(printed("to only restore", listed))
+    same(sorted(at.client.children("/team").body[0]), ["n0", "n2", "n3", "new"], "the children after the restore")
+    back = json.loads(at.shell(printed("to undo", listed) + " --yes --json"))["take_back"]
+    same(at.client.exists("/team/new").error, -101, "the new znode after the undo")
+    at.apply(*back)
+    same(at.client.get("/team/new").body[0], b"new", "its value after that was taken back")
+
+
+def an_undo_says_that_it_cannot_be_taken_back(at):
+    at.client.create("/locked", acl=[(1, "world", "anyone"), (31, "ip", "10.1.1.1")])
+    at("acl /locked world:anyone:cdrwa --auth super:secret")
+    hint = printed("to undo", at("history /locked"))
+    check("no command will take" in at.shell(hint), "the plan does not warn")
+    check("no command will take" not in at.shell(hint + " --auth super:secret"), "the super user is warned")
+
+
+def the_only_copy_of_an_unseen_znode_stays(options):
+    with alone(options, {"history.exclude": "/vault"}) as server:
+        at = Operator(options, server)
+        at.fill("/vault", 1)
+        at.fill("/outside", 1)
+        at.fill("/in", 0)
+        at.client.create("/closed", acl=[digest_entry("bob:pw")])
+        for number, source in enumerate(("/vault/n0", "/closed", "/outside/n0", None)):
+            mover = at.client
+            mover.create(f"/in/copy{number}", b"edited")
+            if source:
+                same(mover.delete(source).error, 0, "the delete")
+        for _ in ("from memory", "from files"):
+            for name, chroot in (("/in/copy0", ""), ("/in/copy1", ""), ("/copy2", "/in")):
+                hint = printed("to undo", at.shell(f"quorate history {name} {at.address}{chroot}"))
+                check("the only copy" in at.shell(hint + " --yes", code=1), name)
+            server.stop()
+            server.start()
+        at.apply(printed("to undo", at("history /in/copy3")))
+        same(sorted(at.client.children("/in").body[0]), ["copy0", "copy1", "copy2"], "what has stayed")
+
+
 def finished_locks_take_no_memory(at):
     at.fill("/busy", 0)
     point = hex(at.client.exists("/").zxid)
@@ -260,13 +331,15 @@ def main():
     with alone(options, {"preAllocSize": "4096"}) as server:
         at = Operator(options, server)
         for title, make, words in mistakes(at):
-            report.run(title, a_mistake_is_undone, at, make, words)
+            report.run(title, a_mistake_is_undone, at, make, words, words not in ("/whole", "-R /", "/txn", "/acl"))
         for case in (a_plan_is_applied_as_it_was_read, a_plan_names_what_it_leaves_out, a_later_change_is_a_conflict,
                      an_application_deletes_beside_its_other_work, conflicts_are_skipped,
-                     the_console_undoes_only_the_action, finished_locks_take_no_memory):
+                     the_console_undoes_only_the_action, a_user_without_the_admin_permission_gets_the_same_entries,
+                     an_undo_says_that_it_cannot_be_taken_back, finished_locks_take_no_memory):
             report.run(case.__name__.replace("_", " "), case, at)
     report.run("a delete whose beginning is lost", a_delete_whose_beginning_is_lost, options)
     report.run("what can be restored is restored", what_can_be_restored_is_restored, options)
+    report.run("the only copy of an unseen znode stays", the_only_copy_of_an_unseen_znode_stays, options)
     report.finish()
 
 

@@ -128,8 +128,9 @@ test("the history shows the diff of a change, and a delete is undone after its p
   await client("rm", "-r", "/shop/config");
   await page.goto(`${cluster.url()}/#/data?path=/shop&tab=history`);
   await heading("/shop").waitFor();
-  await button("Deletions").click();
-  await page.getByText("deleted /shop/config and 1 znode below it").waitFor();
+  await button("Subtree").click();
+  await page.getByLabel("Kind of change").selectOption("deletes");
+  await until("only the delete to be listed", async () => (await page.locator(".changes > li").count()) === 1 && page.getByText("deleted 2 within /shop/config").isVisible());
   await button("Undo").click();
   await page.getByRole("list", { name: "Plan" }).getByText("/shop/config/db").waitFor();
   await screenshot(page, "undo");
@@ -149,7 +150,9 @@ test("undoing a row of a move moves the subtree back, and leaves other znodes al
   await visit("/m/new");
   await button("History").click();
   await button("Undo").click();
-  await page.getByRole("dialog").getByText("Undo a move of /m/old to /m/new?").waitFor();
+  await page.getByText("/m/new stays, because it may be the only copy").waitFor();
+  assert.ok(await button("Apply this plan").isDisabled());
+  await button("Show the plan for all of them").click();
   await page.getByRole("list", { name: "Plan" }).getByText("/m/old/x").waitFor();
   await screenshot(page, "undo-move");
   await button("Apply this plan").click();
@@ -157,6 +160,36 @@ test("undoing a row of a move moves the subtree back, and leaves other znodes al
   assert.deepEqual([(await read("/m/old/x")).data, (await read("/m/later")).data], ["only copy", "somebody else's"]);
   await assert.rejects(read("/m/new"), /NoNode/);
   await button("Details").click();
+});
+
+test("an entry is found by author and time, and a part of it is undone and taken back", async () => {
+  await create("/team");
+  await create("/team/a", "first");
+  await create("/team/b", "second");
+  await client("cp", "-r", "/team", "/crew", "--auth", "eve:secret");
+  await client("set", "/crew", "later");
+  await visit("/crew");
+  await button("History").click();
+  const rows = (wanted) => until(`${wanted} rows`, async () => (await page.locator(".changes > li").count()) === wanted);
+  await rows(2);
+  await page.getByLabel("Since").fill("2999-01-01T00:00");
+  await page.getByText("The history has no such changes.").waitFor();
+  await page.getByLabel("Author").fill("eve");
+  await page.getByLabel("Author").press("Enter");
+  await page.getByLabel("Since").fill("2001-01-01T00:00");
+  await rows(1);
+  await page.getByText("created 3 within /crew").waitFor();
+  await button("Open").click();
+  await rows(4);
+  await screenshot(page, "history");
+  await page.getByRole("list", { name: "Changes of the entry" }).getByRole("listitem").filter({ hasText: "/crew/b" }).getByText("Undo this part").click();
+  await button("Apply this plan").click();
+  await page.getByText("Took 1 znode back to").waitFor();
+  await assert.rejects(read("/crew/b"), /NoNode/);
+  await button("Take it back").click();
+  await button("Apply this plan").click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.deepEqual([(await read("/crew/a")).data, (await read("/crew/b")).data], ["first", "second"]);
 });
 
 test("an undo with a conflict waits until that is skipped, and says what still differs", async () => {
@@ -168,7 +201,8 @@ test("an undo with a conflict waits until that is skipped, and says what still d
   await visit("/tasks");
   await button("History").click();
   await button("Undo").click();
-  await page.getByRole("list", { name: "Plan" }).getByText("a client has deleted it at its new place").waitFor();
+  await button("Show the plan for all of them").click();
+  await page.getByRole("list", { name: "Plan" }).getByText("may have taken its place").waitFor();
   assert.ok(await button("Apply this plan").isDisabled());
   await page.getByLabel("Skip the conflicts").check();
   await screenshot(page, "undo-conflict");

@@ -85,8 +85,23 @@ struct Change {
   std::optional<ZnodeImage> before{};  // Empty for `created`.
   std::optional<ZnodeImage> after{};   // Empty for `deleted`.
   std::int32_t parent_counter = 0;     // For `created`: the parent's counter afterwards.
+  // Equal for all changes of one session, on every server, and reveals nothing else about it. It needs no permission.
+  // It is 0 without ChangeQuery::with_tokens, and from a server before 0.5.0.
+  std::uint64_t session_token = 0;
 
   friend bool operator==(const Change&, const Change&) = default;
+};
+
+// A session's change of a znode that a page cannot show: it lies outside the query's path, or an ACL or history.exclude
+// hides it. Ephemeral znodes do not count. Of an excluded subtree only deletes are known, and one stands for all those
+// of its transaction.
+struct UnseenChange {
+  Position position{};
+  std::int64_t time_ms = 0;  // Since 1970, by the cluster's time.
+  std::uint64_t session_token = 0;
+  bool is_delete = false;
+
+  friend bool operator==(const UnseenChange&, const UnseenChange&) = default;
 };
 
 // As ChangeQuery::time_ms: after everything that the server has applied.
@@ -101,6 +116,10 @@ struct ChangeQuery {
   // The reply ends with the change that reaches this size, and the server allows 1 MiB at most. With 0 it has no
   // changes, and only finds the start.
   std::int32_t max_bytes = 1 << 20;
+  // Asks for session tokens. The next two fields count only with it, and a server before 0.5.0 ignores all three.
+  bool with_tokens = false;
+  bool only_deletes = false;
+  std::vector<std::uint64_t> only_tokens{};  // If not empty, only the requests of these sessions. At most 1,000.
 };
 
 // What time it was when a server answered. All times are milliseconds since 1970.
@@ -137,7 +156,10 @@ struct ChangePage {
   std::int64_t oldest_zxid = 0;     // This server has no change before it.
   std::int64_t oldest_time_ms = 0;  // The earliest time that it can find.
   std::vector<Change> changes{};
-  std::optional<ClusterTime> time{};  // Only for a query without `from`, and not from a server before 0.3.0.
+  std::optional<ClusterTime> time{};   // Only for a query without `from`, and not from a server before 0.3.0.
+  std::vector<UnseenChange> unseen{};  // With `only_tokens`: the other changes of those sessions, in no order.
+  // False if `unseen` may lack some, because a release before 0.5.0 has answered, or has recorded with an exclusion.
+  bool has_all_unseen = false;
 
   friend bool operator==(const ChangePage&, const ChangePage&) = default;
 };

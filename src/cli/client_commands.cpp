@@ -203,7 +203,11 @@ void add_history_commands(CLI::App& app, int& exit_code) {
   list.path("Path of the znode, which need not exist any more")->required();
   list.flag("-r,-R,--recursive", &Arguments::recursive, "List the changes of the whole subtree");
   list.text("--since", &Arguments::from, "POINT", "Only changes after this zxid, time, or age such as 10m");
-  list.text("--session", &Arguments::session, "SESSION", "Only the changes of this session; the id is hexadecimal");
+  list.text("--until", &Arguments::through, "POINT", "Only changes up to this point");
+  list.text("--session", &Arguments::session, "SESSION", "Only this session, given by its hexadecimal id or its token");
+  list.text("--author", &Arguments::author, "NAME", "Only this login or IP address; needs the admin permission");
+  list.text("--kind", &Arguments::only, "KIND", "Only entries that have creates, deletes, values or acls");
+  list.flag("--open", &Arguments::opens_entries, "List every change of each entry, with the command that undoes it");
   list.number("-n,--count", &Arguments::count, 1, ZnodeCommand::int_max, "List at most this many");
 
   ZnodeCommand diff(app, exit_code, "diff", run_diff, "Compare a subtree at two points, or with a backup");
@@ -213,18 +217,19 @@ void add_history_commands(CLI::App& app, int& exit_code) {
   diff.backup("Compare this file of quorate backup with the cluster, now or at one point");
 
   ZnodeCommand undo(app, exit_code, "undo", run_undo,
-                    "Take a subtree back to an earlier point. Without --yes, only show the plan");
+                    "Undo an entry of the history, or go back to a point. Without --yes, only show the plan");
   undo.path("Root of the subtree, which need not exist any more")->required();
   undo.text("--to", &Arguments::to, "POINT", "A zxid, a time, or an age such as 10m")->required();
   undo.text("--session", &Arguments::session, "SESSION",
-            "Undo only the changes of this session; the id is hexadecimal");
+            "Undo only the changes of this session, given by its hexadecimal id or its token");
   CLI::Option* through = undo.text("--through", &Arguments::through, "POINT", "Undo only the changes up to this point");
-  CLI::Option* only =
-      undo.text("--only", &Arguments::only, "KIND", "Undo only the changes of one kind: deletes or acls");
+  CLI::Option* only = undo.text("--only", &Arguments::only, "KIND",
+                                "Undo only the changes of one kind: creates, deletes, values or acls");
   CLI::Option* moved_to = undo.text("--moved-to", &Arguments::moved_to, "PATH",
                                     "Undo the deletes, and delete this subtree if it was made as an equal copy")
                               ->excludes(only);
-  undo.text("--action", &Arguments::action, "ZXID", "Undo only the transaction or command that this zxid belongs to")
+  undo.text("--action", &Arguments::action, "ZXID",
+            "Undo only this transaction, and the deletes or ACL changes that led up to it")
       ->excludes(through)
       ->excludes(only)
       ->excludes(moved_to);
@@ -232,8 +237,8 @@ void add_history_commands(CLI::App& app, int& exit_code) {
   undo.allow_large_requests();
   undo.allow_naming_the_cluster_twice();
   undo.flag("--yes", &Arguments::yes, "Apply the plan");
-  CLI::Option* force =
-      undo.flag("--force", &Arguments::force, "Overwrite later changes, and restore what was deleted later");
+  CLI::Option* force = undo.flag("--force", &Arguments::force,
+                                 "Overwrite later changes, and also delete what may be the only copy of a znode");
   undo.flag("--skip-conflicts", &Arguments::skip_conflicts, "Leave the znodes that have a conflict, and undo the rest")
       ->excludes(force);
 }

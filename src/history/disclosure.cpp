@@ -156,7 +156,8 @@ bool withhold_from(zk::Change& change, std::int32_t granted_later) {
 
 // Erased changes are older than all others, so they come first in a forward page and last in a backward page.
 void hide_erased(zk::ChangePage& page, bool is_backwards, const wire::Erasure& erasure) {
-  const auto is_erased = [&](const zk::Change& change) { return erasure.covers(change.position.zxid, change.time_ms); };
+  const auto is_erased = [&](const auto& change) { return erasure.covers(change.position.zxid, change.time_ms); };
+  std::erase_if(page.unseen, is_erased);
   const auto kept = std::ranges::partition_point(
       page.changes, [&](const zk::Change& change) { return is_erased(change) != is_backwards; });
   if (is_backwards && kept != page.changes.end()) {
@@ -177,6 +178,12 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
   for (const std::string& top : recorder.excluded()) {
     page.is_incomplete = page.is_incomplete || overlaps(request.path, query.recursive, top);
   }
+  const auto hide = [&](const zk::Change& change) {
+    page.is_incomplete = true;
+    if (!query.only_tokens.empty()) {
+      add_unseen(page, change);
+    }
+  };
   Viewer viewer(request, credentials, tree, recorder);
   for (zk::Change& change : std::exchange(page.changes, {})) {
     std::int32_t granted_then = 0;
@@ -186,7 +193,7 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
       }
     }
     if ((granted_then & may::read) == 0 || !viewer.may_know_of(change.path)) {
-      page.is_incomplete = true;
+      hide(change);
       continue;
     }
     const std::optional<std::int32_t> later = viewer.granted_later(change);
@@ -195,10 +202,11 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
       const bool is_first = change.position == page.start;
       page.state = is_first ? zk::ChangePage::State::not_kept : zk::ChangePage::State::more;
       page.next = is_first ? zk::Position{recorder.final_acls().unknown_through() + 1} : change.position;
+      std::erase_if(page.unseen, [&](const zk::UnseenChange& each) { return each.position >= change.position; });
       return;
     }
     if (!is_listed.value_or(false)) {
-      page.is_incomplete = true;
+      hide(change);
       continue;
     }
     page.is_incomplete = (!withhold_from(change, later.value_or(0)) && query.with_data) || page.is_incomplete;

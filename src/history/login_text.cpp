@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "history/session.hpp"
 
 namespace quorate::history {
 
@@ -35,6 +36,45 @@ std::vector<std::optional<std::string>> fingerprints_of(const zk::Author& author
     }
   }
   return fingerprints;
+}
+
+std::string author_text(const zk::Change& change) {
+  if (change.cause == zk::ChangeCause::cleanup || change.cause == zk::ChangeCause::membership) {
+    return "the server";
+  }
+  const std::string session = change.author ? "session " + hex_id(change.author->session_id) : "a session";
+  if (change.cause == zk::ChangeCause::session_expired) {
+    return session + " expired";
+  }
+  std::string names;
+  if (change.author) {
+    const zk::Author& author = *change.author;
+    for (std::size_t at = 0; at < author.identities.size(); ++at) {
+      append_item(names,
+                  login_text(author.identities[at], at < author.fingerprints.size() ? author.fingerprints[at] : ""));
+    }
+    names = (names.empty() ? "anonymous" : names) + " (" + change.author->address + ")";
+  }
+  if (change.cause == zk::ChangeCause::session_closed) {
+    return session + " closed" + (names.empty() ? "" : " by " + names);
+  }
+  if (names.empty()) {
+    return change.session_token == 0 ? "(author withheld)" : "session " + Session{.token = change.session_token}.text();
+  }
+  return names;
+}
+
+bool is_author_named(const zk::Author& author, std::string_view name) {
+  for (std::size_t at = 0; at < author.identities.size(); ++at) {
+    const zk::Identity& login = author.identities[at];
+    if (name == login.id || (at < author.fingerprints.size() && name == login_text(login, author.fingerprints[at]))) {
+      return true;
+    }
+  }
+  if (author.session_id == 0) {
+    return name == "the server";
+  }
+  return !author.address.empty() && (name == author.address || (name == "anonymous" && author.identities.empty()));
 }
 
 }  // namespace quorate::history

@@ -60,12 +60,10 @@ void add_selected(NetChange& net, zk::Change& change) {
     keep_others_writes(net, change.before);
   } else if (!net.is_selected) {
     net.before = std::exchange(change.before, std::nullopt);
-    net.first_zxid = change.position.zxid;
   }
   net.is_selected = true;
   net.is_contested = false;
   net.last_zxid = change.position.zxid;
-  net.restored_zxid = 0;
   net.overwritten.reset();
   net.deleted = change.after || net.before ? nullptr : take_image(change.before);
 }
@@ -76,9 +74,7 @@ void add_unselected(NetChange& net, zk::Change& change) {
   }
   if (net.is_selected && !std::exchange(net.is_contested, true)) {
     net.overwritten = take_image(net.after);
-  }
-  if (net.before && change.after && !has_other_data(*net.before, *change.after)) {
-    net.restored_zxid = change.position.zxid;
+    net.contested_zxid = change.position.zxid;
   }
   net.deleted = change.after ? nullptr : take_image(change.before);
 }
@@ -201,6 +197,14 @@ std::uint64_t content_digest(const zk::ZnodeImage* image) {
     add(hash(entry.id));
   }
   return std::max<std::uint64_t>(sum, 1);
+}
+
+bool is_net_delete(const NetChange& net) {
+  return net.before && net.left() == nullptr && !is_ephemeral_image(&*net.before);
+}
+
+bool is_net_create(const NetChange& net) {
+  return net.is_selected && !net.before && net.left() != nullptr && !is_ephemeral_image(net.left());
 }
 
 void copy_data(const zk::ZnodeImage& from, zk::ZnodeImage& to) {

@@ -25,15 +25,12 @@ struct NetChange {
 
   // The remaining fields matter if an undo reverts only some of the changes, called the selected changes (H-509). Other
   // writes between two selected changes are merged into `before`, so that the undo keeps them.
-  bool is_selected = false;     // At least one change of this path is selected.
-  bool is_uncertain = false;    // A selected change may come from a session other than the one being undone.
-  bool is_contested = false;    // An unselected change came after the last selected one.
-  bool is_reaped = false;       // The last change was the servers' delete of a container or a TTL znode.
-  std::int64_t first_zxid = 0;  // The zxids of the first and the last selected change.
-  std::int64_t last_zxid = 0;
-  // The zxid of the newest change, after the selected ones, that left the znode with the same data as in `before`. It
-  // is 0 if there is no such change.
-  std::int64_t restored_zxid = 0;
+  bool is_selected = false;         // At least one change of this path is selected.
+  bool is_uncertain = false;        // A selected change may come from a session other than the one being undone.
+  bool is_contested = false;        // An unselected change came after the last selected one.
+  bool is_reaped = false;           // The last change was the servers' delete of a container or a TTL znode.
+  std::int64_t last_zxid = 0;       // The zxid of the last selected change.
+  std::int64_t contested_zxid = 0;  // If is_contested, the zxid of the first change after that one.
   // The znode's content_digest() before all changes, selected or not. Empty means the same digest as `before`.
   std::optional<std::uint64_t> origin{};
   // If is_contested, the znode as the last selected change left it.
@@ -95,6 +92,12 @@ class NetChanges {
 [[nodiscard]] inline bool is_ephemeral_image(const zk::ZnodeImage* image) {
   return image != nullptr && image->kind == zk::ZnodeKind::ephemeral;
 }
+[[nodiscard]] inline bool is_ephemeral_change(const zk::Change& change) {
+  return is_ephemeral_image(address_of(change.after ? change.after : change.before));
+}
+// Whether the net effect of the selected changes is to delete, or to create, a non-ephemeral znode.
+[[nodiscard]] bool is_net_delete(const NetChange& net);
+[[nodiscard]] bool is_net_create(const NetChange& net);
 void copy_data(const zk::ZnodeImage& from, zk::ZnodeImage& to);
 void copy_acl(const zk::ZnodeImage& from, zk::ZnodeImage& to);
 [[nodiscard]] bool has_other_data(const zk::ZnodeImage& one, const zk::ZnodeImage& other);

@@ -6,6 +6,11 @@
 
 namespace quorate::history {
 
+zk::Result<zk::Position> position_at(const PageSource& pages, std::int64_t time_ms) {
+  const zk::Result<zk::ChangePage> page = pages("/", {.time_ms = time_ms, .max_bytes = 0});
+  return page ? zk::Result<zk::Position>(page->start) : std::unexpected(page.error());
+}
+
 zk::Result<void> read_changes(const PageSource& pages, const std::string& path, zk::ChangeQuery how, Range range,
                               std::size_t memory_bytes_max, NetChanges& into) {
   for (how.from = zk::Position{.zxid = range.after + 1}; how.from->zxid <= range.through;) {

@@ -45,6 +45,9 @@ void Recorder::open_block_after(std::int64_t zxid, std::int64_t time) {
   }
   open_.body.reserve(config_.block_bytes + spare_bytes);
   wire::encode_journal_exclusions(open_.body, left_out_);
+  if (!left_out_.empty()) {
+    wire::encode_journal_mark(open_.body, 0, 0, SessionId{});
+  }
 }
 
 // Each block records the exclusions under which it was written, so changing them starts a new block.
@@ -84,7 +87,14 @@ void Recorder::add(const tree::ZnodeChange& change) {
 [[gnu::always_inline]] inline void Recorder::append(std::string& body, Entry& entry, Parts& parts,
                                                     const tree::ZnodeChange& change) {
   const std::int32_t ordinal = entry.changes++;
-  if (entry.is_stored || entry.is_too_large || entry.is_forbidden || is_within_any(change.path, left_out_)) {
+  if (entry.is_stored || entry.is_too_large || entry.is_forbidden) {
+    return;
+  }
+  if (is_within_any(change.path, left_out_)) {
+    if (change.type == tree::ChangeType::deleted && change.znode.kind != tree::ZnodeKind::ephemeral &&
+        author_.cause == tree::ChangeCause::request) {
+      entry.has_excluded_delete = true;
+    }
     return;
   }
   const std::size_t size_before = body.size();
@@ -130,6 +140,12 @@ void Recorder::cut_part(std::string& body, Entry& entry, Parts& parts, std::int3
   std::vector<std::string_view> names;
   ensure(wire::take_journal_exclusions(exclusions, names), "a body begins with its exclusions");
   block->body.assign(body, 0, body.size() - exclusions.size());
+  if (!names.empty()) {
+    wire::encode_journal_mark(block->body, 0, 0, SessionId{});
+  }
+  if (std::exchange(entry.has_excluded_delete, false)) {
+    wire::encode_journal_mark(block->body, entry.zxid, entry.time, author_.session);
+  }
   if (body.size() > entry.changes_start) {  // False if all of the entry's changes were in excluded subtrees.
     wire::end_journal_entry(body, entry.start);
     block->body.append(body, entry.start);
@@ -224,7 +240,7 @@ void Recorder::keep(std::shared_ptr<Block> block) {
 void Recorder::drop_changes() {
   open_.body.resize(entry_.start);
   entry_.changes_start = 0;
-  entry_.is_too_large = entry_.has_final_acls = entry_.has_removals = false;
+  entry_.is_too_large = entry_.has_final_acls = entry_.has_removals = entry_.has_excluded_delete = false;
   parts_ = {};
   backlog_ = backlog_before_entry_;
 }
@@ -245,6 +261,9 @@ void Recorder::end_entry() {
     wire::encode_journal_exclusions(alone, {});
     final_acls_.add_block(alone.append(open_.body, entry_.start));
     open_.has_final_acls = true;
+  }
+  if (entry_.has_excluded_delete) {
+    wire::encode_journal_mark(open_.body, entry_.zxid, entry_.time, author_.session);
   }
   open_has_removals_ = open_has_removals_ || entry_.has_removals;
   open_.span.last = applied_;

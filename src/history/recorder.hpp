@@ -114,6 +114,7 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
     bool is_forbidden = false;  // The replay rules forbid recording the entry.
     bool has_final_acls = false;
     bool has_removals = false;
+    bool has_excluded_delete = false;
     bool ends_block = false;
   };
   // The finished parts of an entry that is split over several blocks.

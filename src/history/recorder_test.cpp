@@ -186,6 +186,27 @@ TEST(LoginText, a_user_name_cannot_pass_for_more) {
   EXPECT_EQ(login_text({.scheme = "x509", .id = "CN=alice"}, ""), "CN=alice");
 }
 
+TEST(Recorder, a_query_by_token_tells_of_the_deletes_that_it_cannot_show) {  // H-306, H-416, H-417
+  Recorder recorder({.excluded = {"/d/1"}, .part_bytes = 100}, Zxid{}, WallTime{}, std::nullopt);
+  record_set(recorder, 1, "/a");
+  record_change(recorder, 2, {.type = tree::ChangeType::deleted, .path = "/d/1"}, {.session = SessionId{8}});
+  record_deletes(recorder, 3, 2, "small");
+  record_deletes(recorder, 4, 4, std::string(200, 'x'));
+  const auto ask = [&recorder](std::vector<std::uint64_t> tokens, std::uint64_t secret, std::int64_t from = 1) {
+    const zk::ChangeQuery query{.from = zk::Position{from}, .with_tokens = true, .only_tokens = std::move(tokens)};
+    wire::ChangesRequest request = wire::decode_changes_request(wire::encode_changes_request("/a", query)).value();
+    request.cluster_secret = secret;
+    return wire::decode_change_page(wire::encode_change_page(recorder.find(request))).value();
+  };
+  const std::uint64_t token = ask({}, 1).changes.at(0).session_token;
+  EXPECT_NE(token, ask({}, 2).changes.at(0).session_token);
+  EXPECT_TRUE(ask({}, 1).unseen.empty());
+  EXPECT_TRUE(ask({token}, 1).has_all_unseen);
+  EXPECT_EQ(ask({token}, 1).unseen.size(), 6U);
+  EXPECT_EQ(ask({token}, 1, 4).unseen.size(), 4U);
+  EXPECT_EQ(recorder.find(all_from(1)).changes.at(0).session_token, 0U) << "an older client could not read it";
+}
+
 TEST(Recorder, a_replay_of_the_log_records_nothing_twice) {
   Recorder recorder({}, Zxid{2}, WallTime{2000}, wire::JournalSpan{.first = 1, .last = 4, .last_time = 4000});
   for (std::int64_t zxid = 3; zxid <= 6; ++zxid) {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <ranges>
+#include <string>
 #include <utility>
 
+#include "base/siphash.hpp"
 #include "history/paths.hpp"
 
 namespace quorate::history {
@@ -14,7 +16,7 @@ using State = zk::ChangePage::State;
 class BlockSearch {
  public:
   BlockSearch(BlockSource& blocks, const wire::ChangesRequest& request, const SearchBounds& bounds)
-      : blocks_(blocks), path_(request.path), query_(request.query), bounds_(bounds) {}
+      : blocks_(blocks), path_(request.path), query_(request.query), secret_(request.cluster_secret), bounds_(bounds) {}
 
   zk::ChangePage run() {
     page_.start = std::max(query_.from ? *query_.from : position_of_time(), zk::Position{.zxid = 1});
@@ -23,8 +25,13 @@ class BlockSearch {
     }
     page_.next = page_.start;
     page_.state = State::more;
+    page_.has_all_unseen = is_by_session();
     while (query_.backwards ? step_back() : step_forward()) {
     }
+    // Marks are collected for whole blocks, but the page may begin and end within one.
+    std::erase_if(page_.unseen, [this](const zk::UnseenChange& each) {
+      return each.position < std::min(page_.start, page_.next) || each.position >= std::max(page_.start, page_.next);
+    });
     if (page_.state == State::more &&
         (query_.backwards ? page_.next <= zk::Position{.zxid = 1} : page_.next >= end())) {
       page_.state = State::at_end;
@@ -39,6 +46,27 @@ class BlockSearch {
   };
 
   [[nodiscard]] zk::Position end() const { return {.zxid = bounds_.applied + 1}; }
+
+  [[nodiscard]] bool is_by_session() const { return !query_.only_tokens.empty(); }
+  [[nodiscard]] bool is_at_path(std::string_view path) const {
+    return query_.recursive ? is_within(path, path_) : path == path_;
+  }
+
+  // The key differs from that of the fingerprints, whose input a client can choose.
+  [[nodiscard]] std::uint64_t token_of(std::int64_t session) {
+    if (last_token_ == 0 || session != last_session_) {
+      last_session_ = session;
+      last_token_ = siphash(std::to_string(session), ~secret_, secret_) | 1U;
+    }
+    return last_token_;
+  }
+
+  // Returns the token of the entry's session if the query names it, and otherwise 0.
+  [[nodiscard]] std::uint64_t wanted_token(const wire::JournalEntry& entry) {
+    const std::optional<std::int64_t> session = wire::journal_requester(entry);
+    const std::uint64_t token = session ? token_of(*session) : 0;
+    return std::ranges::binary_search(query_.only_tokens, token) ? token : 0;
+  }
 
   // The first block for which `is_before` is false.
   template <class Predicate>
@@ -139,7 +167,7 @@ class BlockSearch {
       if (!add(match)) {
         return stop_at_gap(span.first);
       }
-      page_.next = page_.changes.back().position;
+      page_.next = {match.entry.zxid, match.change.ordinal};
       if (is_full()) {
         return false;
       }
@@ -162,7 +190,8 @@ class BlockSearch {
   // Fills matches_ with the block's matching changes in [from, to). Returns false if the block is damaged.
   bool collect(std::size_t block, zk::Position from, zk::Position to) {
     matches_.clear();
-    const std::optional<ByteView> body = blocks_.body_for(block, path_, query_.recursive);
+    const std::optional<ByteView> body =
+        is_by_session() ? blocks_.body_of(block) : blocks_.body_for(block, path_, query_.recursive);
     const wire::JournalSpan span = blocks_.span_of(block);
     zk::Position earliest = span.start();
     bool is_ordered = true;
@@ -170,8 +199,7 @@ class BlockSearch {
       const zk::Position position{entry.zxid, change.ordinal};
       is_ordered = position >= earliest && position < span.end();
       earliest = {entry.zxid, change.ordinal + 1};
-      if (position >= from && position < to &&
-          (query_.recursive ? is_within(change.path, path_) : change.path == path_)) {
+      if (position >= from && position < to && (is_by_session() ? wanted_token(entry) != 0 : is_at_path(change.path))) {
         matches_.push_back({entry, change});
       }
       return is_ordered && position < to;
@@ -183,31 +211,61 @@ class BlockSearch {
     for (const std::string_view top : excluded_) {
       page_.is_incomplete = page_.is_incomplete || overlaps(path_, query_.recursive, top);
     }
+    if (is_by_session() && !excluded_.empty()) {
+      collect_marks(*body, span);
+    }
     return true;
+  }
+
+  // Adds the wanted sessions' deletes of excluded znodes to the page (H-306).
+  void collect_marks(ByteView body, const wire::JournalSpan& span) {
+    bool has_marks = false;
+    (void)wire::take_journal_exclusions(body, excluded_);
+    for (wire::JournalEntry entry; wire::take_journal_entry(body, entry);) {
+      has_marks = has_marks || entry.zxid == 0;
+      if (const std::uint64_t token = entry.changes.empty() && entry.zxid != 0 ? wanted_token(entry) : 0; token != 0) {
+        page_.unseen.push_back({.position = std::max(zk::Position{entry.zxid}, span.start()),
+                                .time_ms = entry.time,
+                                .session_token = token,
+                                .is_delete = true});
+      }
+    }
+    page_.has_all_unseen = page_.has_all_unseen && has_marks;
   }
 
   bool add(const Match& match) {
     std::optional<zk::Change> change = wire::decode_journal_change(match.entry, match.change, query_.with_data);
-    if (change) {
-      page_bytes_ += wire::reply_bytes_of(*change);
-      page_.changes.push_back(std::move(*change));
+    if (!change || (query_.only_deletes && change->after)) {
+      return change.has_value();
     }
-    return change.has_value();
+    change->session_token = query_.with_tokens ? token_of(change->author->session_id) : 0;
+    page_bytes_ += wire::reply_bytes_of(*change);
+    if (is_at_path(change->path)) {
+      page_.changes.push_back(std::move(*change));
+    } else {
+      add_unseen(page_, *change);
+    }
+    return true;
   }
 
   [[nodiscard]] bool is_full() const {
     return page_bytes_ >= std::min(static_cast<std::size_t>(query_.max_bytes), page_bytes_max);
   }
   [[nodiscard]] bool may_go_on() const {
-    return read_bytes_ < bounds_.read_bytes_max && !(bounds_.is_late && bounds_.is_late());
+    return read_bytes_ < bounds_.read_bytes_max && page_.unseen.size() < unseen_max &&
+           !(bounds_.is_late && bounds_.is_late());
   }
 
   static constexpr std::size_t block_cost_bytes_min = 4096;
+  static constexpr std::size_t unseen_max = 10'000;
 
   BlockSource& blocks_;
   const std::string_view path_;
   const zk::ChangeQuery& query_;
+  const std::uint64_t secret_;
   const SearchBounds& bounds_;
+  std::int64_t last_session_ = 0;  // A cache for token_of().
+  std::uint64_t last_token_ = 0;
   zk::ChangePage page_;
   std::vector<Match> matches_;
   std::vector<std::string_view> excluded_;
@@ -216,6 +274,15 @@ class BlockSearch {
 };
 
 }  // namespace
+
+void add_unseen(zk::ChangePage& page, const zk::Change& change) {
+  if ((change.after ? change.after : change.before)->kind != zk::ZnodeKind::ephemeral) {
+    page.unseen.push_back({.position = change.position,
+                           .time_ms = change.time_ms,
+                           .session_token = change.session_token,
+                           .is_delete = !change.after});
+  }
+}
 
 zk::ChangePage search(BlockSource& blocks, const wire::ChangesRequest& request, const SearchBounds& bounds) {
   return BlockSearch(blocks, request, bounds).run();

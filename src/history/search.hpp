@@ -45,7 +45,10 @@ struct SearchBounds {
 
 inline constexpr std::size_t page_bytes_max = 1U << 20;
 
-// Fills in `start`, `next`, `state`, `is_incomplete` and `changes`. A page never reaches across a gap.
+// Notes a change that the page cannot show among its unseen ones, unless the znode is ephemeral (H-417).
+void add_unseen(zk::ChangePage& page, const zk::Change& change);
+
+// Fills in `start`, `next`, `state`, `is_incomplete` and the changes. A page never reaches across a gap.
 [[nodiscard]] zk::ChangePage search(BlockSource& blocks, const wire::ChangesRequest& request,
                                     const SearchBounds& bounds);
 

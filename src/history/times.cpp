@@ -16,6 +16,9 @@ void to_cluster_time(zk::ChangePage& page, const tree::TimeCorrections& correcti
     }
     change.time_ms = corrections.cluster_time_of(change.time_ms);
   }
+  for (zk::UnseenChange& change : page.unseen) {
+    change.time_ms = corrections.cluster_time_of(change.time_ms);
+  }
 }
 
 std::vector<zk::ClusterTime::Jump> jumps_of(std::span<const TimeSkip> skips, const tree::TimeCorrections& corrections) {

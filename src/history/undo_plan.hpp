@@ -55,6 +55,8 @@ struct UndoPlan {
   std::vector<std::string_view> ancestors{};
   // The znodes that will still differ from their state at the undo's target zxid, in PathOrder.
   std::vector<UndoNote> differences{};
+  // The znodes whose old state the plan fails to bring back, in PathOrder. A copy of one must stay (H-511).
+  std::vector<std::string_view> unrestored{};
   // A znode that is left alone because the caller may not see its data or a hash in its ACL. Empty if there is none.
   std::string_view withheld{};
   // True if the plan leaves some requested change in place. It is not set merely because ephemerals are not restored,

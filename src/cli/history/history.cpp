@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <ranges>
 #include <utility>
 
 #include "base/text.hpp"
@@ -10,17 +11,17 @@
 #include "cli/history/commands.hpp"
 #include "cli/history/undo_command.hpp"
 #include "cli/past/history_reader.hpp"
-#include "history/undo/advisor.hpp"
+#include "history/entry_reader.hpp"
+#include "history/login_text.hpp"
+#include "history/undo/offers.hpp"
 
 namespace quorate::cli {
 namespace {
 
-std::string run_text(const history::Run& run) {
-  const zk::Change& change = run.newest;
-  if (run.count > 1) {
-    return run.is_top_deleted ? fmt::format("deleted {} and {} below it", run.top, counted_znodes(run.count - 1))
-                              : fmt::format("deleted {} below {}", counted_znodes(run.count), run.top);
-  }
+// How many changes of an entry are shown without --open.
+constexpr std::size_t shown_changes_max = 3;
+
+std::string change_line(const zk::Change& change) {
   if (!change.after || !change.before) {
     const zk::ZnodeImage& image = change.after ? *change.after : *change.before;
     const std::string kind =
@@ -42,164 +43,204 @@ std::string run_text(const history::Run& run) {
   return fmt::format("changed {}: {}", change.path, difference_text(*change.before, *change.after));
 }
 
-void print_run(const history::Run& run) {
-  const zk::Change& change = run.newest;
-  const std::string time = past::time_text(change.time_ms);
-  const std::string first = run.first.zxid == change.position.zxid ? "" : hex_id(run.first.zxid) + "..";
-  print_line(fmt::format("{}  {}{}  {}  {}", time, first, hex_id(change.position.zxid), history::author_text(change),
-                         run_text(run)));
-}
-
-// Prints the command that undoes a line of the listing (H-510).
-class AdvicePrinter {
+// Prints an entry with the commands that undo it (H-510).
+class EntryPrinter {
  public:
-  AdvicePrinter(past::HistoryReader& reader, const ConnectionOptions& connection)
-      : advisor_(reader.pages(), {.memory_bytes_max = past::HistoryReader::memory_bytes_max,
-                                  .changes_max = past::HistoryReader::examined_changes_max}),
-        connection_(connection) {}
+  EntryPrinter(history::EntryReader& reader, const znodes::Arguments& arguments)
+      : reader_(reader), arguments_(arguments) {}
 
-  void advise(const history::Run& run) {
-    const std::optional<history::UndoAdvisor::Advice> advice = advisor_.advise(run);
-    if (!advice) {
-      return;
+  zk::Result<void> print(const history::Entry& entry) {
+    const zk::Result<zk::Change> newest = reader_.details_of(entry.last());
+    if (!newest) {
+      return std::unexpected(newest.error());
     }
-    const std::string indent(past::time_text(run.newest.time_ms).size() + 2, ' ');
-    if (!advice->whole.empty()) {
-      print_line(fmt::format("{}part of {}", indent, advice->whole));
+    const history::Effect effect = entry.effect();
+    const bool is_single = entry.changes.size() == 1;
+    const std::int64_t first = entry.first().position.zxid;
+    const std::int64_t seconds = (newest->time_ms - entry.first().time_ms) / 1000;
+    const std::string time = past::time_text(newest->time_ms);
+    const std::string extent =
+        seconds > 1 ? fmt::format(", in {} changes over {} s", entry.changes.size(), seconds) : "";
+    print_line(fmt::format(
+        "{}  {}{}  {}  {}", time, first == newest->position.zxid ? "" : hex_id(first) + "..",
+        hex_id(newest->position.zxid), history::author_text(*newest),
+        is_single ? change_line(*newest) : fmt::format("{} within {}{}", effect.text(), entry.top, extent)));
+    indent_.assign(time.size() + 2, ' ');
+    if (zk::Result<void> printed = is_single ? zk::Result<void>() : print_changes(entry); !printed) {
+      return printed;
     }
-    if (advice->may_be_partial) {
-      print_line(indent + "warning: the history lacks what came just before or after, so the undo may be incomplete");
+    if (entry.may_be_partial) {
+      print_line(indent_ + "warning: a gap or a limit hides what came just before, so the undo may be incomplete");
     }
-    print_line(fmt::format("{}to undo: {}", indent, undo_command(advice->scope, connection_)));
-    has_advised_ = true;
+    const history::Offers offers = history::offers_for(entry, effect);
+    offer(arguments_.opens_entries && !is_single ? "to undo the whole entry" : "to undo", offers.undo);
+    offer("to only restore what it deleted", offers.restore);
+    if (!is_single && !arguments_.opens_entries) {
+      print_line(indent_ + "to open: " + open_command(history::scope_of(entry), arguments_.connection));
+    }
+    return flush_stdout();
   }
 
-  void finish() const {
-    if (has_advised_) {
-      remind_of_login("history", connection_);
-    }
-  }
+  [[nodiscard]] bool has_offered() const { return has_offered_; }
 
  private:
-  history::UndoAdvisor advisor_;
-  const ConnectionOptions& connection_;
-  bool has_advised_ = false;
-};
-
-// Prints the changes that match --since, --session and --count. They must be added newest first.
-class HistoryPrinter {
- public:
-  HistoryPrinter(const znodes::Arguments& arguments, AdvicePrinter& advisor, const past::Point& since,
-                 std::optional<std::int64_t> session)
-      : arguments_(arguments),
-        advisor_(advisor),
-        since_(since),
-        session_(session),
-        lines_left_(arguments.count.value_or(INT64_MAX)) {}
-
-  [[nodiscard]] bool is_done() const { return has_reached_start_ || lines_left_ == 0; }
-  [[nodiscard]] bool lacks_authors() const { return lacks_authors_; }
-
-  void add(zk::Change change) {
-    has_reached_start_ =
-        has_reached_start_ || (since_.zxid ? change.position.zxid <= *since_.zxid : change.time_ms <= since_.time_ms);
-    if (is_done()) {
-      return;
+  zk::Result<void> print_changes(const history::Entry& entry) {
+    std::size_t shown = 0;
+    for (const history::Footprint* change : std::views::reverse(entry.changes)) {
+      if (!change->is_wanted || (shown == shown_changes_max && !arguments_.opens_entries)) {
+        continue;
+      }
+      const zk::Result<zk::Change> details = reader_.details_of(*change);
+      if (!details) {
+        return std::unexpected(details.error());
+      }
+      ++shown;
+      print_line(fmt::format("{}  {}  {}", indent_, hex_id(change->position.zxid), change_line(*details)));
+      if (arguments_.opens_entries) {
+        offer(details->before && details->after ? "    to undo" : "    to undo, with its subtree",
+              history::offer_for_part(entry, *change));
+      }
     }
-    lacks_authors_ = lacks_authors_ || (session_ && !change.author);
-    if (session_ && (!change.author || change.author->session_id != *session_)) {
-      return;
+    if (shown < entry.changes.size()) {
+      print_line(
+          fmt::format("{}  ... and {}", indent_, history::counted_things(entry.changes.size() - shown, "more change")));
     }
-    if (arguments_.json) {
-      print_line(change_json(change).finish());
-      --lines_left_;
-    } else {
-      runs_.add(std::move(change));
-      print_complete_runs();
+    return {};
+  }
+
+  void offer(std::string_view label, const std::optional<history::UndoScope>& scope) {
+    if (scope) {
+      print_line(fmt::format("{}{}: {}", indent_, label, undo_command(*scope, arguments_.connection)));
+      has_offered_ = true;
     }
   }
 
-  void end_runs() {
-    runs_.close_all();
-    print_complete_runs();
-  }
-
- private:
-  void print_complete_runs() {
-    for (std::optional<history::Run> run; lines_left_ > 0 && (run = runs_.take()); --lines_left_) {
-      print_run(*run);
-      advisor_.advise(*run);
-    }
-  }
-
+  history::EntryReader& reader_;
   const znodes::Arguments& arguments_;
-  AdvicePrinter& advisor_;
-  past::Point since_;
-  std::optional<std::int64_t> session_;
-  std::int64_t lines_left_;
-  history::RunGrouper runs_;
-  bool has_reached_start_ = false;
-  bool lacks_authors_ = false;
+  std::string indent_;
+  bool has_offered_ = false;
 };
 
-// Reports the changes that are missing between the page's start and `end`, the oldest position to list.
-void report_gap(const zk::ChangePage& page, const zk::Position& end, bool is_wanted) {
+// Reports the changes that are missing between the page's start and the beginning of the listing.
+void report_gap(const zk::ChangePage& page, const history::Listing& listing) {
   (void)flush_stdout();
   if (page.next.zxid > 0) {
-    report("history", fmt::format("gap: no server has the changes {}..{}", hex_id(std::max(page.next, end).zxid),
-                                  hex_id(page.start.zxid - 1)));
-  } else if (is_wanted) {
+    report("history",
+           fmt::format("gap: no server has the changes {}..{}",
+                       hex_id(std::max(page.next.zxid, listing.range.after + 1)), hex_id(page.start.zxid - 1)));
+  } else {
     report("history", fmt::format("the changes before {} are not kept", hex_id(page.start.zxid)));
   }
+}
+
+zk::Result<history::Listing> listing_from(const znodes::Arguments& arguments, past::HistoryReader& reader) {
+  const std::optional<zk::ChangeType> kind = history::parse_kind(arguments.only.value_or(""));
+  if (arguments.only && !kind) {
+    return zk::error(zk::Code::bad_arguments, "--kind takes creates, deletes, values or acls");
+  }
+  if (arguments.author == "") {
+    return zk::error(zk::Code::bad_arguments, "--author takes a login or an IP address");
+  }
+  // The id 0 stands for the servers themselves.
+  const bool is_servers = arguments.session == "0" || arguments.session == "0x0";
+  const zk::Result<history::Session> session = session_flag(is_servers ? std::nullopt : arguments.session);
+  const zk::Result<past::Point> since =
+      session ? reader.place(arguments.from.value_or("0")) : std::unexpected(session.error());
+  zk::Result<std::int64_t> after = since ? reader.zxid_of(*since) : std::unexpected(since.error());
+  if (since && !after && after.error().code == zk::Code::history_gap) {
+    const zk::Result<zk::Position> in_gap = history::position_at(reader.pages(), since->time_ms);
+    after = in_gap ? zk::Result<std::int64_t>(in_gap->zxid - 1) : std::unexpected(in_gap.error());
+  }
+  const zk::Result<std::int64_t> through = after ? reader.find_point(arguments.through.value_or("now")) : after;
+  if (!through) {
+    return std::unexpected(through.error());
+  }
+  if (*through < *after) {
+    return zk::error(zk::Code::bad_arguments, "--until is before --since");
+  }
+  return history::Listing{.path = arguments.path,
+                          .is_recursive = arguments.recursive,
+                          .range = {.after = *after, .through = *through},
+                          .session = *session,
+                          .author = is_servers ? "the server" : arguments.author.value_or(""),
+                          .kind = kind};
+}
+
+// This and print_entries() return whether something is hidden.
+zk::Result<bool> print_json_changes(past::HistoryReader& reader, const history::Listing& listing, std::int64_t count) {
+  zk::ChangeQuery query{.recursive = listing.is_recursive,
+                        .backwards = true,
+                        .with_data = true,
+                        .from = zk::Position{listing.range.through + 1},
+                        .with_tokens = true};
+  bool is_incomplete = false;
+  while (*query.from > zk::Position{listing.range.after + 1} && count > 0) {
+    const zk::Result<zk::ChangePage> page = reader.page(listing.path, query);
+    if (!page) {
+      return std::unexpected(page.error());
+    }
+    for (const zk::Change& change : page->changes) {
+      if (change.position.zxid <= listing.range.after || count == 0) {
+        break;
+      }
+      is_incomplete = is_incomplete || listing.lacks_author_of(change);
+      if (listing.matches(change)) {
+        print_line(change_json(change).finish());
+        --count;
+      }
+    }
+    if (page->state == zk::ChangePage::State::not_kept) {
+      report_gap(*page, listing);
+    }
+    if (const zk::Result<void> flushed = flush_stdout(); !flushed) {
+      return std::unexpected(flushed.error());
+    }
+    is_incomplete = is_incomplete || page->is_incomplete;
+    query.from = page->next;
+  }
+  return is_incomplete;
+}
+
+zk::Result<bool> print_entries(past::HistoryReader& reader, const history::Listing& listing,
+                               const znodes::Arguments& arguments) {
+  history::EntryReader entries(reader.pages(), listing,
+                               {.memory_bytes_max = past::HistoryReader::memory_bytes_max / 4,
+                                .on_gap = [&listing](const zk::ChangePage& gap) { report_gap(gap, listing); }});
+  EntryPrinter printer(entries, arguments);
+  for (std::int64_t left = arguments.count.value_or(INT64_MAX); left > 0; --left) {
+    const zk::Result<const history::Entry*> entry = entries.next();
+    if (entry && *entry == nullptr) {
+      break;
+    }
+    const zk::Result<void> printed = entry ? printer.print(**entry) : std::unexpected(entry.error());
+    if (!printed && entry && printed.error().code == zk::Code::history_gap) {
+      report("history", printed.error().message);  // It has expired during the listing.
+    } else if (!printed) {
+      return std::unexpected(printed.error());
+    }
+  }
+  if (printer.has_offered()) {
+    remind_of_login("history", arguments.connection);
+  }
+  return entries.is_incomplete();
 }
 
 }  // namespace
 
 zk::Result<void> run_history(zk::Client& client, const znodes::Arguments& arguments) {
   past::HistoryReader reader(client);
-  const zk::Result<past::Point> since = reader.place(arguments.from.value_or("0"));
-  const zk::Result<std::int64_t> session =
-      since ? past::parse_session("--session", arguments.session.value_or("0")) : std::unexpected(since.error());
-  const zk::Result<std::int64_t> now = session ? reader.zxid_of({}) : session;
-  if (now && since->zxid > *now) {
-    return subtree_api::not_reached(*since->zxid, *now);
+  const zk::Result<history::Listing> listing = listing_from(arguments, reader);
+  if (!listing) {
+    return std::unexpected(listing.error());
   }
-  if (!now) {
-    return std::unexpected(now.error());
-  }
-  // Convert a --since time to the zxid at which the backward search can stop. Without that zxid, the search continues
-  // until it finds a change older than --since, which is slow for a znode that rarely changes.
-  const zk::Position end{.zxid = (since->zxid ? *since->zxid : reader.zxid_of(*since).value_or(0)) + 1};
-  AdvicePrinter advisor(reader, arguments.connection);
-  HistoryPrinter printer(arguments, advisor, *since, arguments.session ? std::optional(*session) : std::nullopt);
-  zk::ChangeQuery query{
-      .recursive = arguments.recursive, .backwards = true, .with_data = true, .from = zk::Position{*now + 1}};
-  bool is_incomplete = false;
-  while (*query.from > end && !printer.is_done()) {
-    zk::Result<zk::ChangePage> page = reader.page(arguments.path, query);
-    if (!page) {
-      return std::unexpected(page.error());
-    }
-    for (zk::Change& change : page->changes) {
-      printer.add(std::move(change));
-    }
-    if (page->state == zk::ChangePage::State::not_kept) {
-      printer.end_runs();
-      report_gap(*page, end, !printer.is_done());
-    }
-    if (zk::Result<void> flushed = flush_stdout(); !flushed) {
-      return flushed;
-    }
-    is_incomplete = is_incomplete || page->is_incomplete;
-    query.from = page->next;
-  }
-  printer.end_runs();
-  advisor.finish();
-  if (is_incomplete || printer.lacks_authors()) {
+  const zk::Result<bool> is_incomplete = arguments.json
+                                             ? print_json_changes(reader, *listing, arguments.count.value_or(INT64_MAX))
+                                             : print_entries(reader, *listing, arguments);
+  if (is_incomplete.value_or(false)) {
     (void)flush_stdout();
     report("history", "some changes, values or authors are hidden by an ACL or by history.exclude");
   }
-  return {};
+  return znodes::outcome_of(is_incomplete);
 }
 
 }  // namespace quorate::cli

@@ -18,12 +18,14 @@
 #include "cli/history/undo_command.hpp"
 #include "cli/past/history_reader.hpp"
 #include "cli/znodes/operation_runner.hpp"
+#include "history/entry_reader.hpp"
 #include "history/undo/undo_search.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::cli {
 namespace {
 
+using history::Surroundings;
 using history::UndoAction;
 using history::UndoPlan;
 using history::UndoScope;
@@ -31,6 +33,13 @@ using history::UndoSearch;
 
 // The most lines that the text output shows of each list. The JSON output is not truncated.
 constexpr std::size_t plan_lines_max = 50;
+
+// What an undo has done.
+struct UndoResult {
+  bool is_applied = false;
+  std::optional<history::Remainder> checked{};  // What still differs, by the history after the writes.
+  std::vector<UndoScope> take_back{};
+};
 
 std::string action_text(const UndoAction& action) {
   if (action.target == nullptr) {
@@ -84,13 +93,15 @@ std::string apply_command(const UndoScope& scope, const UndoPlan& plan, const zn
 }
 
 void print_left_out(const UndoSearch& search, const znodes::Arguments& arguments) {
-  print_some(search.left_out(),
-             [](const UndoSearch::LeftOut& each) { return fmt::format("not undone {}: {}", each.path, each.reason); });
-  for (const std::string& doubt : search.doubts()) {
-    print_line("note: " + doubt);
+  print_some(search.surroundings().left_out, [](const Surroundings::LeftOut& each) {
+    return fmt::format("not undone {}: {}", each.path, each.reason);
+  });
+  for (const std::string& note : search.notes()) {
+    print_line("note: " + note);
   }
-  print_some(search.cut_actions(), [&arguments](const UndoSearch::CutAction& each) {
-    return fmt::format("to undo all of {}: {}", each.summary, undo_command(each.whole, arguments.connection));
+  print_some(search.surroundings().wholes, [&arguments](const Surroundings::Whole& each) {
+    return fmt::format("to undo all of {}, if all were a mistake: {}", each.summary,
+                       undo_command(each.scope, arguments.connection));
   });
 }
 
@@ -122,7 +133,7 @@ void print_plan(const UndoSearch& search, const subtree::Undo::Forecast& forecas
   print_remainder("after this plan", search.remainder(), search.scope());
   const UndoPlan::Counts counts = plan.counts();
   if (counts.all() == 0) {
-    const bool is_blocked = plan.is_partial || !plan.conflicts.empty() || !search.check_permitted();
+    const bool is_blocked = plan.is_partial || !plan.conflicts.empty() || !search.check_complete();
     print_line(is_blocked ? "no znode can be taken back" : fmt::format("nothing to undo since {}", hex_id(to)));
     return;
   }
@@ -138,12 +149,12 @@ void print_plan(const UndoSearch& search, const subtree::Undo::Forecast& forecas
   }
 }
 
-void print_plan_json(const UndoSearch& search, std::size_t requests, bool is_applied,
-                     const std::optional<history::UndoOutcome>& outcome, const znodes::Arguments& arguments) {
+void print_plan_json(const UndoSearch& search, std::size_t requests, const UndoResult& result,
+                     const znodes::Arguments& arguments) {
   const UndoPlan& plan = search.plan();
   const UndoPlan::Counts counts = plan.counts();
   const UndoScope& scope = search.scope();
-  JsonWriter json = json_line().field("to", scope.to).field("applied", is_applied).field("requests", requests);
+  JsonWriter json = json_line().field("to", scope.to).field("applied", result.is_applied).field("requests", requests);
   json.field("creates", counts.creates).field("changes", counts.changes).field("deletes", counts.deletes);
   json.field("plan", plan_id(plan)).field("command", apply_command(scope, plan, arguments));
   json.key("actions").begin_array();
@@ -157,18 +168,28 @@ void print_plan_json(const UndoSearch& search, std::size_t requests, bool is_app
   }
   json.end();
   json.key("left_out").begin_array();
-  for (const UndoSearch::LeftOut& each : search.left_out()) {
+  for (const Surroundings::LeftOut& each : search.surroundings().left_out) {
     json.value(json_line().field("path", each.path).field("reason", each.reason));
   }
   json.end();
-  json.field("notes", std::vector(search.doubts().begin(), search.doubts().end()));
+  json.field("notes", std::vector(search.notes().begin(), search.notes().end()));
   json.key("conflicts").begin_array();
   for (const history::UndoNote& note : plan.conflicts) {
     json.value(note.path);
   }
   json.end();
-  json.field("scope", scope.text()).field("ancestors", plan.ancestors).field("checked", outcome.has_value());
-  (outcome ? outcome->remainder : search.remainder()).write(json);
+  json.field("scope", scope.text()).field("ancestors", plan.ancestors).field("checked", result.checked.has_value());
+  (result.checked ? *result.checked : search.remainder()).write(json);
+  json.key("whole").begin_array();
+  for (const Surroundings::Whole& whole : search.surroundings().wholes) {
+    json.value(undo_command(whole.scope, arguments.connection));
+  }
+  json.end();
+  json.key("take_back").begin_array();
+  for (const UndoScope& each : result.take_back) {
+    json.value(undo_command(each, arguments.connection));
+  }
+  json.end();
   print_line(json.finish());
 }
 
@@ -197,11 +218,10 @@ std::string_view remedy_for_conflict(const UndoSearch& search) {
   return "undo the later changes first, keep them with --skip-conflicts, or overwrite them with --force";
 }
 
-zk::Result<void> apply_plan(znodes::OperationRunner& runner, const UndoSearch& search, bool is_forced) {
-  for (const UndoSearch::CutAction& cut : search.cut_actions() | std::views::take(plan_lines_max)) {
-    report("undo", fmt::format("warning: this undoes only a part of {}", cut.summary));
+zk::Result<void> apply_plan(znodes::OperationRunner& runner, subtree::Undo& undo, const UndoSearch& search) {
+  for (const Surroundings::Whole& whole : search.surroundings().wholes | std::views::take(plan_lines_max)) {
+    report("undo", fmt::format("warning: this undoes only a part of {}", whole.summary));
   }
-  subtree::Undo undo(runner.context(), search.plan(), is_forced);
   zk::Result<void> written = runner.run_to_end(undo);
   const subtree::Cause cause = runner.context().cause();
   if (!written && cause == subtree::Cause::conflict) {
@@ -216,25 +236,23 @@ zk::Result<void> apply_plan(znodes::OperationRunner& runner, const UndoSearch& s
 zk::Result<history::UndoRequest> request_from(const znodes::Arguments& arguments, past::HistoryReader& reader) {
   using enum history::OnConflict;
   history::UndoRequest request{.scope = {.path = arguments.path,
-                                         .only = history::parse_only(arguments.only.value_or("")),
+                                         .only = history::parse_kind(arguments.only.value_or("")),
                                          .moved_to = arguments.moved_to.value_or("")},
                                .on_conflict = arguments.force            ? force
                                               : arguments.skip_conflicts ? skip
                                                                          : stop};
   UndoScope& scope = request.scope;
   if (arguments.only && !scope.only) {
-    return zk::error(zk::Code::bad_arguments, "--only takes deletes or acls");
+    return zk::error(zk::Code::bad_arguments, "--only takes creates, deletes, values or acls");
   }
   if (arguments.moved_to && !tree::is_valid_path(scope.moved_to)) {
     return zk::error(zk::Code::bad_arguments, "--moved-to takes the path of a znode");
   }
-  if (arguments.session) {
-    const zk::Result<std::int64_t> session = past::parse_session("--session", *arguments.session);
-    if (!session) {
-      return std::unexpected(session.error());
-    }
-    scope.session = *session;
+  const zk::Result<history::Session> session = session_flag(arguments.session);
+  if (!session) {
+    return std::unexpected(session.error());
   }
+  scope.session = *session;
   if (arguments.action) {
     const std::string_view text = *arguments.action;
     request.action =
@@ -253,27 +271,52 @@ zk::Result<history::UndoRequest> request_from(const znodes::Arguments& arguments
   return request;
 }
 
-std::optional<history::UndoOutcome> checked_outcome(past::HistoryReader& reader, const UndoSearch& search) {
+// Finds out what the undo has done since the zxid `planned_at`. `session` is the command's own.
+UndoResult result_of(past::HistoryReader& reader, const UndoSearch& search, std::int64_t planned_at,
+                     history::Session session, bool is_applied) {
   const zk::Result<std::int64_t> now = reader.zxid_of({});
   zk::Result<history::UndoOutcome> outcome = now ? search.check(*now) : std::unexpected(now.error());
   if (!outcome) {
-    report("undo", "warning: the plan was applied, but the result could not be checked: " + outcome.error().message);
-    return std::nullopt;
+    report("undo", "warning: the result could not be checked: " + outcome.error().message);
+    const std::vector<std::string> tops = search.scope().tops();
+    const std::string top(history::common_top(tops.front(), tops.back()));
+    return {.is_applied = is_applied, .take_back = {{.path = top, .to = planned_at, .session = session}}};
   }
-  return std::move(*outcome);
+  if (!is_applied) {
+    // The undo may have failed because another client made one of its writes first.
+    std::erase_if(outcome->take_back, [&](const UndoScope& each) { return !each.session.is(session).value_or(true); });
+    return {.take_back = outcome->take_back};
+  }
+  return {.is_applied = true, .checked = outcome->remainder, .take_back = outcome->take_back};
 }
 
-void print_outcome(const history::UndoOutcome& outcome, const UndoSearch& search, const znodes::Arguments& arguments) {
-  print_remainder("checked", outcome.remainder, search.scope());
-  const bool is_partial = search.plan().is_partial || !search.check_permitted();
-  std::string lead = is_partial ? "partly done" : "done";
-  if (outcome.take_back.empty()) {
+void print_result(const UndoResult& result, const UndoSearch& search, const znodes::Arguments& arguments) {
+  if (result.checked) {
+    print_remainder("checked", *result.checked, search.scope());
+  }
+  std::string lead = "done";
+  if (!result.is_applied || search.plan().is_partial || !search.check_complete()) {
+    lead = "partly done";
+  } else if (!search.surroundings().left_out.empty() || search.surroundings().has_unseen) {
+    lead = "done, but the session's other changes stay";
+  }
+  if (result.take_back.empty()) {
     print_line(lead);
   }
   lead += "; to take it back: ";
-  for (const UndoScope& scope : outcome.take_back) {
+  for (const UndoScope& scope : result.take_back) {
     print_line(std::exchange(lead, "and then: ") + undo_command(scope, arguments.connection));
   }
+}
+
+history::UndoSource source_of(zk::Client& client, past::HistoryReader& reader, const znodes::Arguments& arguments) {
+  const auto count_children = [&client](const std::string& path) {
+    const auto stat = client.exists(path);
+    return stat && *stat ? std::optional((*stat)->num_children) : std::nullopt;
+  };
+  return {.pages = reader.pages(),
+          .count_children = count_children,
+          .server_path = arguments.target.chroot().empty() ? "/zookeeper" : ""};
 }
 
 }  // namespace
@@ -286,7 +329,7 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
   if (!now) {
     return znodes::outcome_of(now);
   }
-  UndoSearch search(reader.pages(), *request, arguments.target.chroot().empty() ? "/zookeeper" : "",
+  UndoSearch search(source_of(client, reader, arguments), *request,
                     {.memory_bytes_max = past::HistoryReader::memory_bytes_max,
                      .changes_max = past::HistoryReader::examined_changes_max});
   znodes::OperationRunner runner(client, "undo");
@@ -303,25 +346,32 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
   }
   result = flush_stdout();
   const bool is_other_plan = arguments.plan && *arguments.plan != plan_id(plan);
+  UndoResult done;
   if (result && is_other_plan) {
     result = zk::error(zk::Code::bad_version,
                        "the plan is no longer the one that --plan names, so nothing was written; read the new one");
   } else if (result && arguments.yes) {
-    result = apply_plan(runner, search, arguments.force);
+    const history::Session own{.id = client.session_id()};
+    subtree::Undo undo(context, plan, arguments.force);
+    result = apply_plan(runner, undo, search);
+    if (result || undo.has_written()) {
+      done = result_of(reader, search, *now, own, result.has_value());
+    }
   }
-  const bool is_applied = result && arguments.yes;
-  const std::optional<history::UndoOutcome> outcome = is_applied ? checked_outcome(reader, search) : std::nullopt;
   if (arguments.json) {
-    print_plan_json(search, forecast.requests, is_applied, outcome, arguments);
-  } else if (outcome && plan.counts().all() > 0) {
-    print_outcome(*outcome, search, arguments);
+    print_plan_json(search, forecast.requests, done, arguments);
+  } else if ((done.is_applied || !done.take_back.empty()) && plan.counts().all() > 0) {
+    print_result(done, search, arguments);
   } else if (result && !plan.obstacle.path.empty()) {
     print_line(fmt::format("nothing was changed; {}", remedy_for_conflict(search)));
-  } else if (!is_applied && (result || is_other_plan) && plan.counts().all() > 0) {
+  } else if (!done.is_applied && (result || is_other_plan) && plan.counts().all() > 0) {
     print_line("nothing was changed; to apply this plan: " + apply_command(search.scope(), plan, arguments));
     remind_of_login("undo", arguments.connection);
   }
-  return result ? reader.explained(search.check_permitted()) : result;
+  // Like a conflict, a kept copy fails only the attempt to apply the plan.
+  const zk::Result<void> complete = search.check_complete();
+  return result && (arguments.yes || subtree::code_of(complete) == zk::Code::no_auth) ? reader.explained(complete)
+                                                                                      : result;
 }
 
 }  // namespace quorate::cli

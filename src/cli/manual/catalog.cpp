@@ -14,6 +14,8 @@ constexpr auto further_examples = std::to_array<std::string_view>({
     "set -v 3 /app/config goodbye",
     "acl -R /app auth::cdrwa,world:anyone:r --auth alice:secret",
     "txn <<< $'check -v 3 /app/config\\nrm /app/old'",
+    "history -R /app --author alice --kind deletes --since 2h --until 1h",
+    "undo /app/config --to 0x2f0 --through 0x31c --session 0x1000000000002f0 --yes",
     "doctor --json --ignore shared_host",
     "sessions --ended",
     "sessions show 0x100000000000002",
@@ -128,7 +130,7 @@ std::vector<CatalogGroup> everyday_groups() {
       {"Look back and undo", {
           {"history -R /app --since 10m", "List who changed what"},
           {"diff /app 10m", "Compare a subtree with its past"},
-          {"undo /app --to 10m", "Take a subtree back"},
+          {"undo /app --to 41 --through 44", "Undo one entry that history has listed"},
       }},
       {"Coordinate programs", {
           {"lock /locks/a -- ./job", "Run a command under a lock"},

@@ -43,7 +43,7 @@ class HistoryReader {
   [[nodiscard]] zk::Result<void> explained(zk::Result<void> result) const;
 
   static constexpr std::size_t memory_bytes_max = std::size_t{2} << 30;
-  // The most changes to examine when looking for all those that one user command made (H-508).
+  // The most changes to examine when looking for what else an undo's sessions have done (H-509).
   static constexpr std::size_t examined_changes_max = 2'000'000;
 
  private:

@@ -57,6 +57,8 @@ struct CommandOptions {
   std::optional<std::string> only{};
   std::optional<std::string> moved_to{};
   std::optional<std::string> plan{};
+  std::optional<std::string> author{};
+  bool opens_entries = false;
   bool skip_conflicts = false;
   bool with_data = false;
   bool yes = false;

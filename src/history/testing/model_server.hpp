@@ -86,14 +86,24 @@ class ModelServer {
   }
 
   [[nodiscard]] zk::ChangePage page(const std::string& path, const zk::ChangeQuery& query) const {
-    zk::ChangePage found{.start = *query.from, .next = {query.backwards ? 1 : zxid + 1}};
-    auto at = std::ranges::lower_bound(journal, *query.from, {}, &zk::Change::position);
-    while (at != (query.backwards ? journal.begin() : journal.end())) {
+    ++requests;
+    const auto later = std::ranges::upper_bound(journal, query.time_ms, {}, &zk::Change::time_ms);
+    zk::ChangePage found{
+        .start = query.from.value_or(later == journal.end() ? zk::Position{zxid + 1} : later->position),
+        .next = {query.backwards ? kept_from : zxid + 1}};
+    if (kept_from > 1 && (query.backwards ? found.start <= zk::Position{kept_from} : found.start.zxid < kept_from)) {
+      found.state = zk::ChangePage::State::not_kept;
+      found.next = {query.backwards ? 0 : kept_from};
+      return found;
+    }
+    found.is_incomplete = is_excluded && (below(path, hidden) || (query.recursive && below(hidden, path)));
+    found.has_all_unseen = has_tokens && !query.only_tokens.empty();
+    auto at = std::ranges::lower_bound(journal, found.start, {}, &zk::Change::position);
+    const auto oldest = std::ranges::lower_bound(journal, zk::Position{kept_from}, {}, &zk::Change::position);
+    for (std::size_t count = 0; query.max_bytes > 0 && at != (query.backwards ? oldest : journal.end());) {
       const zk::Change& change = query.backwards ? *--at : *at++;
-      if (query.recursive ? below(change.path, path) : change.path == path) {
-        found.changes.push_back(shown(change, query.with_data));
-      }
-      if (found.changes.size() == page_changes) {
+      ++changes_read;
+      if (add(found, change, path, query) && ++count == (query.max_bytes == 1 ? 1 : page_changes)) {
         found.state = zk::ChangePage::State::more;
         found.next = {change.position.zxid, change.position.ordinal + (query.backwards ? 0 : 1)};
         break;
@@ -101,14 +111,54 @@ class ModelServer {
     }
     return found;
   }
+  // The journal, for the message of a failed test.
+  [[nodiscard]] std::string text() const {
+    std::string all;
+    for (const zk::Change& each : journal) {
+      all += "\n" + std::to_string(each.position.zxid) + " by " + std::to_string(each.author->session_id) + ": " +
+             std::string(zk::name_of(each.type)) + " " + each.path + (each.after ? " " + each.after->data : "");
+    }
+    return all;
+  }
+  [[nodiscard]] static std::uint64_t token_of(std::int64_t session) { return ~static_cast<std::uint64_t>(session); }
+  [[nodiscard]] bool is_hidden(const std::string& path) const { return !hidden.empty() && below(path, hidden); }
 
   std::vector<zk::Change> journal;
   std::int64_t zxid = 0;
   std::int64_t time_ms = 0;
   bool is_admin = true;  // Whether pages show the authors of changes.
   std::size_t page_changes = 5;
+  bool has_tokens = true;  // False for a server before 0.5.0.
+  std::string hidden;      // A subtree that an ACL hides or, with `is_excluded`, history.exclude.
+  bool is_excluded = false;
+  std::int64_t kept_from = 1;
+  mutable std::size_t requests = 0;
+  mutable std::size_t changes_read = 0;
 
  private:
+  // Returns whether the change counts towards the size of the page.
+  bool add(zk::ChangePage& found, const zk::Change& change, const std::string& path,
+           const zk::ChangeQuery& query) const {
+    const std::uint64_t token = has_tokens && query.with_tokens ? token_of(change.author->session_id) : 0;
+    const bool is_by_session = found.has_all_unseen;
+    const bool is_at_path = query.recursive ? below(change.path, path) : change.path == path;
+    if ((is_by_session ? std::ranges::count(query.only_tokens, token) == 0 : !is_at_path) ||
+        (token != 0 && query.only_deletes && change.after)) {
+      return false;
+    }
+    if (is_at_path && !is_hidden(change.path)) {
+      found.changes.emplace_back(shown(change, query.with_data)).session_token = token;
+      return true;
+    }
+    found.is_incomplete = found.is_incomplete || is_at_path;
+    const bool is_recorded = !is_excluded || !is_hidden(change.path) || !change.after;
+    if (is_by_session && is_recorded &&
+        (change.after ? change.after : change.before)->kind != zk::ZnodeKind::ephemeral) {
+      found.unseen.push_back({change.position, change.time_ms, token, !change.after});
+    }
+    return true;
+  }
+
   [[nodiscard]] zk::Change shown(zk::Change change, bool with_data) const {
     for (std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
       if (*side && !with_data) {

@@ -4,21 +4,27 @@
 // through this header.
 
 #include <optional>
+#include <ranges>
 #include <string>
 #include <vector>
 
+#include "history/entry_reader.hpp"
 #include "history/testing/model_server.hpp"
-#include "history/undo/advisor.hpp"
+#include "history/undo/offers.hpp"
 #include "history/undo/undo_search.hpp"
 
 namespace quorate::history::testing {
 
 using Command = UndoScope;
 
-struct Offer {
-  // The number of changes that the line of the history listing stands for, or 0 if the command undoes more than that.
-  std::size_t changes = 0;
-  Command command{};
+// An entry of a listing, with the commands that are printed for it.
+struct Line {
+  std::int64_t first = 0;
+  std::int64_t last = 0;
+  Effect effect{};
+  Offers offers{};
+  std::vector<Command> parts{};  // Newest first.
+  bool may_be_partial = false;
 };
 
 inline constexpr UndoLimits model_limits{.memory_bytes_max = 1U << 30, .changes_max = 1'000'000};
@@ -27,41 +33,40 @@ inline PageSource pages_of(const ModelServer& server) {
   return [&server](const std::string& path, const zk::ChangeQuery& query) { return server.page(path, query); };
 }
 
-// Returns the undo commands that `history -R` prints for the lines whose newest change has one of `zxids`.
-inline std::vector<Offer> list_offers(const ModelServer& server, const std::string& path,
-                                      const std::vector<std::int64_t>& zxids) {
-  RunGrouper grouper;
-  for (zk::ChangeQuery query{.recursive = true, .backwards = true, .from = zk::Position{server.zxid + 1}};
-       query.from->zxid > 1;) {
-    zk::ChangePage page = server.page(path, query);
-    for (zk::Change& change : page.changes) {
-      grouper.add(std::move(change));
-    }
-    query.from = page.next;
-  }
-  grouper.close_all();
-  UndoAdvisor advisor(pages_of(server), model_limits);
-  std::vector<Offer> offers;
-  while (const std::optional<Run> run = grouper.take()) {
-    const std::int64_t zxid = run->newest.position.zxid;
-    if (const auto advice = std::ranges::count(zxids, zxid) > 0 ? advisor.advise(*run) : std::nullopt) {
-      offers.push_back({.changes = advice->whole.empty() ? run->count : 0, .command = advice->scope});
+// `quorate history`. An empty range stands for the whole history.
+inline std::vector<Line> list_lines(const ModelServer& server, Listing listing,
+                                    std::size_t memory_bytes_max = model_limits.memory_bytes_max) {
+  listing.range.through = listing.range.through == 0 ? server.zxid : listing.range.through;
+  EntryReader reader(pages_of(server), listing, {.memory_bytes_max = memory_bytes_max});
+  std::vector<Line> lines;
+  while (const Entry* entry = reader.next().value()) {
+    lines.push_back({.first = entry->first().position.zxid,
+                     .last = entry->last().position.zxid,
+                     .effect = entry->effect(),
+                     .offers = offers_for(*entry, entry->effect()),
+                     .may_be_partial = entry->may_be_partial});
+    for (const Footprint* change : std::views::reverse(entry->changes)) {
+      if (const std::optional<Command> part = offer_for_part(*entry, *change)) {
+        lines.back().parts.push_back(*part);
+      }
     }
   }
-  return offers;
+  return lines;
 }
 
 // One run of `quorate undo`.
 class UndoRun {
  public:
-  UndoRun(const ModelServer& server, const Command& command, bool skips_conflicts)
-      : search_(pages_of(server),
-                {.scope = command, .on_conflict = skips_conflicts ? OnConflict::skip : OnConflict::stop}, "/zookeeper",
-                model_limits) {
+  UndoRun(const ModelServer& server, const UndoRequest& request, UndoLimits limits = model_limits)
+      : search_(source_of(server), as_printed(request), limits) {
     search_.run(server.zxid).value();
     const UndoPlan& plan = search_.plan();
     for (const std::vector<UndoAction>* actions : {&plan.removals, &plan.writes}) {
       for (const UndoAction& each : *actions) {
+        if (each.sets_data && each.sets_acl) {  // These are two requests.
+          writes.push_back({std::string(each.path), ModelServer::state_of(each.target)});
+          writes.back().state->data = each.present->data;
+        }
         if (each.present == nullptr || each.target == nullptr || each.sets_data || each.sets_acl) {
           writes.push_back({std::string(each.path), ModelServer::state_of(each.target)});
         }
@@ -84,6 +89,8 @@ class UndoRun {
     return outcome.take_back;
   }
 
+  [[nodiscard]] const UndoSearch& search() const { return search_; }
+
   std::vector<ModelServer::Write> writes;
   std::vector<std::string> reported;
   std::vector<std::string> ancestors;
@@ -91,6 +98,18 @@ class UndoRun {
   std::size_t differing = 0;
 
  private:
+  static UndoSource source_of(const ModelServer& server) {
+    const auto count_children = [&server](const std::string& path) {
+      return static_cast<std::int32_t>(std::ranges::count(server.subtree(path), path, ModelServer::parent));
+    };
+    return {.pages = pages_of(server), .count_children = count_children};
+  }
+  // A printed command has either the id or the token.
+  static UndoRequest as_printed(UndoRequest request) {
+    request.scope.session = Session::parse(request.scope.session.text()).value_or(Session());
+    return request;
+  }
+
   UndoSearch search_;
 };
 

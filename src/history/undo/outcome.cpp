@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
-#include <utility>
+#include <set>
+
+#include "tree/common/path.hpp"
 
 namespace quorate::history {
 namespace {
@@ -39,10 +41,16 @@ class OutcomeChecker {
       states_.erase(state);
     }
     if (change.cause == zk::ChangeCause::request) {
-      Request& request = requests_[change.position.zxid];
-      request.is_own = take_if_planned(change) || request.is_own;
-      request.session = change.author ? std::optional(change.author->session_id) : request.session;
-      hides_authors_ = hides_authors_ || !change.author;
+      Request& request =
+          requests_.try_emplace(change.position.zxid, Request{.session = Session::of(change)}).first->second;
+      request.session.narrow(Session::of(change));
+      // The undo checks versions, so the first change of each planned znode is its own, and shows its session.
+      const auto planned = pending_.find(change.path);
+      const bool is_first = planned != pending_.end() && begun_.insert(planned->first).second;
+      request.is_planned = take_if_planned(change) || request.is_planned;
+      if (is_first && request.is_planned) {
+        own_sessions_.insert(request.session.key());
+      }
     }
   }
 
@@ -64,26 +72,29 @@ class OutcomeChecker {
     return remainder;
   }
 
+  // Returns the ranges of the undo's own requests, newest first. If sessions are unknown, no scope can filter by one,
+  // so the range is split at each request of another client.
   [[nodiscard]] std::vector<UndoScope> take_back() const {
-    const UndoScope& undone = reader_.scope();
-    std::vector<UndoScope> ranges = own_ranges();
-    if (undone.moved_to.empty()) {
-      return ranges;
-    }
-    if (ranges.size() == 1 && has_moved_all_back()) {
-      ranges.front().moved_to = std::exchange(ranges.front().path, undone.moved_to);
-      return ranges;
-    }
-    std::vector<UndoScope> scopes;
-    for (UndoScope& range : ranges) {
-      if (range.session || range.through == range.to + 1) {
-        range.path = common_top(undone.path, undone.moved_to);
-      } else {
-        scopes.emplace_back(range).path = undone.moved_to;
+    const std::vector<std::string> tops = reader_.scope().tops();
+    std::vector<UndoScope> ranges;
+    bool is_open = false;
+    for (const auto& [zxid, request] : std::views::reverse(requests_)) {
+      const Session& session = request.session;
+      if (!(session.is_known() ? own_sessions_.contains(session.key()) : request.is_planned)) {
+        is_open = is_open && ranges.back().session.is_known();
+        continue;
       }
-      scopes.push_back(range);
+      // Changes between the two ends of a move have not been read, so without a session only adjacent zxids are safe.
+      const bool may_skip = session.is_known() || tops.size() == 1;
+      if (!is_open || ranges.back().session.key() != session.key() || (!may_skip && ranges.back().to != zxid)) {
+        ranges.push_back(
+            {.path = std::string(common_top(tops.front(), tops.back())), .through = zxid, .session = session});
+      }
+      is_open = true;
+      ranges.back().to = zxid - 1;
+      ranges.back().session.narrow(session);
     }
-    return scopes;
+    return ranges;
   }
 
  private:
@@ -92,8 +103,8 @@ class OutcomeChecker {
     std::uint64_t present = 0;
   };
   struct Request {
-    bool is_own = false;
-    std::optional<std::int64_t> session{};
+    Session session{};
+    bool is_planned = false;
   };
 
   // Returns whether the change looks like one of the plan's writes. A znode stays pending until it matches its target,
@@ -113,41 +124,13 @@ class OutcomeChecker {
     return after == nullptr || has_data || (are_both && change.type != zk::ChangeType::data_changed);
   }
 
-  // Returns the zxid ranges of the undo's own requests, newest first. One range with a session filter is normally
-  // enough. If authors are hidden, no such filter is possible, so the range is split at each request of another client.
-  [[nodiscard]] std::vector<UndoScope> own_ranges() const {
-    std::vector<UndoScope> ranges;
-    bool is_open = false;
-    for (const auto& [zxid, request] : std::views::reverse(requests_)) {
-      if (!request.is_own) {
-        is_open = is_open && !hides_authors_;
-        continue;
-      }
-      if (!std::exchange(is_open, true)) {
-        ranges.push_back({.path = reader_.scope().path,
-                          .through = zxid,
-                          .session = hides_authors_ ? std::nullopt : request.session});
-      }
-      ranges.back().to = zxid - 1;
-    }
-    return ranges;
-  }
-
-  [[nodiscard]] bool has_moved_all_back() const {
-    const UndoScope& undone = reader_.scope();
-    const auto is_restored = [&](const UndoAction& each) {
-      return each.present == nullptr && is_within(each.path, undone.path);
-    };
-    return plan_.conflicts.empty() && plan_.left_alone.empty() &&
-           std::cmp_equal(std::ranges::count_if(plan_.writes, is_restored), plan_.removals.size());
-  }
-
   const ScopeReader& reader_;
   const UndoPlan& plan_;
   std::map<std::string_view, const zk::ZnodeImage*> pending_;  // The targets that have not been reached yet.
   std::map<std::string, State, PathOrder> states_;
   std::map<std::int64_t, Request> requests_;
-  bool hides_authors_ = false;
+  std::set<std::string_view> begun_;  // The planned znodes that have had a change.
+  std::set<std::uint64_t> own_sessions_;
 };
 
 }  // namespace
@@ -178,10 +161,44 @@ Remainder remainder_of(const ScopeReader& reader, const UndoPlan& plan) {
   return remainder;
 }
 
+std::string obstacle_to_taking_back(const UndoPlan& plan) {
+  namespace may = zk::permission;
+  const auto hides_hash = [](const UndoAction& each) {
+    return "the ACL of " + std::string(each.path) + " has a password hash that your login may not read";
+  };
+  std::map<std::string_view, std::int32_t> needed;  // The permissions for the reverse writes.
+  for (const UndoAction& removal : plan.removals) {
+    if (has_hidden_hash(removal.present->acl)) {
+      return hides_hash(removal);
+    }
+    needed[tree::parent_of(removal.path)] |= may::create;
+  }
+  bool changes_znodes = !plan.removals.empty();
+  for (const UndoAction& write : std::views::reverse(plan.writes)) {
+    if (write.sets_acl && has_hidden_hash(write.present->acl)) {
+      return hides_hash(write);
+    }
+    changes_znodes = changes_znodes || write.present == nullptr || write.sets_data || write.sets_acl;
+    if (write.present == nullptr) {
+      needed[tree::parent_of(write.path)] |= may::remove;
+    }
+    const std::int32_t wanted = write.sets_acl ? may::admin : needed[write.path];
+    if ((write.target->granted & wanted) != wanted) {
+      return "the restored ACL of " + std::string(write.path) + " does not let your login reverse it";
+    }
+  }
+  return changes_znodes || plan.counts().all() == 0 ? "" : "a sequence counter is never lowered";
+}
+
 zk::Result<UndoOutcome> check_outcome(const ScopeReader& reader, const UndoPlan& plan, std::int64_t now) {
   OutcomeChecker checker(reader, plan);
-  if (const zk::Result<void> read = reader.read_on(now, [&checker](const zk::Change& each) { checker.add(each); });
-      !read) {
+  Areas areas;
+  for (const std::string& top : reader.scope().tops()) {
+    areas[top] = true;
+  }
+  const zk::Result<void> read = reader.visit_all(areas, {.after = reader.now(), .through = now},
+                                                 [&checker](const zk::Change& each) { checker.add(each); });
+  if (!read) {
     return std::unexpected(read.error());
   }
   return UndoOutcome{.remainder = checker.remainder(), .take_back = checker.take_back()};

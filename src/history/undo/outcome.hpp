@@ -34,10 +34,13 @@ struct Remainder {
 // Returns the differences that the plan expects to remain.
 [[nodiscard]] Remainder remainder_of(const ScopeReader& reader, const UndoPlan& plan);
 
+// Returns why the caller could not undo this undo, or an empty string (H-515).
+[[nodiscard]] std::string obstacle_to_taking_back(const UndoPlan& plan);
+
 struct UndoOutcome {
   Remainder remainder{};
-  // The scopes that reverse the undo, to be applied in this order. There are several only if authors are hidden and
-  // other clients wrote between the undo's requests.
+  // The scopes that reverse the undo, to be applied in this order. There are several only if the undo has used several
+  // sessions, or if an older server hides the sessions and other clients wrote between the undo's requests.
   std::vector<UndoScope> take_back{};
 };
 

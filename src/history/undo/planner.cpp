@@ -2,15 +2,17 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 #include <string>
+#include <utility>
 
-#include "history/undo/moves.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::history {
 namespace {
 
 using Image = zk::ZnodeImage;
+using NameAndValue = std::pair<std::string_view, std::string_view>;
 
 // Whether hidden data or password hashes keep the caller from replacing `present` by `target`.
 bool is_withheld(const Image* present, const Image* target) {
@@ -19,6 +21,27 @@ bool is_withheld(const Image* present, const Image* target) {
   }
   return target != nullptr && has_hidden_hash(target->acl) &&
          (present == nullptr || present->acl != target->acl || has_other_kind(*present, *target));
+}
+
+// Whether the selected changes have deleted `from` and created `to`, and the two subtrees have the same names, data,
+// ACLs and kinds.
+bool is_proven_move(const NetChanges& changes, std::string_view from, std::string_view to) {
+  const auto images_within = [&changes](std::string_view top, bool (*fits)(const NetChange&)) {
+    std::vector<std::pair<std::string_view, const Image*>> images;
+    for (auto at = changes.paths().find(top); at != changes.paths().end() && is_within(at->first, top); ++at) {
+      if (const NetChange& net = at->second; fits(net)) {
+        images.emplace_back(std::string_view(at->first).substr(top.size()), net.before ? &*net.before : net.left());
+      }
+    }
+    return images;
+  };
+  const auto is_equal = [](const auto& one, const auto& other) {
+    return one.first == other.first && one.second->has_data && other.second->has_data &&
+           !differs(one.second, other.second);
+  };
+  const auto originals = images_within(from, is_net_delete);
+  return !originals.empty() && originals.front().first.empty() &&
+         std::ranges::equal(originals, images_within(to, is_net_create), is_equal);
 }
 
 // Decides what to do with each changed path. The changes alone are enough to plan deletes: a znode to delete was
@@ -39,20 +62,8 @@ class UndoPlanner {
                         .present = address_of(net.after)});
       above.push_back(nodes_.size() - 1);
     }
-    if (options.moved_to.empty()) {
-      std::ranges::for_each(find_moves(changes), [this](const ProvenMove& move) { pair_up(move); });
-    } else if (is_proven_move(changes, options.path, options.moved_to)) {
-      pair_up({.from = options.path, .to = options.moved_to});
-    }
-    for (const Node& node : nodes_) {
-      if (node.path == options.path) {
-        is_path_absent_as_left_ = is_net_delete(*node.net) && node.present == nullptr && !node.net->is_reaped;
-      }
-      if (is_net_create(*node.net) && node.original == nullptr && node.present == nullptr && !node.net->is_reaped) {
-        vanished_names_.insert(tree::name_of(node.path));
-        vanished_values_.insert(node.net->left()->data);
-      }
-    }
+    is_move_proven_ = !options.moved_to.empty() && is_proven_move(changes, options.path, options.moved_to);
+    std::ranges::for_each(nodes_, [this](const Node& node) { compare_with_present(node); });
     vanished_values_.erase("");
   }
 
@@ -85,9 +96,6 @@ class UndoPlanner {
     Node* parent = nullptr;  // The parent's Node, or null if the parent is not among the changed paths.
     const Image* present = nullptr;
     const Image* target = nullptr;
-    // In a proven move, `copy` links the source znode to its copy, and `original` links back.
-    const Node* copy = nullptr;
-    const Node* original = nullptr;
     std::string_view reason{};  // Why the znode is not restored.
     std::string_view conflict{};
     bool is_needed = false;  // The znode must exist, because one of its children is restored.
@@ -105,6 +113,7 @@ class UndoPlanner {
   static constexpr std::size_t no_write = SIZE_MAX;
   static constexpr std::string_view reaped = "the servers have deleted it as an empty container or after its TTL";
   static constexpr std::string_view was_ephemeral = "it was ephemeral";
+  static constexpr std::string_view replaced = "it was created again, and only deletes are undone";
 
   [[nodiscard]] bool is_forced() const { return options_.on_conflict == OnConflict::force; }
   [[nodiscard]] bool is_at_other_end(const Node& node) const {
@@ -114,16 +123,19 @@ class UndoPlanner {
     return !is_within(node.path, options_.path) && !is_at_other_end(node);
   }
 
-  void pair_up(const ProvenMove& move) {
-    const auto find = [this](std::string_view path) {
-      return std::ranges::lower_bound(nodes_, path, PathOrder(), &Node::path);
-    };
-    for (auto node = find(move.from); node != nodes_.end() && is_within(node->path, move.from); ++node) {
-      if (is_net_delete(*node->net)) {
-        Node& copy = *find(rebased(node->path, move.from, move.to));
-        node->copy = &copy;
-        copy.original = &*node;
-      }
+  void compare_with_present(const Node& node) {
+    const NetChange& net = *node.net;
+    const Image* left = net.left();
+    if (!net.is_selected || is_ephemeral_image(left) || is_ephemeral_image(node.present) || net.is_reaped) {
+      return;
+    }
+    is_disturbed_ = is_disturbed_ || differs(left, node.present);
+    if (is_net_create(net) && node.present != nullptr) {
+      surviving_.emplace(tree::name_of(node.path), left->data);
+      surviving_values_.insert(left->data);
+    } else if (is_net_create(net)) {
+      vanished_.emplace(tree::name_of(node.path), left->data);
+      vanished_values_.insert(left->data);
     }
   }
 
@@ -175,7 +187,7 @@ class UndoPlanner {
       keep(node, is_wanted ? "it belongs to the servers" : "");
     } else if (is_ephemeral_image(node.present)) {
       keep(node, is_wanted ? "it is ephemeral" : "");
-    } else if (is_at_other_end(node) && node.original == nullptr) {
+    } else if (is_at_other_end(node) && !(is_move_proven_ && is_net_create(net))) {
       keep(node, is_wanted ? "its subtree is not an equal copy of the deleted one" : "");
     } else if (is_ephemeral_image(node.target) && (node.present == nullptr || net.is_contested || net.is_uncertain)) {
       keep(node, was_ephemeral);
@@ -189,6 +201,8 @@ class UndoPlanner {
                                                : "an ACL hides whether this session has changed it");
     } else if (node.is_created()) {
       check_absent(node);
+    } else if (is_wanted && net.is_contested && net.contested_zxid <= options_.deletes_through && !is_forced()) {
+      keep(node, replaced);
     } else if (is_wanted && !is_as_left(node)) {
       add_conflict(node, "another session has changed it since, or a later request has");
     }
@@ -205,30 +219,30 @@ class UndoPlanner {
     return restores_only_acl ? left->acl == node.present->acl : !differs(left, node.present);
   }
 
-  // Checks for conflicts before a missing znode is re-created. There is a conflict if, after the changes being undone,
-  // a client deleted one of these: the znode itself, a newer znode at the same path, or the copy that a move made.
+  // Whether the scope has created something like this znode, which a client has deleted since. That may be a job that
+  // was moved and then finished, and must not return unasked.
+  [[nodiscard]] bool may_be_finished(const Node& node) const {
+    const NameAndValue own(tree::name_of(node.path), node.target->data);
+    const auto namesake = vanished_.lower_bound({own.first, ""});
+    const bool is_alike =
+        (namesake != vanished_.end() && namesake->first == own.first) || vanished_values_.contains(own.second);
+    // A parent may have been renamed.
+    const bool has_survived = node.is_needed ? surviving_values_.contains(own.second) : surviving_.contains(own);
+    return vanished_.contains(own) || (is_alike && !has_survived);
+  }
+
+  // Checks for conflicts before a missing znode is created again.
   void check_absent(Node& node) const {
     const NetChange& net = *node.net;
-    const Node* copy = node.copy;
-    const bool is_copy_gone = copy != nullptr && copy->present == nullptr;
     const Image* successor = net.is_contested && !is_ephemeral_image(net.deleted.get()) ? net.deleted.get() : nullptr;
-    const std::int64_t returned_zxid =
-        std::max(net.restored_zxid, successor == nullptr || is_path_absent_as_left_ ? 0 : successor->czxid);
-    const bool is_moved_again = copy != nullptr && !is_copy_gone && copy->present->czxid > returned_zxid;
-    // Clients create empty parents on demand. If the znode reappeared only as such a parent, its later deletion is no
-    // conflict.
-    const bool is_mere_parent =
-        node.is_needed &&
-        (node.target->data.empty() || (net.restored_zxid == 0 && successor != nullptr && successor->data.empty()));
-    const bool is_gone = net.left() != nullptr || (returned_zxid != 0 && !is_moved_again && !is_mere_parent);
+    // Clients create empty parents on demand, so the delete of one says nothing about the znode.
+    const bool had_successor = successor != nullptr && !(node.is_needed && successor->data.empty());
+    const bool is_gone = net.left() != nullptr || (had_successor && is_disturbed_);
     if (is_gone && !net.is_reaped) {
       add_conflict(node, "a client has deleted it since");
-    } else if (!is_gone && is_copy_gone && !copy->net->is_reaped) {
-      add_conflict(node, "a client has deleted it at its new place");
-    } else if (!is_gone && copy == nullptr &&
-               (vanished_names_.contains(tree::name_of(node.path)) || vanished_values_.contains(node.target->data))) {
+    } else if (!is_gone && may_be_finished(node)) {
       add_conflict(node, "a client has deleted a znode that may have taken its place");
-    } else if ((is_gone || is_copy_gone) && !node.is_needed && !is_forced()) {
+    } else if (is_gone && !node.is_needed && !is_forced()) {
       keep(node, reaped);
     }
   }
@@ -254,22 +268,15 @@ class UndoPlanner {
   }
 
   void check_removal(Node& node) {
-    const Node* original = node.original;
-    if (node.must_go()) {
-      if (original != nullptr && differs(original->target, address_of(original->net->before))) {
-        keep(node, "it was moved here, and its original is not restored");
-      } else if (!is_at_other_end(node) && options_.has_hidden_deletes && !is_forced()) {
-        keep(node, "it may be the only copy of a znode that the history does not show; only a forced undo deletes it");
-        plan_.withheld = node.path;
-      } else if (options_.above_exclusions.contains(node.path)) {
-        keep(node, "history.exclude covers a path below it");
-      }
+    if (const auto kept = options_.kept.find(node.path); kept != options_.kept.end() && node.must_go()) {
+      keep(node, kept->second);
     }
     if (node.parent == nullptr || !node.stays) {
       return;
     }
     node.parent->stays = true;
-    if (node.parent->original != nullptr && original == nullptr && !is_ephemeral_image(node.present)) {
+    if (is_move_proven_ && is_at_other_end(node) && !node.net->is_selected && node.parent->net->is_selected &&
+        !is_ephemeral_image(node.present)) {
       node.conflict = node.reason = "it was added to the moved subtree, and stays there";
     }
   }
@@ -315,8 +322,11 @@ class UndoPlanner {
     } else if (!node.reason.empty()) {
       plan_.left_alone.push_back({node.path, node.reason});
     }
-    if (!node.reason.empty() && node.reason != reaped && node.reason != was_ephemeral) {
+    if (!node.reason.empty() && node.reason != reaped && node.reason != was_ephemeral && node.reason != replaced) {
       plan_.is_partial = true;
+      if (node.net->before) {
+        plan_.unrestored.push_back(node.path);
+      }
     }
     if (node.is_ancestor && node.is_created()) {
       plan_.ancestors.push_back(node.path);
@@ -335,15 +345,15 @@ class UndoPlanner {
   const PlanOptions& options_;
   // One Node per changed path. The nodes point to each other, so the vector must never reallocate.
   std::vector<Node> nodes_;
-  // The names and values of znodes that the changes being undone created, and that clients have since deleted. Copies
-  // made by a proven move are left out. The others may still have been the destination of a move, so restoring a znode
-  // with the same name or value is reported as a conflict.
-  std::set<std::string_view> vanished_names_;
+  bool is_move_proven_ = false;
+  // Some znode is not as the scope has left it. If all are, as after the undo of the newer entries, then whatever
+  // happened in between is no conflict.
+  bool is_disturbed_ = false;
+  // The znodes that the scope has created: those that still exist, and those that clients have deleted since.
+  std::set<NameAndValue> surviving_;
+  std::set<std::string_view> surviving_values_;
+  std::set<NameAndValue> vanished_;
   std::set<std::string_view> vanished_values_;
-  // True if the changes being undone deleted `options_.path`, and that path does not exist now. The subtree may have
-  // been replaced in between, and the replacement undone. Znodes with different data that existed in between therefore
-  // cause no conflict.
-  bool is_path_absent_as_left_ = false;
   UndoPlan plan_;
 };
 

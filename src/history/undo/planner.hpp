@@ -3,7 +3,7 @@
 // Decides what becomes of each znode in an undo (H-504, H-511 to H-514).
 
 #include <cstdint>
-#include <set>
+#include <map>
 #include <string_view>
 
 #include "history/undo_plan.hpp"
@@ -19,8 +19,9 @@ struct PlanOptions {
   std::string_view moved_to{};
   std::string_view server_path = "/zookeeper";  // The subtree that belongs to the servers. Empty under a chroot.
   OnConflict on_conflict = OnConflict::stop;
-  bool has_hidden_deletes = false;                // The scope may have deleted znodes that the history does not show.
-  std::set<std::string_view> above_exclusions{};  // Znodes that may have descendants that history.exclude hides.
+  // If the scope has only deletes, its last zxid. A znode that was created again by then is left without a conflict.
+  std::int64_t deletes_through = 0;
+  std::map<std::string_view, std::string_view> kept{};  // Znodes that must not be deleted, each with the reason.
 };
 
 // `changes` must reach to the present, and have been read with their data.

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "history/runs.hpp"
+#include "history/undo/outcome.hpp"
 
 namespace quorate::history {
 namespace {
@@ -90,20 +90,22 @@ TEST(Undo, of_a_delete_has_a_conflict_only_with_a_znode_that_somebody_else_has_m
   EXPECT_EQ(conflicts_with(shared), 1U);
 }
 
-TEST(Runs, joins_the_deletes_of_one_session_across_those_of_another) {
-  RunGrouper grouper;
-  grouper.add(deletion(4, "/app", image_with("")));
-  grouper.add(deletion(3, "/other", image_with(""), 2));
-  grouper.add(deletion(2, "/app/b", image_with("")));
-  grouper.add(deletion(1, "/app/a", image_with("")));
-  EXPECT_FALSE(grouper.take());
-  grouper.close_all();
-  const history::Run run = grouper.take().value();
-  EXPECT_EQ(run.count, 3U);
-  EXPECT_EQ(run.top, "/app");
-  EXPECT_TRUE(run.is_top_deleted);
-  EXPECT_EQ(run.first, zk::Position{1});
-  EXPECT_EQ(grouper.take().value().top, "/other");
+TEST(Undo, says_beforehand_that_it_cannot_be_taken_back) {  // H-515
+  const auto obstacle_with = [](zk::ZnodeImage before, zk::ZnodeImage after) {
+    zk::Change change = deletion(1, "/a", std::move(before));
+    change.type = zk::ChangeType::acl_changed;
+    change.after = std::move(after);
+    NetChanges changes;
+    changes.add(change);
+    return obstacle_to_taking_back(plan_undo(changes));
+  };
+  zk::ZnodeImage other = image_with("");
+  other.acl = {{.scheme = "sasl", .id = "ann"}};
+  EXPECT_EQ(obstacle_with(other, image_with("")), "");
+  other.granted = zk::permission::read;
+  EXPECT_TRUE(obstacle_with(other, image_with("")).contains("does not let your login"));
+  other.acl = {{.scheme = "digest", .id = "ann:x"}};
+  EXPECT_TRUE(obstacle_with(image_with(""), other).contains("password hash"));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <ranges>
 #include <set>
+#include <tuple>
 
 #include "base/prng.hpp"
 #include "history/testing/undo_commands.hpp"
@@ -12,6 +13,11 @@ namespace quorate::history::testing {
 namespace {
 
 using Goals = std::map<std::string, int>;
+
+std::uint64_t seed_count() {
+  const char* wanted = std::getenv("QUORATE_UNDO_SEEDS");  // `./check --long undo` asks for many more.
+  return wanted == nullptr ? 200 : std::strtoull(wanted, nullptr, 10);
+}
 
 // One random scenario. It knows which writes were mistakes, and checks each undo against that knowledge.
 class UndoStory {
@@ -58,7 +64,7 @@ class UndoStory {
 
   void expect(bool holds, const char* rule, const std::string& detail) {
     if (!holds && violation_.empty()) {
-      violation_ = std::string(rule) + ": " + detail + " at zxid " + std::to_string(server_.zxid);
+      violation_ = std::string(rule) + ": " + detail + server_.text();
     }
   }
   template <class Item>
@@ -143,8 +149,7 @@ class UndoStory {
     while (prng_.chance(1, 2)) {
       server_.reap();
     }
-    // If authors are hidden, only a pause separates another session's delete from the mistake.
-    if (!server_.is_admin || prng_.chance(1, 2)) {
+    if (prng_.chance(1, 2)) {
       pause();
     }
     for (std::int64_t left = prng_.between(-3, 4); left > 0; --left) {
@@ -181,7 +186,7 @@ class UndoStory {
       }
       err(writes);
       if (is_in_use && prng_.chance(1, 6)) {
-        work_within(top, /*only_sets=*/!server_.is_admin);
+        work_within(top, /*only_sets=*/false);
         server_.reap();
         disturb_all();
       }
@@ -207,8 +212,8 @@ class UndoStory {
   void move_subtree(const std::string& top) {
     const std::string to = "/app/data/m" + fresh();
     Writes writes = copied(top, to);
-    mistakes_.back().path = prng_.chance(1, 2) ? top : to;
-    if (server_.is_admin && writes.size() > 1 && prng_.chance(1, 2)) {
+    mistakes_.back().path = "/app/data";
+    if (writes.size() > 1 && prng_.chance(1, 2)) {
       mistakes_.back().kind = "move in steps";
       for (const Model::Write& write : writes) {
         err({write});
@@ -259,15 +264,14 @@ class UndoStory {
     } else if (kind == "acl") {
       change_acls(top);
     } else if (kind == "transaction") {
+      mistakes_.back().path = "/app/data";
       err({changed(top), created("/app/data/t" + fresh())});
     } else {
       err({kind == "set" ? changed(top) : created(top + "/c" + fresh())});
     }
   }
 
-  static bool has_path(const Command& command, const std::string& path) {
-    return Model::below(path, command.path) || (!command.moved_to.empty() && Model::below(path, command.moved_to));
-  }
+  static bool has_path(const Command& command, const std::string& path) { return Model::below(path, command.path); }
 
   // Returns the paths of the changes that the command selects.
   [[nodiscard]] Paths stated_by(const Command& command) const {
@@ -275,8 +279,8 @@ class UndoStory {
     for (const zk::Change& change : server_.journal) {
       const std::int64_t session = change.author->session_id;
       if (change.position.zxid > command.to && change.position.zxid <= command.through &&
-          has_path(command, change.path) && session != Model::reaper && session == command.session.value_or(session) &&
-          change.type == command.only.value_or(change.type) &&
+          has_path(command, change.path) && session != Model::reaper &&
+          Model::token_of(session) == command.session.token && change.type == command.only.value_or(change.type) &&
           (change.after ? change.after : change.before)->kind != zk::ZnodeKind::ephemeral) {
         paths.push_back(change.path);
       }
@@ -314,7 +318,14 @@ class UndoStory {
     if (!violation_.empty()) {
       return;
     }
-    expect(present || !finished_.contains(write.state->data), "finished work returns", write.path);
+    // If every znode is again as the mistake left it, the history cannot tell a worker's deletes from those of an undo.
+    const bool is_warned = std::ranges::any_of(
+        undo.search().notes(), [](const std::string& note) { return note.contains("check that you want it back"); });
+    const bool is_as_left = std::ranges::all_of(stated, [&](const std::string& path) {
+      return server_.get(path) == mistake.left.at(path) || last_change(path).cause == zk::ChangeCause::cleanup;
+    });
+    expect(present || !finished_.contains(write.state->data) || (is_warned && is_as_left), "finished work returns",
+           write.path);
     Model::State left = mistake.left.at(write.path);
     Model::State before = mistake.before.at(write.path);
     if (mistake.kind == "acl" && present) {
@@ -342,7 +353,7 @@ class UndoStory {
   std::vector<Command> run_all(const std::vector<Command>& commands) {
     std::vector<Command> all;
     for (const Command& command : commands) {
-      UndoRun undo(server_, command, /*skips_conflicts=*/false);
+      UndoRun undo(server_, {.scope = command});
       expect(!undo.is_refused, "an undo cannot be taken back", command.path);
       const std::vector<Command> back = apply(command, undo);
       all.insert(all.begin(), back.begin(), back.end());
@@ -351,20 +362,20 @@ class UndoStory {
   }
 
   // Returns the paths that the plan has reported.
-  Paths run_offer(const Mistake& mistake, const Offer& offer, bool is_clean) {
-    std::optional<UndoRun> undo(std::in_place, server_, offer.command, /*skips_conflicts=*/false);
+  Paths run_offer(const Mistake& mistake, const Command& offer, bool is_clean) {
+    std::optional<UndoRun> undo(std::in_place, server_, UndoRequest{.scope = offer});
     if (undo->is_refused) {
       expect(!is_clean, "a conflict without a cause", undo->reported.front());
-      undo.emplace(server_, offer.command, /*skips_conflicts=*/true);
+      undo.emplace(server_, UndoRequest{.scope = offer, .on_conflict = OnConflict::skip});
       ++goals_["conflict"];
     }
-    const Paths stated = stated_by(offer.command);
+    const Paths stated = stated_by(offer);
     Writes replaced;
     for (const Model::Write& write : undo->writes) {
       check_write(mistake, stated, *undo, write);
       replaced.push_back({write.path, server_.get(write.path)});
     }
-    const std::vector<Command> back = apply(offer.command, *undo);
+    const std::vector<Command> back = apply(offer, *undo);
     for (const Model::Write& old : replaced) {
       const auto has_value = [&](const std::string& path) { return server_.get(path)->data == old.state->data; };
       expect(!old.state || !mistake.kind.starts_with("move") ||
@@ -374,8 +385,7 @@ class UndoStory {
     if (!back.empty() && violation_.empty() && prng_.chance(1, 5)) {
       const std::vector<Command> again = run_all(back);
       for (const Model::Write& old : replaced) {
-        expect(!has_path(offer.command, old.path) || server_.get(old.path) == old.state, "an undo is not taken back",
-               old.path);
+        expect(!has_path(offer, old.path) || server_.get(old.path) == old.state, "an undo is not taken back", old.path);
       }
       run_all(again);
       ++goals_["taken back"];
@@ -395,16 +405,16 @@ class UndoStory {
     const bool is_in_order =
         std::ranges::all_of(mistakes_, [&](const Mistake& each) { return &each <= &mistake || is_restored(each); });
     const bool is_clean = is_in_order && is_undisturbed(mistake);
-    for (const Offer& offer : list_offers(server_, "/", mistake.zxids)) {
-      expect(offer.changes == 0 || stated_by(offer.command).size() <= offer.changes,
-             "a command reaches beyond its line", offer.command.path);
+    std::vector<Command> offers;
+    for (const Line& line : list_lines(server_, {.path = mistake.path, .is_recursive = true})) {
+      if (std::ranges::count(mistake.zxids, line.last) > 0) {
+        offers.push_back(line.offers.undo.value());
+      }
     }
-    const std::vector<Offer> offers = list_offers(server_, mistake.path, mistake.zxids);
-    const bool is_complete = mistake.kind != "delete" || mistake.left.contains(mistake.path);
-    expect(offers.size() == 1 || (!offers.empty() && !is_complete), "a mistake has not exactly one command",
+    expect(offers.size() == 1 || (!offers.empty() && mistake.is_disturbed), "a mistake has not exactly one command",
            mistake.kind + " " + mistake.path);
     std::set<std::string> reported;
-    for (const Offer& offer : offers) {
+    for (const Command& offer : offers) {
       const Paths paths = run_offer(mistake, offer, is_clean);
       reported.insert(paths.begin(), paths.end());
     }
@@ -444,14 +454,232 @@ class UndoStory {
 };
 
 TEST(UndoProperty, printed_commands_take_back_the_mistake_and_nothing_else) {
-  const char* wanted = std::getenv("QUORATE_UNDO_SEEDS");  // `./check --long undo` asks for many more.
-  const std::uint64_t seeds = wanted == nullptr ? 200 : std::strtoull(wanted, nullptr, 10);
   Goals goals;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    EXPECT_EQ(UndoStory(seed, goals).run(), "") << "seed " << seed;
+  for (std::uint64_t seed = 1; seed <= seed_count(); ++seed) {
+    const std::string violation = UndoStory(seed, goals).run();
+    EXPECT_TRUE(violation.empty()) << "seed " << seed << ": " << violation;
   }
   for (const char* goal : {"delete", "replace", "move", "move in steps", "acl", "set", "create", "transaction",
                            "conflict", "reaped ancestor", "taken back", "after a later undo"}) {
+    EXPECT_GT(goals[goal], 0) << goal;
+  }
+}
+
+// Several sessions run scripts on the same znodes, with names and values that repeat. It knows nothing of intentions,
+// and checks what the listing promises for any entry (H-510, H-511, H-515).
+class ScriptStory {
+ public:
+  ScriptStory(std::uint64_t seed, Goals& goals) : prng_(seed), goals_(goals) {
+    server_.is_admin = prng_.chance(1, 2);
+    server_.page_changes = 2 + prng_.below(30);
+    server_.hidden = prng_.chance(1, 2) ? "" : prng_.chance(1, 2) ? "/vault" : "/app/a/b";
+    server_.is_excluded = !server_.hidden.empty() && prng_.chance(1, 2);
+  }
+
+  void run() {
+    for (const char* path : {"/app", "/app/a", "/app/a/b", "/app/current", "/other", "/vault", "/vault/a"}) {
+      put(path);
+    }
+    for (std::int64_t left = prng_.between(3, 10); left > 0; --left) {
+      put(any_within("/") + name());
+    }
+    start_ = server_.zxid;
+    server_.time_ms += 100'000;
+    for (std::int64_t left = prng_.between(1, 4); left > 0; --left) {
+      run_script();
+      server_.time_ms += prng_.chance(1, 2) ? 0 : prng_.between(5'000, 90'000);
+    }
+    const std::string path = prng_.chance(1, 2) ? "/app" : prng_.chance(1, 2) ? "/" : any_within("/");
+    const Listing listing{.path = path, .is_recursive = true, .range = {.after = start_}};
+    const std::vector<Line> lines = list_lines(server_, listing);
+    Model other = server_;
+    other.is_admin = !other.is_admin;
+    const auto text_of = [](const Line& line) { return std::tuple(line.first, line.last, line.effect.text()); };
+    EXPECT_TRUE(std::ranges::equal(lines, list_lines(other, listing), {}, text_of, text_of)) << "other entries";
+    for (const Line& line : lines) {
+      try_offers(line, path);
+    }
+    undo_newest_first(lines, path);
+  }
+
+ private:
+  using Model = ModelServer;
+
+  std::string name() { return {'/', static_cast<char>('a' + prng_.below(4))}; }
+  std::string value() {
+    return prng_.chance(1, 2) ? "unique" + std::to_string(++serial_) : std::string(prng_.below(3), 'v');
+  }
+  std::string any_within(const std::string& top) {
+    const std::vector<std::string> paths = server_.subtree(top);
+    return paths.empty() ? top : paths[prng_.below(paths.size())];
+  }
+  [[nodiscard]] Model::Write with_value(const std::string& path, const std::string& data) const {
+    return {path, Model::Znode{.data = data, .acl = server_.get(path).value_or(Model::Znode()).acl}};
+  }
+  void put(const std::string& path) { server_.request(session_, {with_value(path, value())}); }
+
+  // Sends the writes in requests of a random size. Another session may write between them, and some then fail.
+  void send(const std::vector<Model::Write>& writes) {
+    const std::int64_t batch = prng_.chance(1, 2) ? 1 : prng_.between(2, 12);
+    for (auto at = writes.begin(); at != writes.end();) {
+      const auto first = std::exchange(at, std::ranges::next(at, batch, writes.end()));
+      server_.request(session_, {first, at});
+      if (prng_.chance(1, 8)) {
+        const std::string path = any_within("/app") + (prng_.chance(1, 3) ? name() : "");
+        const bool deletes = prng_.chance(1, 3) && path != "/app";
+        server_.request(9, {deletes ? Model::Write{.path = path} : with_value(path, value())});
+      }
+    }
+  }
+
+  void run_script() {
+    session_ = prng_.between(2, 4);
+    const std::vector<std::string> kinds{"redeploy", "release switch", "overwrite", "move", "delete", "acl"};
+    const std::string& kind = kinds[prng_.below(kinds.size())];
+    const std::string top = any_within(prng_.chance(1, 4) ? "/" : "/app");
+    const std::string to = "/app/v" + std::to_string(++serial_);
+    const std::vector<std::string> paths = server_.subtree(top);
+    std::vector<Model::Write> writes;
+    for (const std::string& path : paths) {
+      if (kind == "release switch" || kind == "move") {
+        writes.push_back({to + path.substr(top.size()), server_.get(path)});
+      } else if (kind == "overwrite") {
+        writes.push_back(with_value(prng_.chance(1, 5) ? path + name() : path, value()));
+      } else if (kind == "acl") {
+        writes.push_back({path, server_.get(path)});
+        writes.back().state->acl = serial_;
+      }
+    }
+    if (kind == "release switch") {
+      writes.push_back(with_value("/app/current", to));
+    }
+    for (const std::string& path : std::views::reverse(paths)) {
+      if (kind != "overwrite" && kind != "acl" && path != "/app") {
+        writes.push_back({.path = path});
+      }
+    }
+    for (const std::string& path : paths | std::views::take(kind == "redeploy" ? paths.size() : 0)) {
+      writes.push_back(with_value(prng_.chance(1, 6) ? Model::parent(path) + name() : path,
+                                  prng_.chance(1, 2) ? value() : server_.get(path)->data));
+    }
+    send(writes);
+    ++goals_[kind];
+  }
+
+  // Applies the plan in a new session, and returns the commands that take it back.
+  std::vector<Command> apply(Model& server, UndoRun& undo) {
+    ++serial_;
+    for (const Model::Write& write : undo.writes) {
+      EXPECT_TRUE(server.request(serial_, {write})) << "the server refuses " << write.path;
+    }
+    return undo.check(server.zxid);
+  }
+
+  // The deletes of the command's session, from the command's point on, of znodes with a value that was there before.
+  [[nodiscard]] std::vector<zk::Change> originals_of(const Command& command) const {
+    std::vector<zk::Change> originals;
+    std::ranges::copy_if(server_.journal, std::back_inserter(originals), [&](const zk::Change& each) {
+      return !each.after && each.position.zxid > command.to && each.before->mzxid <= command.to &&
+             Model::token_of(each.author->session_id) == command.session.token &&
+             each.before->data.starts_with("unique");
+    });
+    return originals;
+  }
+
+  // Runs one command on a copy of the server, and takes it back. Returns the commands for the whole.
+  std::vector<Surroundings::Whole> try_command(const Command& command, const std::string& path,
+                                               std::size_t deletes_max) {
+    SCOPED_TRACE(command.text());
+    Model server = server_;
+    UndoRun undo(server, {.scope = command, .on_conflict = OnConflict::skip});
+    const Model::Tree before = server.tree_at(server.zxid);
+    const std::vector<Command> back = apply(server, undo);
+    const Model::Tree after = server.tree_at(server.zxid);
+    std::size_t deletes = 0;
+    for (const Model::Write& write : undo.writes) {
+      EXPECT_TRUE(Model::below(write.path, path)) << "a write outside the path: " << write.path;
+      EXPECT_FALSE(command.only == zk::ChangeType::deleted && before.contains(write.path)) << "more than a restore";
+      if (write.state) {
+        continue;
+      }
+      ++deletes;
+      const std::string& data = before.at(write.path).data;
+      const bool is_lost = std::ranges::count(std::views::values(after), data, &Model::Znode::data) == 0;
+      for (const zk::Change& original : originals_of(command)) {
+        EXPECT_FALSE(is_lost && original.before->data == data)
+            << write.path << " was the only copy of " << original.path << server.text();
+      }
+    }
+    EXPECT_LE(deletes, deletes_max) << "it deletes more than its line has created";
+    EXPECT_EQ(back.size(), undo.writes.empty() ? 0U : 1U);
+    for (const Command& each : back) {
+      UndoRun inverse(server, {.scope = each});
+      EXPECT_FALSE(inverse.is_refused);
+      apply(server, inverse);
+      ++goals_[server.is_excluded ? "taken back beside an exclusion"
+               : server.is_admin  ? "taken back"
+                                  : "taken back by token"];
+    }
+    EXPECT_TRUE(server.tree_at(server.zxid) == before) << "the inverse does not restore all data and ACLs";
+    return undo.search().surroundings().wholes;
+  }
+
+  void try_offers(const Line& line, const std::string& path) {
+    if (line.offers.undo) {
+      for (const Surroundings::Whole& whole : try_command(*line.offers.undo, path, line.effect.created)) {
+        try_command(whole.scope, "/", SIZE_MAX);
+        ++goals_["whole"];
+      }
+    }
+    if (line.offers.restore) {
+      try_command(*line.offers.restore, path, 0);
+      ++goals_["restore"];
+    }
+    if (!line.parts.empty()) {
+      const Command& part = line.parts[prng_.below(line.parts.size())];
+      try_command(part, part.path, SIZE_MAX);
+    }
+  }
+
+  // Deletes that the listing does not show may rightly make an undo keep a copy, or lack an ancestor.
+  void undo_newest_first(const std::vector<Line>& lines, const std::string& path) {
+    const bool is_all_listed = std::ranges::none_of(server_.journal, [&](const zk::Change& each) {
+      return each.position.zxid > start_ &&
+             (server_.is_hidden(each.path) || (!each.after && !Model::below(each.path, path)));
+    });
+    for (const Line& line : lines) {
+      if (is_all_listed && line.offers.undo) {
+        UndoRun undo(server_, {.scope = *line.offers.undo});
+        ASSERT_TRUE(undo.reported.empty())
+            << line.offers.undo->text() << " leaves " << undo.reported.front() << server_.text();
+        apply(server_, undo);
+      }
+    }
+    const auto listed_at = [&](std::int64_t zxid) {
+      Model::Tree tree = server_.tree_at(zxid);
+      std::erase_if(tree, [&](const auto& each) { return !Model::below(each.first, path); });
+      return tree;
+    };
+    EXPECT_TRUE(!is_all_listed || listed_at(server_.zxid) == listed_at(start_)) << "newest first does not restore all";
+    goals_["newest first"] += is_all_listed && lines.size() > 2 ? 1 : 0;
+  }
+
+  Prng prng_;
+  Goals& goals_;
+  Model server_;
+  std::int64_t session_ = 1;
+  std::int64_t start_ = 0;
+  int serial_ = 1000;
+};
+
+TEST(UndoProperty, any_offer_keeps_to_its_line_and_can_be_taken_back) {
+  Goals goals;
+  for (std::uint64_t seed = 1; seed <= seed_count(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    ScriptStory(seed, goals).run();
+  }
+  for (const char* goal : {"redeploy", "release switch", "overwrite", "whole", "restore", "newest first", "taken back",
+                           "taken back by token", "taken back beside an exclusion"}) {
     EXPECT_GT(goals[goal], 0) << goal;
   }
 }

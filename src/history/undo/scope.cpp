@@ -1,6 +1,7 @@
 #include "history/undo/scope.hpp"
 
 #include "base/text.hpp"
+#include "history/entry_reader.hpp"
 
 namespace quorate::history {
 
@@ -12,26 +13,22 @@ bool UndoScope::has_path(std::string_view changed) const {
   return is_within(changed, path) || (!moved_to.empty() && is_within(changed, moved_to));
 }
 
-bool UndoScope::has(std::int64_t zxid, zk::ChangeType type, std::string_view changed) const {
-  if (zxid <= to || zxid > through.value_or(zxid) || !has_path(changed)) {
-    return false;
-  }
-  return moved_to.empty() ? type == only.value_or(type)
-                          : type == zk::ChangeType::deleted || is_within(changed, moved_to);
-}
-
 Selected UndoScope::selects(const zk::Change& change) const {
+  const std::int64_t zxid = change.position.zxid;
+  const bool has_type =
+      moved_to.empty() ? change.type == only.value_or(change.type) : !change.after || is_within(change.path, moved_to);
   // Changes that the servers made on their own are selected only if the scope has no filter.
-  const bool is_everything = !through && !session && !only && moved_to.empty();
-  if (!has(change.position.zxid, change.type, change.path) ||
+  const bool is_everything = !through && !session.is_known() && !only && moved_to.empty();
+  if (zxid <= to || zxid > through.value_or(zxid) || !has_path(change.path) || !has_type ||
       (change.cause != zk::ChangeCause::request && !is_everything)) {
     return Selected::no;
   }
-  if (session && !change.author) {
+  const std::optional<bool> is_own = session.is_known() ? session.is(Session::of(change)) : true;
+  if (!is_own.has_value()) {
     // The author is hidden. If the scope is a single transaction, no other session can be involved.
     return through == to + 1 ? Selected::yes : Selected::uncertain;
   }
-  return !session || change.author->session_id == session ? Selected::yes : Selected::no;
+  return *is_own ? Selected::yes : Selected::no;
 }
 
 zk::Result<void> UndoScope::validate() const {
@@ -51,29 +48,16 @@ zk::Result<void> UndoScope::validate() const {
 std::string UndoScope::text() const {
   std::string all = "the move of " + path + " to " + moved_to;
   if (moved_to.empty()) {
-    all = (!only                             ? "the changes within "
-           : only == zk::ChangeType::deleted ? "the deletes within "
-                                             : "the ACL changes within ") +
-          path;
+    const std::string_view kind = only == zk::ChangeType::acl_changed ? "ACL changes"
+                                  : only                              ? kind_word(*only)
+                                                                      : "changes";
+    all = "the " + std::string(kind) + " within " + path;
   }
-  all += session ? " by session " + hex_id(*session) : " by any session";
+  all += session.is_known() ? " by session " + session.text() : " by any session";
   if (!through) {
     return all + " after " + hex_id(to);
   }
   return all + " in " + (*through > to + 1 ? hex_id(to + 1) + ".." : "") + hex_id(*through);
-}
-
-std::string_view only_word(zk::ChangeType type) {
-  return type == zk::ChangeType::deleted ? "deletes" : "acls";
-}
-
-std::optional<zk::ChangeType> parse_only(std::string_view word) {
-  for (const zk::ChangeType type : {zk::ChangeType::deleted, zk::ChangeType::acl_changed}) {
-    if (word == only_word(type)) {
-      return type;
-    }
-  }
-  return std::nullopt;
 }
 
 std::string counted_things(std::size_t count, std::string_view noun) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "history/net_changes.hpp"
+#include "history/session.hpp"
 
 namespace quorate::history {
 
@@ -17,17 +18,16 @@ struct UndoScope {
   std::string path{};
   std::int64_t to = 0;                    // The undo's target zxid. Only later changes are selected.
   std::optional<std::int64_t> through{};  // If set, the last zxid that is selected.
-  std::optional<std::int64_t> session{};
-  std::optional<zk::ChangeType> only{};  // If set, selects only this type of change: `deleted` or `acl_changed`.
-  // The destination of a move. If set, the scope selects the deletes within `path` and all changes within `moved_to`.
-  // The changes within `moved_to` are undone only if they made an exact copy of the deleted subtree.
+  Session session{};                      // If known, selects only the requests of this session.
+  std::optional<zk::ChangeType> only{};   // If set, selects only this type of change.
+  // The destination of a move, as the user has stated it. If set, the scope selects the deletes within `path` and all
+  // changes within `moved_to`. The changes within `moved_to` are undone only if they made an exact copy of the deleted
+  // subtree.
   std::string moved_to{};
 
   // `path`, and `moved_to` if there is one.
   [[nodiscard]] std::vector<std::string> tops() const;
   [[nodiscard]] bool has_path(std::string_view changed) const;
-  // Whether a change matches the scope's zxids, type and paths. The session is not checked.
-  [[nodiscard]] bool has(std::int64_t zxid, zk::ChangeType type, std::string_view changed) const;
   [[nodiscard]] Selected selects(const zk::Change& change) const;
   // Fails with bad_arguments if the fields contradict each other.
   [[nodiscard]] zk::Result<void> validate() const;
@@ -35,13 +35,9 @@ struct UndoScope {
   [[nodiscard]] std::string text() const;
 };
 
-// The values of UndoScope::only as users write them: "deletes" and "acls".
-[[nodiscard]] std::string_view only_word(zk::ChangeType type);
-[[nodiscard]] std::optional<zk::ChangeType> parse_only(std::string_view word);
-
 struct UndoLimits {
   std::size_t memory_bytes_max = 0;  // The memory limit for the changes within the scope's path.
-  std::size_t changes_max = 0;       // How many changes outside the scope may be read in order to give advice.
+  std::size_t changes_max = 0;       // How many changes outside the scope each search may examine.
 };
 
 // Returns a text such as "1 znode" or "2 znodes".

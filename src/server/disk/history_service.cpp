@@ -123,6 +123,7 @@ void HistoryService::ask(replica::HistoryRequest asked, Receiver done) {
     done(std::unexpected(tree::Status::operation_timeout));
   } else {
     request->query.time_ms = replica_.tree().corrections().log_time_of(request->query.time_ms);
+    request->cluster_secret = replica_.tree().hash_secret();
     new_queries_.push_back({.request = std::move(*request),
                             .asked = std::move(asked),
                             .done = std::move(done),

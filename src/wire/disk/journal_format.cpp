@@ -290,6 +290,12 @@ void end_journal_entry(std::string& body, std::size_t start) {
   put_little(body.data() + start, static_cast<std::uint32_t>(body.size() - start - sizeof(std::uint32_t)));
 }
 
+void encode_journal_mark(std::string& body, std::int64_t zxid, std::int64_t time, SessionId session) {
+  const std::size_t start = body.size();
+  begin_journal_entry(body, zxid, time, {.session = session});
+  end_journal_entry(body, start);
+}
+
 bool take_journal_exclusions(ByteView& rest, std::vector<std::string_view>& subtrees) {
   Unpacker unpacker(rest);
   subtrees.clear();
@@ -324,6 +330,13 @@ bool take_journal_change(ByteView& rest, JournalChange& change) {
   change.path = unpacker.read_sized();
   change.details = record.substr(unpacker.position());
   return unpacker.ok() && change.path.starts_with('/');
+}
+
+std::optional<std::int64_t> journal_requester(const JournalEntry& entry) {
+  Unpacker unpacker(entry.author);
+  const bool is_request = unpacker.read_byte() == std::to_underlying(tree::ChangeCause::request);
+  const auto session = static_cast<std::int64_t>(unpacker.read_fixed64());
+  return is_request && unpacker.ok() ? std::optional(session) : std::nullopt;
 }
 
 std::optional<zk::Change> decode_journal_change(const JournalEntry& entry, const JournalChange& change,

@@ -3,24 +3,37 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
-import { counted, dateTime } from "../shell/format";
+import { counted, dateTime, duration } from "../shell/format";
 import { link } from "../shell/route";
 import { ErrorNotice, Segments } from "../shell/widgets";
 import { ChangeDetails, type Sides } from "./change";
+import { HistoryFilters, type Filters } from "./filters";
 import type { UndoTarget } from "./undo";
 
-interface Row extends Sides {
+interface Change extends Sides {
+  path: string;
   zxid: string;
   ordinal: number;
-  first_zxid: string;
-  undo_to: string;
   time_ms: number;
   type: keyof typeof VERBS;
+}
+
+/** What one session did without a long pause. Its own fields are those of its newest change. */
+interface Row extends Change {
+  first_zxid: string;
+  undo_to: string;
   who: string;
-  cause: string;
   count: number;
   top: string;
-  top_deleted: boolean;
+  entry: {
+    effect: string;
+    token: string;
+    first_time_ms: number;
+    may_be_partial: boolean;
+    undo?: UndoTarget;
+    restore?: UndoTarget;
+    parts: (Change & { undo?: UndoTarget })[];
+  };
 }
 
 interface Listing {
@@ -31,40 +44,79 @@ interface Listing {
 }
 
 const VERBS = { created: "created", deleted: "deleted", data_changed: "set", acl_changed: "changed the ACL of", counter_raised: "raised the counter of" };
-const SCOPES = ["This znode", "Subtree", "Deletions"];
+const SCOPES = ["This znode", "Subtree"];
 const ROWS_STEP = 50;
 const ROWS_MAX = 1000;
 
-function Summary({ row }: { row: Row }): JSX.Element {
-  const top = (
-    <a class="mono" href={link("data", { path: row.top, tab: "history" })}>
-      <bdi>{row.top}</bdi>
+type OnUndo = (target: UndoTarget) => void;
+
+function PathLink({ path }: { path: string }): JSX.Element {
+  return (
+    <a class="mono" href={link("data", { path, tab: "history" })}>
+      <bdi>{path}</bdi>
     </a>
   );
-  if (row.count === 1) return <>{VERBS[row.type]} {top}</>;
-  return row.top_deleted ? <>deleted {top} and {counted(row.count - 1, "znode")} below it</> : <>deleted {counted(row.count, "znode")} below {top}</>;
 }
 
-function HistoryRow({ row, onUndo }: { row: Row; onUndo: (target: UndoTarget) => void }): JSX.Element {
+function Part({ part, onUndo }: { part: Row["entry"]["parts"][number]; onUndo: OnUndo }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
-  const canUndo = row.cause === "request" && (row.count > 1 || (row.before ?? row.after)?.kind !== "ephemeral");
+  const { undo } = part;
   return (
     <li class="stack">
       <div class="row">
         <div class="what">
-          <strong>{row.who}</strong> <Summary row={row} />
+          <span class="mono muted">{part.zxid}</span> {VERBS[part.type]} <PathLink path={part.path} />
+        </div>
+        <button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          Diff
+        </button>
+        {undo && <button onClick={() => onUndo(undo)}>Undo this part</button>}
+      </div>
+      {isOpen && <ChangeDetails {...part} />}
+    </li>
+  );
+}
+
+function Parts({ row, kind, onUndo }: { row: Row; kind?: string; onUndo: OnUndo }): JSX.Element {
+  const [limit, setLimit] = useState(ROWS_STEP);
+  const { data, error } = usePoll<Listing>("history", { path: row.top, recursive: true, entries: true, since: row.undo_to, until: row.zxid, token: row.entry.token, kind, limit: 1, parts: limit }, Infinity);
+  const parts = data?.rows[0]?.entry.parts ?? [];
+  const hasMore = parts.length === limit && row.count > limit;
+  return (
+    <div class="stack parts">
+      <ErrorNotice error={error} />
+      <ul class="changes" aria-label="Changes of the entry">
+        {parts.map((part) => (
+          <Part key={`${part.zxid} ${part.ordinal}`} part={part} onUndo={onUndo} />
+        ))}
+      </ul>
+      {hasMore && (limit < ROWS_MAX ? <button onClick={() => setLimit(ROWS_MAX)}>Show more of this entry</button> : <p class="muted">To see its older changes, choose a deeper path, a kind or an earlier time.</p>)}
+    </div>
+  );
+}
+
+function HistoryRow({ row, kind, onUndo }: { row: Row; kind?: string; onUndo: OnUndo }): JSX.Element {
+  const [isOpen, setOpen] = useState(false);
+  const { effect, first_time_ms, may_be_partial, undo, restore } = row.entry;
+  const lengthMs = row.time_ms - first_time_ms;
+  return (
+    <li class="stack">
+      <div class="row">
+        <div class="what">
+          <strong>{row.who}</strong> {row.count === 1 ? VERBS[row.type] : `${effect} within`} <PathLink path={row.top} />
           <div class="mono muted">
             {dateTime(row.time_ms)} · {row.first_zxid === row.zxid ? row.zxid : `${row.first_zxid}..${row.zxid}`}
+            {lengthMs >= 2000 && ` · ${counted(row.count, "change")} over ${duration(lengthMs)}`}
+            {may_be_partial && " · it may have begun earlier"}
           </div>
         </div>
-        {row.count === 1 && (
-          <button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            Diff
-          </button>
-        )}
-        {canUndo && <button onClick={() => onUndo({ path: row.top, to: row.undo_to, action: row.zxid })}>Undo</button>}
+        <button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {row.count === 1 ? "Diff" : "Open"}
+        </button>
+        {undo && <button onClick={() => onUndo(undo)}>Undo</button>}
+        {restore && <button onClick={() => onUndo(restore)}>Only restore</button>}
       </div>
-      {isOpen && <ChangeDetails {...row} />}
+      {isOpen && (row.count === 1 ? <ChangeDetails {...row} /> : <Parts row={row} kind={kind} onUndo={onUndo} />)}
     </li>
   );
 }
@@ -74,15 +126,16 @@ interface HistoryProps {
   exists: boolean;
   /** The list is read again when it changes. */
   revision: number;
-  onUndo: (target: UndoTarget) => void;
+  onUndo: OnUndo;
 }
 
 export function History({ path, exists, revision, onUndo }: HistoryProps): JSX.Element {
   const [chosen, choose] = useState<string>();
   const [limit, setLimit] = useState(ROWS_STEP);
+  const [filters, setFilters] = useState<Filters>({});
   const scope = chosen ?? (exists ? "This znode" : "Subtree");
   // It is not polled, because a quiet znode's history means reading the whole journal.
-  const { data, error, reload } = usePoll<Listing>("history", { path, recursive: scope !== "This znode", deletions: scope === "Deletions", limit }, Infinity);
+  const { data, error, reload } = usePoll<Listing>("history", { path, recursive: scope !== "This znode", entries: true, ...filters, limit }, Infinity);
   useEffect(() => void (revision > 0 && data && reload()), [revision]);
   return (
     <section class="card stack" aria-label="History">
@@ -92,13 +145,14 @@ export function History({ path, exists, revision, onUndo }: HistoryProps): JSX.E
         <Segments label="Changes of" options={SCOPES} value={scope} onChange={choose} />
         <button onClick={reload}>Refresh</button>
       </div>
+      <HistoryFilters onChange={(changed) => setFilters((old) => ({ ...old, ...changed }))} />
       <ErrorNotice error={error} />
-      {data?.incomplete && <p class="notice warn">Some changes or values are hidden by an ACL or by history.exclude.</p>}
+      {data?.incomplete && <p class="notice warn">Some changes, values or authors are hidden by an ACL or by history.exclude.</p>}
       {data && data.gaps > 0 && <p class="notice warn">This server's history has {counted(data.gaps, "gap")} in this period. Another server may have those changes.</p>}
       {data?.rows.length === 0 && <p class="muted">{data.more ? "No change was found in the time allowed. Use quorate history." : "The history has no such changes."}</p>}
       <ul class="changes">
         {data?.rows.map((row) => (
-          <HistoryRow key={`${row.zxid} ${row.ordinal}`} row={row} onUndo={onUndo} />
+          <HistoryRow key={`${row.zxid} ${row.ordinal}`} row={row} kind={filters.kind} onUndo={onUndo} />
         ))}
       </ul>
       {data?.more && limit < ROWS_MAX && <button onClick={() => setLimit(Math.min(2 * limit, ROWS_MAX))}>Show older changes</button>}

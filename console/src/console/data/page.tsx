@@ -96,7 +96,7 @@ export function DataPage(): JSX.Element {
   const [revision, setRevision] = useState(0);
   const [change, setChange] = useState<{ Dialog: ChangeDialog; znode: Znode }>();
   const [undo, setUndo] = useState<UndoTarget>();
-  const [outcome, setOutcome] = useState<{ message: string; path: string }>();
+  const [outcome, setOutcome] = useState<{ message: string; path: string; takeBack?: UndoTarget }>();
   const open = (Dialog: ChangeDialog): void => {
     setOutcome(undefined);
     if (znode && Dialog === ExportDialog) setChange({ Dialog, znode });
@@ -109,9 +109,9 @@ export function DataPage(): JSX.Element {
     setRevision((old) => old + 1);
     reload();
   };
-  const done = (message: string, next: string): void => {
+  const done = (message: string, next: string, takeBack?: UndoTarget): void => {
     close();
-    setOutcome({ message, path: next });
+    setOutcome({ message, path: next, takeBack });
     navigate("data", { path: next });
   };
   return (
@@ -133,7 +133,7 @@ export function DataPage(): JSX.Element {
         </div>
         {outcome?.path === path && (
           <p class="notice good" role="status">
-            {outcome.message}
+            {outcome.message} {outcome.takeBack && <button onClick={() => withLogin(() => setUndo(outcome.takeBack))}>Take it back</button>}
           </p>
         )}
         <div class="row">

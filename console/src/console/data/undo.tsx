@@ -1,7 +1,7 @@
 // The dialog that shows the plan of an undo, and applies exactly that plan.
 
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { Checkbox, Dialog, ErrorNotice } from "../shell/widgets";
@@ -11,8 +11,10 @@ import { useChange } from "./dialogs";
 export interface UndoTarget {
   path: string;
   to: string;
-  /** A zxid. Only the transaction or command that it belongs to is undone. */
-  action: string;
+  through: string;
+  session?: string;
+  token?: string;
+  only: string;
 }
 
 interface Action extends Sides {
@@ -40,7 +42,7 @@ interface Plan extends Remainder {
   left_alone_total: number;
   left_out: { path: string; reason: string }[];
   left_out_total: number;
-  cut_actions: (UndoTarget & { summary: string })[];
+  cut_actions: { summary: string; undo: UndoTarget }[];
   notes: string[];
   raises_level: boolean;
   conflict_reasons: { path: string; reason: string }[];
@@ -72,7 +74,7 @@ function PlanView({ plan, total }: { plan: Plan; total: number }): JSX.Element {
   const unlisted = total - plan.actions.length + plan.left_alone_total - plan.left_alone.length + plan.left_out_total - plan.left_out.length + plan.conflicts_total - plan.conflict_reasons.length;
   return (
     <>
-      <p>{total === 0 && plan.conflicts_total === 0 ? "There is nothing to undo." : `${count(plan.creates)} to create, ${count(plan.changes)} to change, ${count(plan.deletes)} to delete.`}</p>
+      <p>{total === 0 && plan.conflicts_total + plan.left_alone_total === 0 ? "There is nothing to undo." : `${count(plan.creates)} to create, ${count(plan.changes)} to change, ${count(plan.deletes)} to delete.`}</p>
       <p class="muted">
         This goes back to the point before <bdi>{plan.scope}</bdi>. Afterwards, <bdi>{remainderText(plan)}</bdi>
       </p>
@@ -118,43 +120,46 @@ function PlanView({ plan, total }: { plan: Plan; total: number }): JSX.Element {
 
 interface UndoProps {
   target: UndoTarget;
-  onDone: (message: string, path: string) => void;
+  onDone: (message: string, path: string, takeBack?: UndoTarget) => void;
   onClose: () => void;
 }
 
-/** A row may show only a part of what was done. The first plan then names the whole, and the dialog turns to that. */
+/** If the session did more than the target covers, the user can turn to the plan for the whole. */
 export function UndoDialog({ target, onDone, onClose }: UndoProps): JSX.Element {
-  const [whole, setWhole] = useState<UndoTarget & { summary: string }>();
-  const { path, to, action } = whole ?? target;
-  return <PlanDialog key={`${to} ${path}`} target={{ path, to, action }} summary={whole?.summary} onWhole={whole ? undefined : setWhole} onDone={onDone} onClose={onClose} />;
+  const [chosen, choose] = useState(target);
+  return <PlanDialog key={JSON.stringify(chosen)} target={chosen} onWhole={choose} onDone={onDone} onClose={onClose} />;
 }
 
 interface PlanProps extends UndoProps {
-  summary?: string;
-  onWhole?: (whole: UndoTarget & { summary: string }) => void;
+  onWhole: (whole: UndoTarget) => void;
 }
 
-function PlanDialog({ target, summary, onWhole, onDone, onClose }: PlanProps): JSX.Element {
+function PlanDialog({ target, onWhole, onDone, onClose }: PlanProps): JSX.Element {
   const change = useChange();
   const [skipsConflicts, setSkipsConflicts] = useState(false);
-  const { data, error, reload } = usePoll<Plan>("undo/plan", { ...target }, Infinity);
-  const whole = onWhole && data?.cut_actions[0];
-  useEffect(() => void (whole && onWhole(whole)), [whole]);
-  const plan = whole ? undefined : data;
+  const { data: plan, error, reload } = usePoll<Plan>("undo/plan", { ...target }, Infinity);
   const total = plan ? plan.creates + plan.changes + plan.deletes : 0;
   const undo = async (): Promise<void> => {
     try {
-      const done = await change<Remainder & { checked: boolean; warnings: string[] }>("undo", { ...target, plan: plan?.plan, skip_conflicts: skipsConflicts });
-      onDone([`Took ${counted(total, "znode")} back to ${target.to}.`, done.checked ? remainderText(done) : "The result could not be checked.", ...done.warnings].join(" "), target.path);
+      const done = await change<Remainder & { checked: boolean; warnings: string[]; take_back: UndoTarget[] }>("undo", { ...target, plan: plan?.plan, skip_conflicts: skipsConflicts });
+      onDone([`Took ${counted(total, "znode")} back to ${target.to}.`, done.checked ? remainderText(done) : "The result could not be checked.", ...done.warnings].join(" "), target.path, done.take_back[0]);
     } catch (thrown) {
       reload();
       throw thrown;
     }
   };
   return (
-    <Dialog wide title={`Undo ${summary ?? `this change of ${target.path}`}?`} action="Apply this plan" disabled={total === 0 || (plan?.conflicts_total !== 0 && !skipsConflicts)} onSubmit={undo} onClose={onClose}>
+    <Dialog wide title={`${target.only === "deletes" ? "Restore what was deleted" : "Undo the changes"} within ${target.path}?`} action="Apply this plan" disabled={total === 0 || (plan?.conflicts_total !== 0 && !skipsConflicts)} onSubmit={undo} onClose={onClose}>
       <ErrorNotice error={error} />
       {plan ? <PlanView plan={plan} total={total} /> : !error && <p class="muted">Reading the history…</p>}
+      {plan?.cut_actions.map((whole) => (
+        <p class="notice warn">
+          This is only a part of <bdi>{whole.summary}</bdi>.{" "}
+          <button type="button" onClick={() => onWhole(whole.undo)}>
+            Show the plan for all of them
+          </button>
+        </p>
+      ))}
       {plan && plan.conflicts_total > 0 && total > 0 && (
         <Checkbox checked={skipsConflicts} onChange={setSkipsConflicts}>
           Skip the conflicts, and undo the rest

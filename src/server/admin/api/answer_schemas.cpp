@@ -178,9 +178,27 @@ Changes
   oldest_zxid         hex
   oldest_time_ms      integer
   now_ms?             integer        Of a request without zxid: the cluster's time, from which to count an age.
+UndoTarget
+  path                string         These are parameters of the routes for undo.
+  to                  hex
+  through             hex
+  session?            hex
+  token?              string         In place of the session, without the admin permission.
+  only                all|creates|deletes|values|acls
+EntryPart +Change
+  undo?               UndoTarget     For a create or a delete, it includes the znode's subtree.
+HistoryEntry
+  effect              string         The net effect in words.
+  token               string         Equal for all entries of one session.
+  first_time_ms       integer
+  may_be_partial      boolean        A gap or a limit hides what came just before.
+  undo?               UndoTarget
+  restore?            UndoTarget     Only restores what the entry has deleted.
+  parts               EntryPart[]    Newest first.
 HistoryRow +Change
+  entry?              HistoryEntry   With entries=true.
   who                 string
-  count               integer        A recursive delete is one row with the number of its znodes.
+  count               integer        The number of its changes. The row shows the newest one.
   top                 string
   top_deleted         boolean
   first_zxid          hex
@@ -203,6 +221,7 @@ UndoCounts
   differences         UndoDifference[] Why they differ.
 Undone +UndoCounts +Written
   checked             boolean        False if the result could not be read. The differences are then the plan's.
+  take_back           UndoTarget[]   What reverses this undo, in this order.
 UndoAction +Sides
   action              string
 PathNote
@@ -210,9 +229,10 @@ PathNote
   reason              string
 CutAction
   summary             string
-  path                string         This and the next two are the parameters that undo the whole.
+  path                string         This and the next two undo the whole if it is a transaction, a delete or a move.
   to                  hex
   action              hex
+  undo                UndoTarget     Undoes the whole in any case.
 UndoPlan +UndoCounts
   plan                hex
   requests            integer        The undo is atomic if this is 1.
@@ -222,13 +242,13 @@ UndoPlan +UndoCounts
   actions             UndoAction[]   The first 100, as in the other lists.
   left_alone          PathNote[]
   left_alone_total    integer
-  left_out            PathNote[]     The rest of a transaction or command that the plan covers only in part.
+  left_out            PathNote[]     What else the same sessions have changed at that time.
   left_out_total      integer
-  cut_actions         CutAction[]    Those transactions and commands.
+  cut_actions         CutAction[]    All that each of those sessions did without a long pause.
   conflicts           string[]
   conflict_reasons    PathNote[]
   conflicts_total     integer
-  notes               string[]       What could not be examined.
+  notes               string[]       What to know before applying the plan.
 
 Surveyed
   server              decimal?       The member that answered.

@@ -152,12 +152,14 @@ ApiRoutes history_table() {
       path_parameter("The root of the subtree."),
       Param::id("to", 0, INT64_MAX - 1, "The zxid to go back to.").required(),
       Param::id("session", INT64_MIN, INT64_MAX, "Undo only the changes of this session."),
+      Param::text("token", "Undo only the changes of the session with this token.").not_with("session"),
       Param::id("through", 1, INT64_MAX - 1, "Undo only the changes up to this zxid.").not_with("action"),
-      Param::choice("only", "all deletes acls", "Undo only the changes of this kind."),
+      Param::choice("only", "all creates deletes values acls", "Undo only the changes of this kind."),
       Param::text("moved_to", "Undo the deletes, and delete this subtree if it was made as an equal copy.")
           .not_with("action"),
       Param::flag("skip_conflicts", "Leave the znodes that have a conflict, and undo the rest."),
-      Param::id("action", 1, INT64_MAX - 1, "Undo only the transaction or command that this zxid belongs to.")};
+      Param::id("action", 1, INT64_MAX - 1,
+                "Undo only this transaction, and the deletes or ACL changes that led up to it.")};
   ApiParameters apply = plan;
   apply.push_back(Param::id("plan", INT64_MIN, INT64_MAX, "The id of the plan that was shown.").required());
   return {
@@ -181,9 +183,22 @@ ApiRoutes history_table() {
           "Without zxid and time_ms it starts now. Any server of the cluster can go on from a position."),
       get_route("history", "List the latest changes", "History",
                 {path, recursive, Param::flag("deletions", "List only deletes."),
+                 Param::flag("entries", "Make each row what one session did without a long pause."),
+                 Param::integer("parts", 0, 1000, "How many changes to give of each entry, and 1,000 in all.")
+                     .only_with("entries"),
+                 Param::choice("kind", "all creates deletes values acls", "List only rows with such a change.")
+                     .off_at("all")
+                     .not_with("deletions"),
+                 Param::text("author", "List only the rows of this login or IP address."),
+                 Param::text("token", "List only the rows of the session with this token."),
+                 Param::id("since", 0, INT64_MAX - 1, "List only changes after this zxid."),
+                 Param::id("until", 0, INT64_MAX - 1, "List only changes up to this zxid."),
+                 Param::integer("since_ms", 0, INT64_MAX, "List only changes after this time."),
+                 Param::integer("until_ms", 0, INT64_MAX, "List only changes up to this time."),
                  limit_parameter(1000, "50", "The number of rows.")}),
       get_route("undo/plan", "Plan an undo", "UndoPlan", plan,
-                "To undo a row of the history, pass its top, undo_to and zxid as path, to and action. A plan may take "
+                "An entry of the history has the parameters that undo it. For a plain row, pass its top, undo_to and "
+                "zxid as path, to and action. A plan may take "
                 "10 s to read and 128 MiB of memory; use quorate undo for a larger one."),
       post_route("undo", "Apply an undo", "Undone", apply,
                  "It is refused with PlanChanged if the plan is no longer the one that was shown."),

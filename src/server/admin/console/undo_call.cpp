@@ -7,6 +7,7 @@
 
 #include "base/text.hpp"
 #include "formats/feature_level.hpp"
+#include "history/entry_reader.hpp"
 #include "net/clock.hpp"
 #include "server/admin/console/history_json.hpp"
 #include "server/admin/console/operation_host.hpp"
@@ -36,34 +37,46 @@ void write_path_notes(JsonWriter& json, const std::vector<history::UndoNote>& no
 }
 
 void write_left_out(JsonWriter& json, const history::UndoSearch& search) {
-  json.field("left_out_total", search.left_out().size()).key("left_out").begin_array();
-  for (const history::UndoSearch::LeftOut& each : search.left_out() | std::views::take(undo_rows_max)) {
+  const history::Surroundings& around = search.surroundings();
+  json.field("left_out_total", around.left_out.size()).key("left_out").begin_array();
+  for (const history::Surroundings::LeftOut& each : around.left_out | std::views::take(undo_rows_max)) {
     json.begin_object();
     json.field("path", each.path).field("reason", each.reason).end();
   }
   json.end();
   json.key("cut_actions").begin_array();
-  for (const history::UndoSearch::CutAction& each : search.cut_actions() | std::views::take(undo_rows_max)) {
+  for (const history::Surroundings::Whole& each : around.wholes | std::views::take(undo_rows_max)) {
     json.begin_object();
-    json.field("summary", each.summary).field("path", each.top).field("to", hex_id(each.whole.to));
-    json.field("action", hex_id(each.whole.through.value_or(0))).end();
+    json.field("summary", each.summary).field("path", each.scope.path).field("to", hex_id(each.scope.to));
+    write_undo_target(json.field("action", hex_id(each.scope.through.value_or(0))).key("undo"), each.scope);
+    json.end();
   }
   json.end();
   json.key("notes").begin_array();
-  for (const std::string& doubt : search.doubts() | std::views::take(undo_rows_max)) {
-    json.value(as_sentence(doubt));
+  for (const std::string& note : search.notes() | std::views::take(undo_rows_max)) {
+    json.value(as_sentence(note));
   }
   json.end();
 }
 
 }  // namespace
 
+void write_undo_target(JsonWriter& json, const history::UndoScope& scope) {
+  json.begin_object();
+  json.field("path", scope.path).field("to", hex_id(scope.to)).field("through", hex_id(scope.through.value_or(0)));
+  if (scope.session.is_known()) {
+    json.field(scope.session.id != 0 ? "session" : "token", scope.session.text());
+  }
+  json.field("only", scope.only ? history::kind_word(*scope.only) : "all").end();
+}
+
 UndoCall::UndoCall(ConsoleApi& api, ApiCall call, const Wanted& wanted)
     : api_(api),
       call_(std::move(call)),
       path_(wanted.scope.path),
-      search_([this](const std::string& path, const zk::ChangeQuery& query) { return page(path, query); }, wanted,
-              "/zookeeper", {.memory_bytes_max = undo_memory_bytes_max, .changes_max = undo_examined_changes_max}) {}
+      search_({.pages = [this](const std::string& path, const zk::ChangeQuery& query) { return page(path, query); },
+               .count_children = [this](const std::string& path) { return count_children(path); }},
+              wanted, {.memory_bytes_max = undo_memory_bytes_max, .changes_max = undo_examined_changes_max}) {}
 
 zk::Result<zk::ChangePage> UndoCall::page(const std::string& path, const zk::ChangeQuery& query) {
   if (net::monotonic_now() >= deadline_) {
@@ -75,12 +88,23 @@ zk::Result<zk::ChangePage> UndoCall::page(const std::string& path, const zk::Cha
   return page ? zk::Result<zk::ChangePage>(std::move(*page)) : zk::error(zk::Code::cancelled, "");
 }
 
+std::optional<std::int32_t> UndoCall::count_children(const std::string& path) {
+  const auto count = std::make_shared<std::atomic<std::int32_t>>(-1);
+  (void)run_on_loop(api_.router().loop(), [count, path](LoopView& loop) {
+    if (const std::optional<tree::ZnodeView> znode = loop.replica.tree().find(path)) {
+      *count = znode->stat.num_children;
+    }
+  });
+  return *count < 0 ? std::nullopt : std::optional(count->load());
+}
+
 bool UndoCall::make_plan(MonoTime too_late) {
   deadline_ = net::monotonic_now() < too_late ? after_ms(net::monotonic_now(), undo_reading_ms_max) : too_late;
   const zk::Result<zk::ChangePage> end = page(path_, {.max_bytes = 0});
   zk::Result<void> planned = end ? search_.run(end->next.zxid - 1) : subtree::outcome_of(end);
-  if (planned && search_.plan().counts().all() == 0) {
-    planned = search_.check_permitted();
+  if (planned && search_.plan().counts().all() == 0 &&
+      subtree::code_of(search_.check_complete()) == zk::Code::no_auth) {
+    planned = search_.check_complete();
   }
   switch (subtree::code_of(planned)) {
     case zk::Code::ok:
@@ -155,6 +179,11 @@ void UndoCall::write_outcome(JsonWriter& json) {
   const zk::Result<history::UndoOutcome> outcome =
       end ? search_.check(end->next.zxid - 1) : std::unexpected(end.error());
   (outcome ? outcome->remainder : search_.remainder()).write(json.field("checked", outcome.has_value()));
+  json.key("take_back").begin_array();
+  for (const history::UndoScope& scope : outcome ? outcome->take_back : std::vector<history::UndoScope>()) {
+    write_undo_target(json, scope);
+  }
+  json.end();
 }
 
 void UndoCall::apply(MonoTime too_late, std::uint64_t fingerprint) {

@@ -1,12 +1,16 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "history/undo/undo_search.hpp"
 #include "server/admin/console/console_api.hpp"
 
 namespace quorate::server {
+
+// Writes the parameters that undo a scope, as an object.
+void write_undo_target(JsonWriter& json, const history::UndoScope& scope);
 
 // Plans one undo for the console, and shows the plan or carries it out with the caller's permissions (H-504). Either
 // way it answers the call. It blocks, as LocalSession does.
@@ -27,6 +31,7 @@ class UndoCall {
   // Reads the history once more, and writes what still differs.
   void write_outcome(JsonWriter& json);
   [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query);
+  [[nodiscard]] std::optional<std::int32_t> count_children(const std::string& path);
 
   ConsoleApi& api_;
   const ApiCall call_;

@@ -1,5 +1,6 @@
 #include "wire/zookeeper/client/changes.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -66,6 +67,9 @@ constexpr std::size_t change_bytes_min = 39;
 constexpr std::size_t change_fixed_bytes = change_bytes_min + 28;
 constexpr std::size_t image_fixed_bytes = 82;
 constexpr std::size_t entry_fixed_bytes = 12;
+constexpr std::size_t unseen_change_bytes = 29;
+// A reply's tokens and its time are both optional. The tokens begin with this number, which no time can have.
+constexpr std::int64_t tokens_mark = INT64_MIN;
 
 void write_position(Writer& writer, const zk::Position& position) {
   writer.write_long(position.zxid);
@@ -193,6 +197,34 @@ void read_fingerprints(Reader& reader, zk::Author& author) {
   }
 }
 
+void write_tokens(Writer& writer, const zk::ChangePage& page) {
+  writer.write_long(tokens_mark);
+  for (const zk::Change& change : page.changes) {
+    writer.write_long(static_cast<std::int64_t>(change.session_token));
+  }
+  writer.write_bool(page.has_all_unseen);
+  writer.write_int(static_cast<std::int32_t>(page.unseen.size()));
+  for (const zk::UnseenChange& change : page.unseen) {
+    write_position(writer, change.position);
+    writer.write_long(change.time_ms);
+    writer.write_long(static_cast<std::int64_t>(change.session_token));
+    writer.write_bool(change.is_delete);
+  }
+}
+
+void read_tokens(Reader& reader, zk::ChangePage& page) {
+  for (zk::Change& change : page.changes) {
+    change.session_token = static_cast<std::uint64_t>(reader.read_long());
+  }
+  page.has_all_unseen = reader.read_bool();
+  for (std::int32_t left = reader.read_count(unseen_change_bytes); left > 0 && reader.ok(); --left) {
+    page.unseen.push_back({.position = read_position(reader),
+                           .time_ms = reader.read_long(),
+                           .session_token = static_cast<std::uint64_t>(reader.read_long()),
+                           .is_delete = reader.read_bool()});
+  }
+}
+
 std::size_t image_bytes(const std::optional<zk::ZnodeImage>& image) {
   if (!image) {
     return 0;
@@ -215,6 +247,14 @@ std::string encode_changes_request(std::string_view path, const zk::ChangeQuery&
   write_position(writer, query.from.value_or(zk::Position{.zxid = -1}));
   writer.write_long(query.time_ms);
   writer.write_int(query.max_bytes);
+  // Older servers refuse an unknown flag, but ignore further bytes.
+  if (query.with_tokens) {
+    writer.write_bool(query.only_deletes);
+    writer.write_int(static_cast<std::int32_t>(query.only_tokens.size()));
+    for (const std::uint64_t token : query.only_tokens) {
+      writer.write_long(static_cast<std::int64_t>(token));
+    }
+  }
   return body;
 }
 
@@ -229,6 +269,18 @@ std::optional<ChangesRequest> decode_changes_request(ByteView body) {
                    .from = from.zxid == -1 ? std::nullopt : std::optional(from),
                    .time_ms = reader.read_long(),
                    .max_bytes = reader.read_int()};
+  if (zk::ChangeQuery& query = request.query; reader.ok() && reader.remaining() > 0) {
+    query.with_tokens = true;
+    query.only_deletes = reader.read_bool();
+    const std::int32_t count = reader.read_count(sizeof(std::int64_t));
+    if (std::cmp_greater(count, query_tokens_max)) {
+      return std::nullopt;
+    }
+    for (std::int32_t left = count; left > 0; --left) {
+      query.only_tokens.push_back(static_cast<std::uint64_t>(reader.read_long()));
+    }
+    std::ranges::sort(query.only_tokens);
+  }
   if (!reader.ok() || (flags & ~(recursive_flag | backwards_flag | data_flag)) != 0 || from.zxid < -1 ||
       from.ordinal < 0 || request.query.max_bytes < 0) {
     return std::nullopt;
@@ -258,6 +310,11 @@ std::string encode_change_page(const zk::ChangePage& page) {
         writer.write_string(fingerprint);
       }
     }
+  }
+  // Only a client that has asked for tokens gets a page with any of these.
+  if (page.has_all_unseen || !page.unseen.empty() ||
+      std::ranges::any_of(page.changes, [](const zk::Change& each) { return each.session_token != 0; })) {
+    write_tokens(writer, page);
   }
   if (page.time) {
     writer.write_long(page.time->now_ms);
@@ -289,6 +346,10 @@ std::optional<zk::ChangePage> decode_change_page(ByteView body) {
       read_fingerprints(reader, *change.author);
     }
   }
+  if (Reader ahead = reader; ahead.remaining() > 0 && ahead.read_long() == tokens_mark) {
+    reader = ahead;
+    read_tokens(reader, page);
+  }
   if (reader.ok() && reader.remaining() > 0) {
     page.time = zk::ClusterTime{.now_ms = reader.read_long(), .clocks_ms = reader.read_long()};
     for (std::int32_t left = reader.read_count(2 * sizeof(std::int64_t)); left > 0 && reader.ok(); --left) {
@@ -300,6 +361,7 @@ std::optional<zk::ChangePage> decode_change_page(ByteView body) {
 
 std::size_t reply_bytes_of(const zk::Change& change) {
   std::size_t bytes = change_fixed_bytes + change.path.size() + image_bytes(change.before) + image_bytes(change.after);
+  bytes += change.session_token == 0 ? 0 : sizeof(change.session_token);
   if (change.author) {
     bytes += change.author->address.size();
     for (const zk::Identity& identity : change.author->identities) {

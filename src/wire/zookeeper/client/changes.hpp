@@ -4,6 +4,7 @@
 // the server's history uses too.
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <quorate/changes.hpp>
 #include <string>
@@ -13,9 +14,12 @@
 
 namespace quorate::wire {
 
+inline constexpr std::size_t query_tokens_max = 1000;
+
 struct ChangesRequest {
   std::string path{};
-  zk::ChangeQuery query{};
+  zk::ChangeQuery query{};           // Its `only_tokens` are sorted.
+  std::uint64_t cluster_secret = 0;  // Keys the session tokens (H-416). The server adds it after decoding.
 };
 
 [[nodiscard]] std::string encode_changes_request(std::string_view path, const zk::ChangeQuery& query);
