@@ -328,13 +328,33 @@ class Commands:
     def control_characters(self):
         self.zk.create("/tty/a\u202eb", CONTROLS, makepath=True)
         for shown, *words in (
-            (rb"\x1b]0;title\x07\xc2\x9b2J\xff\x0d", "get", "/tty/a\u202eb"), (rb"a\xe2\x80\xaeb", "ls", "/tty"),
-            (rb"a\xe2\x80\xaeb", "tree", "/tty"), (rb"a\u202eb", "dump", "/tty"),
+            (rb"\x1b]0;title\x07\xc2\x9b2J\xff\x0d", "get", "/tty/a\u202eb"), (rb"a\u202Eb", "ls", "/tty"),
+            (rb"a\u202Eb", "tree", "/tty"), (rb"a\u202eb", "dump", "/tty"),
             (rb"\x1b]0;", "shell", "get", "/tty/a\u202eb"),
         ):
             with self.start(*words, terminal=True) as command:
                 output = command.finish()
             check(shown in output and not re.search("[\x1b\x07\x9b\u202e]", output.decode()), f"{words}: {output!r}")
+
+    def invisible_characters(self):
+        names = {"db": "db", "db ": r"db\u0020", "d\u200bb": r"d\u200Bb", "\u200fdb": r"\u200Fdb", "数据": "数据"}
+        for name in names:
+            self.run("create", "-p", f"/alike/{name}", "a\u200fb")
+
+        def on_terminal(*words):
+            with self.start(*words, terminal=True) as command:
+                return command.finish().decode()
+
+        for words in (["ls"], ["ls", "-R"], ["tree"], ["find"], ["du"], ["shell", "ls"]):
+            output = on_terminal(*words, "/alike")
+            check(all(shown in output for shown in names.values()), f"{words}: {output!r}")
+        same(on_terminal("get", "/alike/db ").strip(), r"a\u200Fb", "a value")
+        self.fails(r"/alike/db\u0020", "create", "/alike/db ")
+        self.fails(r"/alike/d\u200Bb", "shell", "create", "/alike/d\u200bb")
+        same(self.lines("ls", "/alike"), sorted(names), "names in a pipe")
+        same(self.run("get", "/alike/db"), "a\u200fb".encode(), "a value in a pipe")
+        check("d\u200bb".encode() in self.run("ls", "/alike", "--json"), "JSON in a pipe is changed")
+        same(json.loads(on_terminal("ls", "/alike", "--json")), sorted(names), "JSON on a terminal")
 
     def shell_on_a_pipe(self):
         self.fails("Node does not exist: /none", "shell", stdin=b"ls /\nget /none\n\nquit\n")
@@ -484,6 +504,7 @@ def main():
                 commands.passwords_are_not_hashes, commands.failed_loads, commands.interrupted_loads,
                 commands.zkcli_arguments,
                 commands.dump_and_load, commands.ids_and_services, commands.control_characters, commands.watch,
+                commands.invisible_characters,
                 commands.shell_on_a_pipe, commands.shell_on_a_terminal, commands.watch_across_a_killed_server,
             ):
                 report.run(case.__name__.replace("_", " "), case)

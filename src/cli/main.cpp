@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/display/visible.hpp"
 #include "cli/commands.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/guard/definitions.hpp"
@@ -84,7 +85,8 @@ int run(int count, char** arguments) {
                                                 quorate::server::commit(), quorate::server::commit_date()));
   app.require_subcommand(1);
   app.failure_message([](const CLI::App* command, const CLI::Error& error) {
-    return quorate::cli::escape_controls(CLI::FailureMessage::simple(command, error), quorate::cli::Lines::keep);
+    return quorate::cli::escape_controls(quorate::visible_text(CLI::FailureMessage::simple(command, error)),
+                                         quorate::cli::Lines::keep);
   });
   int exit_code = 0;
   quorate::cli::add_serve(app, exit_code);

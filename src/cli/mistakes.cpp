@@ -62,7 +62,7 @@ std::string describe_unknown_command(const CLI::App& parent, const std::string& 
                              : lists         ? fmt::format("Did you mean '{}'? See", path)
                              : names.empty() ? "It has no subcommands; see"
                                              : fmt::format("The commands are: {}; see", fmt::join(names, ", "));
-  return fmt::format("{0}: unknown command '{1}'. {2} {0} --help\n", path, escape_controls(excerpt(word)), advice);
+  return fmt::format("{0}: unknown command '{1}'. {2} {0} --help\n", path, for_stderr(excerpt(word)), advice);
 }
 
 std::string describe_unknown_subcommand(const CLI::App& app) {
@@ -97,7 +97,7 @@ std::string suggest_options(const CLI::App& app, std::span<const std::string> wo
       continue;
     }
     if (const std::string meant = manual::suggest_option(commands[1]->get_name(), option, names); !meant.empty()) {
-      lines += fmt::format("Did you mean '{}' in place of {}?\n", meant, escape_controls(option));
+      lines += fmt::format("Did you mean '{}' in place of {}?\n", meant, for_stderr(option));
     }
   }
   return lines;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <fmt/format.h>
+
+#include "base/display/visible.hpp"
 
 namespace quorate::recovery {
 
@@ -16,7 +19,15 @@ std::string shell_word(std::string_view word) {
   for (const char c : word) {
     quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   }
-  return quoted + "'";
+  // Not every sh knows $'...' or hexadecimal escapes, but all have a printf that takes octal ones.
+  const auto by_printf = [](std::string_view character) {
+    std::string octal;
+    for (const char byte : character) {
+      octal += fmt::format("\\{:03o}", static_cast<unsigned char>(byte));
+    }
+    return fmt::format(R"sh('"$(printf '{}')"')sh", octal);
+  };
+  return replace_invisible(quoted, by_printf) + "'";
 }
 
 }  // namespace quorate::recovery

@@ -9,6 +9,7 @@ import { LocksPage } from "./locks/page";
 import { ClusterLabel } from "./shell/label";
 import { LoginButton, LoginProvider, useLogin } from "./shell/login";
 import { link, useRoute } from "./shell/route";
+import { showInvisibleCharacters } from "./shell/visible";
 import { ErrorNotice } from "./shell/widgets";
 import { ClusterPage } from "./cluster/page";
 import { SessionsPage } from "./sessions/page";
@@ -74,6 +75,7 @@ function Console(): JSX.Element {
   );
 }
 
+showInvisibleCharacters();
 render(
   <LoginProvider>
     <Console />

@@ -118,8 +118,8 @@ void print_cap_table(const std::vector<StoredCap>& stored) {
   std::vector<std::vector<std::string>> rows{{"scope", "target", "requests/s", "bytes/s", "sessions/s"}};
   for (const auto& [name, cap] : stored) {
     if (cap) {
-      rows.push_back({std::string(scope_name(*cap)), cap->target, cell(cap->rates.requests), cell(cap->rates.bytes),
-                      cell(cap->rates.sessions)});
+      rows.push_back({std::string(scope_name(*cap)), name_for_stdout(cap->target), cell(cap->rates.requests),
+                      cell(cap->rates.bytes), cell(cap->rates.sessions)});
     } else {
       report("limit", fmt::format("the servers ignore {}: {}", cap_path(name), cap.error().message));
     }
@@ -269,8 +269,9 @@ int run_remove(const LimitOptions& options) {
     }
     zk::Result<void> changed = change_caps(client, removals);
     if (changed) {
-      print_line(options.as_json ? json_line().field("scope", scope_name(cap)).field("target", cap.target).finish()
-                                 : fmt::format("The cap on the {} {} is removed.", scope_name(cap), cap.target));
+      print_line(options.as_json
+                     ? json_line().field("scope", scope_name(cap)).field("target", cap.target).finish()
+                     : fmt::format("The cap on the {} {} is removed.", scope_name(cap), name_for_stdout(cap.target)));
     }
     return changed;
   };

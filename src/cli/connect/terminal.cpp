@@ -6,6 +6,7 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "base/display/visible.hpp"
 #include "base/utf8.hpp"
 #include "cli/connect/progress.hpp"
 #include "server/process/exit_codes.hpp"
@@ -44,7 +45,15 @@ bool stdout_is_terminal() {
 }
 
 std::string for_stdout(std::string_view text, Lines lines) {
-  return stdout_is_terminal() ? escape_controls(text, lines) : std::string(text);
+  return stdout_is_terminal() ? escape_controls(visible_text(text), lines) : std::string(text);
+}
+
+std::string name_for_stdout(std::string_view path) {
+  return stdout_is_terminal() ? escape_controls(visible_name(path)) : std::string(path);
+}
+
+std::string for_stderr(std::string_view message) {
+  return escape_controls(visible_message(message));
 }
 
 zk::Result<void> write_stdout(std::string_view bytes) {
@@ -71,7 +80,7 @@ void print_line(std::string_view text, Lines lines) {
 void report(std::string_view command, std::string_view message) {
   progress_hide();
   (void)std::fflush(stdout);  // Keeps the output in order if stdout and stderr go to the same file.
-  (void)std::fputs(fmt::format("quorate {}: {}\n", command, escape_controls(message)).c_str(), stderr);
+  (void)std::fputs(fmt::format("quorate {}: {}\n", command, for_stderr(message)).c_str(), stderr);
 }
 
 int report_failure(std::string_view command, const zk::Error& error) {

@@ -17,8 +17,13 @@ enum class Lines : bool { escape, keep };
 
 [[nodiscard]] bool stdout_is_terminal();
 
-// Returns `text` escaped if standard output is a terminal, and otherwise unchanged.
+// Escapes control characters and invisible ones (base/display/visible.hpp) if standard output is a terminal. Otherwise
+// it returns `text` unchanged.
 [[nodiscard]] std::string for_stdout(std::string_view text, Lines lines = Lines::escape);
+// Does the same for a name or a path, in which stray spaces are escaped too.
+[[nodiscard]] std::string name_for_stdout(std::string_view path);
+// Escapes a message for standard error, which a person reads even if it goes to a file.
+[[nodiscard]] std::string for_stderr(std::string_view message);
 
 // Writes any bytes to standard output, which is buffered. Errors: system_error.
 zk::Result<void> write_stdout(std::string_view bytes);

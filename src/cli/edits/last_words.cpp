@@ -52,7 +52,7 @@ LastWords::~LastWords() {
 
 void LastWords::set(std::string_view state) {
   const char* const after_progress = ::isatty(STDERR_FILENO) != 0 ? "\n" : "";
-  lines_.push_back(fmt::format("{}quorate {}: interrupted; {}\n", after_progress, command_, escape_controls(state)));
+  lines_.push_back(fmt::format("{}quorate {}: interrupted; {}\n", after_progress, command_, for_stderr(state)));
   publish_last_line(&lines_.back());
 }
 

@@ -99,7 +99,7 @@ void print_txn_results(const std::vector<TxnLine>& lines, const std::vector<zk::
     const bool is_create = lines[at].operation.kind == zk::Op::Kind::create;
     const std::string& path = is_create ? results[at].path : lines[at].operation.path;
     if (is_create && !as_json) {
-      print_line(path);
+      print_line(name_for_stdout(path));
     }
     documents.push_back(
         json_line()

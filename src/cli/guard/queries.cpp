@@ -48,7 +48,7 @@ int print_contenders(const std::string& name, const ConnectionOptions& connectio
     list.push_back(contender_as_json(contender));
     lines += fmt::format("{}\t{}\t{}\t{}\n", contender.holds ? "holds" : "waits",
                          contender.is_shared ? "shared" : "exclusive", contender.fence,
-                         escape_controls(contender.identifier));
+                         escape_controls(name_for_stdout(contender.identifier)));
   }
   const zk::Result<void> printed = print_now(as_json ? JsonWriter::format(list) + "\n" : lines);
   return printed ? 0 : report_failure(name, printed.error());
@@ -69,7 +69,7 @@ int watch_election(const ConnectionOptions& connection, const std::string& path,
       report("elect", "there is no leader");
       return {};
     }
-    return print_now(fmt::format("{}\t{}\n", leader->fence, escape_controls(leader->identifier)));
+    return print_now(fmt::format("{}\t{}\n", leader->fence, escape_controls(name_for_stdout(leader->identifier))));
   };
   const zk::ElectionObserver observer(*client, path, [&](const zk::Result<std::optional<zk::Contender>>& leader) {
     const zk::Result<void> shown = leader ? show(*leader) : std::unexpected(leader.error());

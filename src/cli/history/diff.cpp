@@ -28,9 +28,10 @@ void print_difference(const znodes::Arguments& arguments, const std::string& pat
                    .field("after", image_json(path, after ? &*after : nullptr))
                    .finish());
   } else if (before && after) {
-    print_line(fmt::format("~ {}: {}", path, difference_text(*before, *after)));
+    print_line(fmt::format("~ {}: {}", name_for_stdout(path), difference_text(*before, *after)));
   } else {
-    print_line(fmt::format("{} {}: {}", after ? '+' : '-', path, short_value(after ? *after : *before)));
+    print_line(
+        fmt::format("{} {}: {}", after ? '+' : '-', name_for_stdout(path), short_value(after ? *after : *before)));
   }
 }
 

@@ -17,7 +17,7 @@ namespace {
 // Prints the "resync" line, which says that events may be missing, in the same form as a plain watch.
 zk::Result<void> print_resync(const znodes::Arguments& arguments) {
   print_line(arguments.json ? json_line().field("type", "resync").field("path", arguments.path).finish()
-                            : "resync " + arguments.path);
+                            : "resync " + name_for_stdout(arguments.path));
   return flush_stdout();
 }
 
@@ -26,7 +26,8 @@ void print_followed(const znodes::Arguments& arguments, const zk::Change& change
                          (change.type == zk::ChangeType::created || change.type == zk::ChangeType::data_changed);
   print_line(arguments.json
                  ? change_json(change).finish()
-                 : fmt::format("{} {} {}{}", hex_id(change.position.zxid), zk::name_of(change.type), change.path,
+                 : fmt::format("{} {} {}{}", hex_id(change.position.zxid), zk::name_of(change.type),
+                               name_for_stdout(change.path),
                                has_value ? " " + znodes::value_text(change.after->data, change.after->is_null) : ""));
 }
 

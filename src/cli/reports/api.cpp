@@ -159,7 +159,7 @@ void print_table(std::vector<std::vector<std::string>> rows) {
   for (std::vector<std::string>& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
     for (std::size_t column = 0; column < row.size(); ++column) {
-      row[column] = row[column].empty() ? "-" : escape_controls(row[column]);
+      row[column] = row[column].empty() ? "-" : escape_controls(for_stdout(row[column]));
       widths[column] = std::max(widths[column], std::min(row[column].size(), width_max));
     }
   }

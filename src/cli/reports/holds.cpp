@@ -16,8 +16,8 @@ std::size_t print_holds(const Screen& screen, const Json& held, std::size_t rows
   std::vector<std::vector<std::string>> rows{{"cap", "delayed", "server", "session", "client"}};
   for (const Json& hold : held) {
     // Print the scope only if the target is hidden. Otherwise the target's syntax shows the scope.
-    const std::string cap =
-        member_of(hold, "target").is_null() ? text_at(hold, "scope") + " (hidden)" : text_at(hold, "target");
+    const std::string cap = member_of(hold, "target").is_null() ? text_at(hold, "scope") + " (hidden)"
+                                                                : name_for_stdout(text_at(hold, "target"));
     const std::string identities = text_at(hold, "identities");
     if (rows.size() <= rows_max) {
       rows.push_back({cap, text_at(hold, "kind"), text_at(hold, "server"), text_at(hold, "session"),

@@ -36,7 +36,7 @@ void print_lock(const Json& lock) {
   const std::string kind = text_at(lock, "kind");
   const Json& contenders = member_of(lock, "contenders");
   const std::size_t total = parse_number<std::size_t>(text_at(lock, "total")).value_or(0);
-  print_line(fmt::format("{} ({}, {} contender{})", text_at(lock, "path"),
+  print_line(fmt::format("{} ({}, {} contender{})", name_for_stdout(text_at(lock, "path")),
                          kind == "read_write_lock" ? "read-write lock" : kind, total, total == 1 ? "" : "s"));
   std::vector<std::vector<std::string>> rows{{"  state", "session", "fence", "age", "layout", "identifier"}};
   std::string libraries;

@@ -55,7 +55,7 @@ Screen::Screen(Overflow overflow) : overflow_(overflow) {
 // Prints `start` followed by `text`. Wrapping splits a word only if it is wider than the terminal, so that names can be
 // copied and searched for.
 void Screen::print_after(std::string start, std::string_view text) const {
-  const std::string escaped = escape_controls(text);
+  const std::string escaped = escape_controls(for_stdout(text));
   const std::size_t indent = std::min(start.size(), columns_ - cell_columns_min);
   if (overflow_ == Overflow::shortened) {
     print_line(start + shortened_to(escaped, columns_ - indent));
@@ -84,9 +84,9 @@ void Screen::print_table(std::vector<std::vector<std::string>> rows) const {
   std::vector<std::size_t> widths(rows.front().size() - 1);
   for (std::vector<std::string>& row : rows) {
     for (std::size_t column = 0; column < widths.size(); ++column) {
-      row[column] = row[column].empty()
-                        ? "-"
-                        : shortened_to(escape_controls(row[column]), std::max(columns_ / 4, cell_columns_min));
+      row[column] = row[column].empty() ? "-"
+                                        : shortened_to(escape_controls(for_stdout(row[column])),
+                                                       std::max(columns_ / 4, cell_columns_min));
       widths[column] = std::max(widths[column], row[column].size());
     }
   }

@@ -73,7 +73,7 @@ class Rates {
 };
 
 std::string top_row_name(const TopList& list, const Json& row) {
-  std::string name = text_at(row, list.name);
+  std::string name = name_for_stdout(text_at(row, list.name));
   if (name.empty() && std::string_view(list.name) == "identity") {
     name = "anonymous";
   }

@@ -137,8 +137,8 @@ zk::Result<void> list_quota(ShellSession& session, const Call& call) {
   }
   const zk::Result<zk::Data> stats = read_quota(session.client(), stats_path(path), path);
   if (stats) {
-    print_line(fmt::format("Output quota for {} {}", path, tree::QuotaText(limits->bytes).text()));
-    print_line(fmt::format("Output stat for {} {}", path, tree::QuotaText(stats->bytes).text()));
+    print_line(fmt::format("Output quota for {} {}", name_for_stdout(path), tree::QuotaText(limits->bytes).text()));
+    print_line(fmt::format("Output stat for {} {}", name_for_stdout(path), tree::QuotaText(stats->bytes).text()));
   }
   return znodes::outcome_of(stats);
 }

@@ -44,13 +44,14 @@ void print_stat_if_asked(const Call& call, const zk::Stat& stat) {
 
 void print_bracketed(std::vector<std::string>& names) {
   std::ranges::sort(names);
+  std::ranges::transform(names, names.begin(), name_for_stdout);
   print_line(fmt::format("[{}]", fmt::join(names, ", ")));
 }
 
 zk::Result<void> shell_ls(ShellSession& session, const Call& call) {
   if (is_recursive(call)) {
     return znodes::walk(session.client(), call.operands[0], {}, [&](const znodes::Visited& node) -> zk::Result<void> {
-      print_line(node.path);
+      print_line(name_for_stdout(node.path));
       if (node.denied) {
         return refusal(error_sentence(*node.denied, node.path));
       }
@@ -125,7 +126,7 @@ zk::Result<void> shell_create(ShellSession& session, const Call& call) {
   }
   const auto created = session.client().create(call.operands[0], how->null_data ? "" : call.operands[1], *how);
   if (created) {
-    print_line("Created " + created->path);
+    print_line("Created " + name_for_stdout(created->path));
   }
   return outcome_of(created);
 }

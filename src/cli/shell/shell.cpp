@@ -154,7 +154,7 @@ class Interpreter {
     has_failed_ = !result;
     if (!result) {
       (void)flush_stdout();
-      (void)std::fputs((escape_controls(result.error().message) + "\n").c_str(), stderr);
+      (void)std::fputs((for_stderr(result.error().message) + "\n").c_str(), stderr);
     }
     if (session_.is_open()) {
       (void)session_.client().flush();

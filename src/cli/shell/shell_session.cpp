@@ -125,7 +125,8 @@ bool ShellSession::forget_watches(const std::string& path, zk::WatchType type) {
 
 void ShellSession::post_event(std::string_view state, std::string_view type, std::string_view path) {
   if (prints_events_) {
-    notices_.post(fmt::format("\nWATCHER::\n\nWatchedEvent state:{} type:{} path:{}\n", state, type, for_stdout(path)));
+    notices_.post(
+        fmt::format("\nWATCHER::\n\nWatchedEvent state:{} type:{} path:{}\n", state, type, name_for_stdout(path)));
   }
 }
 

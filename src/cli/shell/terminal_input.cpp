@@ -187,7 +187,7 @@ class TerminalInput final : public Input {
     const std::size_t directory = word.text.rfind('/') + 1;
     std::string list = "\n";
     for (std::size_t at = 0; at < std::min(candidates.size(), listed_candidates_max); ++at) {
-      list += escape_controls(candidates[at].substr(directory)) + "  ";
+      list += name_for_stdout(candidates[at].substr(directory)) + "  ";
     }
     if (candidates.size() > listed_candidates_max) {
       list += fmt::format("and {} more", candidates.size() - listed_candidates_max);

@@ -83,7 +83,8 @@ std::string event_line(zk::Client& client, const Arguments& arguments, const zk:
       arguments.with_data && has_data ? client.get(event.path) : zk::error(zk::Code::no_node, "");
   const std::string_view type = zk::name_of(event.type);
   if (!arguments.json) {
-    return fmt::format("{} {}{}", type, event.path, data ? " " + value_text(data->bytes, data->is_null) : "");
+    return fmt::format("{} {}{}", type, name_for_stdout(event.path),
+                       data ? " " + value_text(data->bytes, data->is_null) : "");
   }
   return (data ? dump::znode_json(event.path, data->bytes, data->is_null).field("type", type)
                : json_line().field("type", type).field("path", event.path))
@@ -179,7 +180,7 @@ zk::Result<void> run_create(zk::Client& client, const Arguments& arguments) {
   if (created && arguments.json) {
     print_path_and_stat(created->path, created->stat);
   } else if (created) {
-    print_line(created->path);
+    print_line(name_for_stdout(created->path));
   }
   return outcome_of(created);
 }

@@ -54,7 +54,7 @@ void print_sorted(std::vector<std::string>& names, bool json) {
     return;
   }
   for (const std::string& name : names) {
-    print_line(name);
+    print_line(name_for_stdout(name));
   }
 }
 
@@ -111,7 +111,7 @@ zk::Result<void> run_tree(const TreeSource& source, const Arguments& arguments) 
   std::vector<bool> ancestor_is_last;
   const auto visit = [&](const Visited& node) {
     if (node.depth == 0) {
-      print_line(node.path);
+      print_line(name_for_stdout(node.path));
       return;
     }
     ancestor_is_last.resize(node.depth - 1);
@@ -119,7 +119,7 @@ zk::Result<void> run_tree(const TreeSource& source, const Arguments& arguments) 
     for (const bool is_last : ancestor_is_last) {
       indent += is_last ? "    " : "│   ";
     }
-    print_line(fmt::format("{}{}── {}", indent, node.is_last ? "└" : "├", tree::name_of(node.path)));
+    print_line(fmt::format("{}{}── {}", indent, node.is_last ? "└" : "├", name_for_stdout(tree::name_of(node.path))));
     ancestor_is_last.push_back(node.is_last);
   };
   return list_subtree("tree", source, arguments.path, depth_limit(arguments), visit, [] {});
@@ -147,7 +147,7 @@ zk::Result<void> run_find(zk::Client& client, const Arguments& arguments) {
     if (arguments.json) {
       paths.push_back(node.path);
     } else {
-      print_line(node.path);
+      print_line(name_for_stdout(node.path));
     }
   };
   return list_subtree("find", TreeSource(&client, arguments), arguments.path, options, visit, [&] {
@@ -174,7 +174,7 @@ zk::Result<void> run_du(zk::Client& client, const Arguments& arguments) {
         documents.push_back(
             json_line().field("path", usage.path).field("bytes", usage.bytes).field("znodes", usage.znodes));
       } else {
-        print_line(fmt::format("{}\t{}\t{}", usage.bytes, usage.znodes, usage.path), Lines::keep);
+        print_line(fmt::format("{}\t{}\t{}", usage.bytes, usage.znodes, name_for_stdout(usage.path)), Lines::keep);
       }
     }
   };

@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/display/visible.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 
@@ -86,7 +87,9 @@ spdlog::level::level_enum level_of(LogLevel level) {
 void log(spdlog::level::level_enum level, std::string_view line) {
   Logging& one = logging();
   if (one.logger && one.logger->should_log(level)) {
-    one.logger->log(level, escape_line(line, one.format));
+    one.logger->log(level, one.format == LogFormat::text
+                               ? escape_line(visible_text(line.substr(0, 2 * line_bytes_max)), one.format)
+                               : escape_line(line, one.format));
   }
 }
 

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { count, dateTime } from "../shell/format";
+import { visibleName } from "../shell/visible";
 import "./survey.css";
 
 export interface Surveyed {
@@ -40,7 +41,7 @@ export function Time({ ms }: { ms: number | null }): JSX.Element {
 
 export function Identity({ client }: { client: Client }): JSX.Element {
   if (client.identities === null) return <span class="muted" title="Only the super user sees identities.">hidden</span>;
-  if (client.identities.length > 0) return <span class="wraps">{client.identities.join(", ")}</span>;
+  if (client.identities.length > 0) return <span class="wraps">{client.identities.map(visibleName).join(", ")}</span>;
   return <span class="muted">{client.address === null ? NONE : "anonymous"}</span>;
 }
 

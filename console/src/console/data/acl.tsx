@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { type ApiError, asApiError, get } from "../shell/api";
 import { counted } from "../shell/format";
 import { useLogin } from "../shell/login";
+import { visibleName } from "../shell/visible";
 import { Checkbox, Dialog, ErrorNotice } from "../shell/widgets";
 import { AclSentence, aclText, allowed } from "./details";
 import { type ChangeProps, useChange } from "./dialogs";
@@ -152,7 +153,7 @@ export function AclDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element 
       return setReview({ entries, ...(await change<{ granted: Permission[] }>("acl/preview", { acl: textOf(entries) })) });
     }
     const { changes } = await change<{ changes: number }>("znode/acl", { path, acl: textOf(review.entries), version: base?.stat.aversion, czxid: base?.stat.czxid, recursive });
-    onDone(`Changed the ACL of ${changes === 1 ? path : `${path} and ${counted(changes - 1, "descendant")}`}.`, path);
+    onDone(`Changed the ACL of ${changes === 1 ? visibleName(path) : `${visibleName(path)} and ${counted(changes - 1, "descendant")}`}.`, path);
   };
   const descendants = znode.descendants ?? znode.stat.num_children;
   const isEdited = JSON.stringify(rows) !== JSON.stringify(base?.acl.map(rowOf) ?? []);
@@ -160,7 +161,7 @@ export function AclDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element 
   return (
     <Dialog
       wide
-      title={`Access to ${path}`}
+      title={`Access to ${visibleName(path)}`}
       action={review ? `Apply to ${counted(recursive ? descendants + 1 : 1, "znode")}` : "Review changes"}
       danger={warning !== undefined}
       disabled={rows.length === 0 || !rows.every(isComplete) || !(isEdited || recursive) || (warning !== undefined && !isConfirmed)}

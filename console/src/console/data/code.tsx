@@ -12,6 +12,7 @@ import { EditorView, highlightSpecialChars, keymap, lineNumbers } from "@codemir
 import { tags } from "@lezer/highlight";
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { escapeOf, INVISIBLE } from "../shell/visible";
 import type { Problem } from "./syntax";
 
 // Closing tags by itself would change what the user pastes or types.
@@ -40,6 +41,11 @@ const LOOK = [
     ".cm-searchMatch": { background: "color-mix(in srgb, var(--warn) 30%, transparent)" },
   }),
 ];
+
+const INVISIBLE_CHARACTERS = highlightSpecialChars({
+  specialChars: new RegExp(INVISIBLE),
+  render: (code) => Object.assign(document.createElement("span"), { className: "cm-specialChar", textContent: escapeOf(String.fromCodePoint(code)) }),
+});
 
 // When typing replaces highlighted text, Chromium carries the color over in an inline style, and the page's policy objects.
 const TYPING_OVER_A_SELECTION = EditorView.domEventHandlers({
@@ -74,7 +80,7 @@ export function CodeField({ label, text, syntax, rows, problem, replacement, onC
       parent: root,
       doc: text,
       extensions: [
-        [lineNumbers(), foldGutter(), highlightSpecialChars(), history(), indentOnInput(), bracketMatching(), search(), LOOK],
+        [lineNumbers(), foldGutter(), INVISIBLE_CHARACTERS, history(), indentOnInput(), bracketMatching(), search(), LOOK],
         keymap.of([...defaultKeymap, ...historyKeymap, ...searchKeymap]),
         language.of([]),
         TYPING_OVER_A_SELECTION,

@@ -5,7 +5,8 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { ApiError, asApiError, get, post } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { useLogin } from "../shell/login";
-import { Dialog } from "../shell/widgets";
+import { visibleName } from "../shell/visible";
+import { Dialog, InvisibleNotice } from "../shell/widgets";
 import { Diff } from "./diff";
 import { draftOf, Editor, valueOf } from "./editor";
 import { bytesOf, toHex, toText } from "./encoding";
@@ -46,7 +47,7 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
     if (!isReviewing || !after) return setReviewing(true);
     try {
       const saved = await change<Pick<Znode, "stat">>("znode/set", { path, version: stat.version, czxid: stat.czxid, data_hex: toHex(after) });
-      onDone(`Saved ${path} as version ${saved.stat.version}.`, path);
+      onDone(`Saved ${visibleName(path)} as version ${saved.stat.version}.`, path);
     } catch (error) {
       const { code } = asApiError(error);
       if (code !== "BadVersion" && code !== "Recreated") throw error;
@@ -64,7 +65,7 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
   return (
     <Dialog
       wide
-      title={`Edit ${path}`}
+      title={`Edit ${visibleName(path)}`}
       action={isReviewing ? `Save${problem ? ` invalid ${checked}` : ""} over version ${stat.version}` : "Review changes"}
       danger={problem !== undefined}
       hasDraft={!isUnchanged}
@@ -105,14 +106,15 @@ export function CreateDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
   const value = valueOf(draft);
   const create = async (): Promise<void> => {
     const { path } = await change<{ path: string }>("znode/create", { path: childPath(znode.path, name), data_hex: value && toHex(value), mode, acl });
-    onDone(`Created ${path}.`, path);
+    onDone(`Created ${visibleName(path)}.`, path);
   };
   return (
-    <Dialog title={`Add a child to ${znode.path}`} action="Create" disabled={!value || name === ""} hasDraft={draft.text !== ""} onSubmit={create} onClose={onClose}>
+    <Dialog title={`Add a child to ${visibleName(znode.path)}`} action="Create" disabled={!value || name === ""} hasDraft={draft.text !== ""} onSubmit={create} onClose={onClose}>
       <label class="field">
         Name
         <input class="mono" autocapitalize="off" spellcheck={false} value={name} onInput={(event) => setName(event.currentTarget.value)} />
       </label>
+      <InvisibleNotice name={name} />
       <Editor draft={draft} rows={5} onChange={setDraft} />
       <div class="row">
         <Choice label="Kind" options={{ persistent: "Persistent", sequential: "Sequential", container: "Container" }} onChange={setMode} />
@@ -135,15 +137,15 @@ export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
       const step = await change<{ deleted: number; done: boolean }>("znode/delete", { path, version: stat.version, czxid: stat.czxid, descendants: descendants - total });
       total += step.deleted;
       setDeleted(total);
-      if (step.done) return onDone(total === 1 ? `Deleted ${path}.` : `Deleted ${path} and ${counted(total - 1, "descendant")}.`, parentOf(path));
+      if (step.done) return onDone(total === 1 ? `Deleted ${visibleName(path)}.` : `Deleted ${visibleName(path)} and ${counted(total - 1, "descendant")}.`, parentOf(path));
     }
   };
   return (
     <Dialog
       danger
-      title={`Delete ${path}?`}
+      title={`Delete ${visibleName(path)}?`}
       action={`Delete ${counted(descendants + 1, "znode")}`}
-      disabled={descendants > 0 && typed !== nameOf(path)}
+      disabled={descendants > 0 && typed !== nameOf(path) && typed !== visibleName(nameOf(path))}
       onSubmit={remove}
       onClose={onClose}
     >
@@ -154,7 +156,7 @@ export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
       {descendants > 0 && (
         <label class="field">
           <span>
-            Type <code>{nameOf(path)}</code> to confirm
+            Type <code>{visibleName(nameOf(path))}</code> to confirm
           </span>
           <input class="mono" autocapitalize="off" spellcheck={false} value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
         </label>

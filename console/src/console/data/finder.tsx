@@ -5,6 +5,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { counted } from "../shell/format";
 import { link, navigate } from "../shell/route";
+import { visibleName } from "../shell/visible";
 import { ErrorNotice } from "../shell/widgets";
 
 export interface Search {
@@ -72,7 +73,7 @@ export function SearchResults(props: { search: Search; selected: string; onSearc
       <ErrorNotice error={error} />
       <p class="muted" role="status">
         {data ? `${counted(data.matches.length, "match", "matches")} in ${counted(data.visited, "znode")} below ` : !error && "Searching below "}
-        {!error && <code>{search.path}</code>}
+        {!error && <code>{visibleName(search.path)}</code>}
         {search.path !== "/" && (
           <button class="link" onClick={() => props.onSearch({ ...search, path: "/" })}>
             Search from the root
@@ -84,7 +85,7 @@ export function SearchResults(props: { search: Search; selected: string; onSearc
         {data?.matches.map((match) => (
           <li key={match.path}>
             <a class="mono" href={link("data", { path: match.path })} aria-current={match.path === props.selected || undefined}>
-              {match.path} {match.in === "data" && <span class="badge">in value</span>}
+              {visibleName(match.path)} {match.in === "data" && <span class="badge">in value</span>}
             </a>
           </li>
         ))}

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { type ApiError, usePoll } from "../shell/api";
 import { useLogin } from "../shell/login";
 import { link, navigate, useRoute } from "../shell/route";
+import { visibleName } from "../shell/visible";
 import { ErrorNotice, Segments, StaleNotice } from "../shell/widgets";
 import { AclDialog } from "./acl";
 import "./data.css";
@@ -29,7 +30,7 @@ function Breadcrumbs({ path }: { path: string }): JSX.Element {
       {steps.map((each, at) => (
         <>
           {at > 0 && <span class="muted">/</span>}
-          <bdi>{at === steps.length - 1 ? nameOf(each) : <a href={link("data", { path: each })}>{nameOf(each)}</a>}</bdi>
+          <bdi>{at === steps.length - 1 ? visibleName(nameOf(each)) : <a href={link("data", { path: each })}>{visibleName(nameOf(each))}</a>}</bdi>
         </>
       ))}
     </h1>

@@ -4,7 +4,8 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { getText } from "../shell/api";
 import { count, counted } from "../shell/format";
-import { Checkbox, Dialog } from "../shell/widgets";
+import { visibleName } from "../shell/visible";
+import { Checkbox, Dialog, InvisibleNotice } from "../shell/widgets";
 import { type ChangeProps, useChange } from "./dialogs";
 import { fromText } from "./encoding";
 import { nameOf, type Znode } from "./znode";
@@ -35,10 +36,13 @@ function remarks(done: Written): string {
 
 function PathField({ label, value, onChange }: { label: string; value: string; onChange: (value: string) => void }): JSX.Element {
   return (
-    <label class="field">
-      {label}
-      <input class="mono" autocapitalize="off" spellcheck={false} value={value} onInput={(event) => onChange(event.currentTarget.value)} />
-    </label>
+    <>
+      <label class="field">
+        {label}
+        <input class="mono" autocapitalize="off" spellcheck={false} value={value} onInput={(event) => onChange(event.currentTarget.value)} />
+      </label>
+      <InvisibleNotice name={value} />
+    </>
   );
 }
 
@@ -52,7 +56,7 @@ export function ExportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
     onDone(`Exported ${counted(JSON.parse(text).znodes.length, "znode")} to ${anchor.download}.`, znode.path);
   };
   return (
-    <Dialog title={`Export ${znode.path}`} action="Download" onSubmit={download} onClose={onClose}>
+    <Dialog title={`Export ${visibleName(znode.path)}`} action="Download" onSubmit={download} onClose={onClose}>
       <p>
         This saves {extent(znode)} as a file for Import or <code>quorate load</code>.
       </p>
@@ -96,7 +100,7 @@ function ImportReview({ plan }: { plan: ImportPlan }): JSX.Element {
         <ul class="changes plan" aria-label="Znodes to overwrite">
           {plan.changed.map((path) => (
             <li>
-              <span class="badge warn">overwrite</span> <bdi class="mono">{path}</bdi>
+              <span class="badge warn">overwrite</span> <bdi class="mono">{visibleName(path)}</bdi>
             </li>
           ))}
           {plan.changes > plan.changed.length && <li class="muted">{count(plan.changes - plan.changed.length)} more are not shown.</li>}
@@ -140,10 +144,10 @@ function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: 
   const [withAcls, setWithAcls] = useState(true);
   const submit = async (): Promise<void> => {
     const done = await change<Written>(`subtree/${verb.toLowerCase()}`, { path, to, czxid: stat.czxid, no_acl: !withAcls });
-    onDone(`${verb === "Copy" ? "Copied" : "Moved"} ${counted(done.creates, "znode")} from ${path} to ${to}.${remarks(done)}`, to);
+    onDone(`${verb === "Copy" ? "Copied" : "Moved"} ${counted(done.creates, "znode")} from ${visibleName(path)} to ${visibleName(to)}.${remarks(done)}`, to);
   };
   return (
-    <Dialog title={`${verb} ${path}`} action={verb} danger={verb === "Move"} disabled={to === path || to === ""} onSubmit={submit} onClose={onClose}>
+    <Dialog title={`${verb} ${visibleName(path)}`} action={verb} danger={verb === "Move"} disabled={to === path || to === ""} onSubmit={submit} onClose={onClose}>
       <p>
         This {verb === "Copy" ? "copies" : "moves"} {extent(znode)}. Versions and times start again.
         {verb === "Move" && " Clients that watch the old path see it deleted."}

@@ -4,6 +4,7 @@ import { createContext, type JSX } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { count } from "../shell/format";
+import { visibleName } from "../shell/visible";
 import { type Child, childPath, type ChildPage, lineage, nameOf, parentOf } from "./znode";
 
 // Each page makes the server read all names, so long lists are not read again and again.
@@ -65,8 +66,8 @@ function Row({ path, child, level }: { path: string; child: Child; level: number
         onKeyDown={onKeyDown}
       >
         <span class="twisty" onClick={hasChildren ? toggle : undefined} />
-        <bdi class="name" title={child.name}>
-          {child.name}
+        <bdi class="name" title={visibleName(child.name)}>
+          {visibleName(child.name)}
         </bdi>
         {child.ephemeral && <span class="badge warn">ephemeral</span>}
         {!child.readable && <span class="badge">no access</span>}

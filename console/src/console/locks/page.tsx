@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { count, counted, duration } from "../shell/format";
 import { link, navigate, useRoute } from "../shell/route";
+import { visibleName } from "../shell/visible";
 import { ErrorNotice, StaleNotice } from "../shell/widgets";
 import "./locks.css";
 
@@ -47,8 +48,8 @@ function ContenderRow({ lock, contender, place }: { lock: Lock; contender: Conte
         {contender.holds && <span class="badge good">{lock.kind === "election" ? "Leader" : `Holds${wish}`}</span>}
       </td>
       <td>
-        <a class={identifier ? "identifier mono" : "muted"} href={link("data", { path: contender.path })} title={contender.path}>
-          {identifier || (contender.readable ? "no identifier" : "no access")}
+        <a class={identifier ? "identifier mono" : "muted"} href={link("data", { path: contender.path })} title={visibleName(contender.path)}>
+          {visibleName(identifier ?? "") || (contender.readable ? "no identifier" : "no access")}
         </a>
       </td>
       <td>
@@ -79,7 +80,7 @@ function LockCard({ lock, isExact }: { lock: Lock; isExact: boolean }): JSX.Elem
     <section class="card stack lock" aria-label={lock.path}>
       <div class="row">
         <h2>
-          <a href={link("data", { path: lock.path })}>{lock.path}</a>
+          <a href={link("data", { path: lock.path })}>{visibleName(lock.path)}</a>
         </h2>
         <span class="badge accent">{KIND_NAMES[lock.kind]}</span>
         <span class="spacer" />
@@ -143,7 +144,7 @@ export function LocksPage(): JSX.Element {
       {data?.locks.map((lock) => <LockCard key={`${lock.kind} ${lock.path}`} lock={lock} isExact={exact} />)}
       {data?.locks.length === 0 && (
         <div class="card empty">
-          <p>Nobody holds a lock or leads an election {path === "/" ? "among the znodes that you may read" : `at ${path}, as far as you may read`}.</p>
+          <p>Nobody holds a lock or leads an election {path === "/" ? "among the znodes that you may read" : `at ${visibleName(path)}, as far as you may read`}.</p>
           <p>
             To see one, run <code>quorate lock /locks/demo -- sleep 60</code>.
           </p>

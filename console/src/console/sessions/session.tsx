@@ -7,6 +7,7 @@ import { post, usePoll } from "../shell/api";
 import { count, counted, dateTime } from "../shell/format";
 import { useLogin } from "../shell/login";
 import { link } from "../shell/route";
+import { visibleName } from "../shell/visible";
 import { Dialog, ErrorNotice } from "../shell/widgets";
 
 interface Common extends Client {
@@ -79,7 +80,7 @@ function Paths(props: { title: string; total: number; rows: { path: string; kind
       <ul class="session-paths">
         {props.rows.map(({ path, kind }) => (
           <li>
-            <span class="mono">{props.linked ? <a href={link("data", { path })}>{path}</a> : path}</span>
+            <span class="mono">{props.linked ? <a href={link("data", { path })}>{visibleName(path)}</a> : visibleName(path)}</span>
             {kind && <span class="badge">{kind.replace("_", " ")}</span>}
           </li>
         ))}

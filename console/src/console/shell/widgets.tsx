@@ -3,13 +3,23 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, asApiError } from "./api";
+import { visibleMessage, visibleName } from "./visible";
 
 export function ErrorNotice({ error }: { error?: ApiError }): JSX.Element | null {
   return error ? (
     <p class="notice bad" role="alert">
-      {error.message}
+      {visibleMessage(error.message)}
     </p>
   ) : null;
+}
+
+/** A text field cannot show invisible characters, so this goes below one that takes a name or a path. */
+export function InvisibleNotice({ name }: { name: string }): JSX.Element | null {
+  return visibleName(name) === name ? null : (
+    <p class="muted">
+      With its spaces and invisible characters shown, this is <code>{visibleName(name)}</code>.
+    </p>
+  );
 }
 
 export function StaleNotice(): JSX.Element {

@@ -6,6 +6,7 @@ import { type Client, type Column, compact, Figure, FoldingTable, Identity, Miss
 import { usePoll } from "../shell/api";
 import { bytes, count } from "../shell/format";
 import { link } from "../shell/route";
+import { visibleName } from "../shell/visible";
 import { ErrorNotice } from "../shell/widgets";
 import "./traffic.css";
 
@@ -117,7 +118,7 @@ const pathName = ({ path }: PathRow): JSX.Element =>
     <span class="muted">Paths that this login may not list</span>
   ) : (
     <a class="mono" href={link("data", { path })}>
-      {path}
+      {visibleName(path)}
     </a>
   );
 
@@ -133,7 +134,7 @@ const clientName = (client: ClientRow): JSX.Element => (
 
 const groupName = (name: string, group: GroupRow): JSX.Element => (
   <span class="traffic-client">
-    <span class="mono wraps">{name}</span>
+    <span class="mono wraps">{visibleName(name)}</span>
     <span class="muted">{group.operations.map(({ operation }) => operation).join(", ")}</span>
   </span>
 );
@@ -177,7 +178,7 @@ function Rankings({ traffic, order }: { traffic: Traffic; order: Order }): JSX.E
 const DELAYED: Record<string, string> = { requests: "Requests", new_sessions: "New sessions", http: "HTTP reads" };
 
 const HOLD_COLUMNS: Column<Hold>[] = [
-  { title: "Cap", class: "double unbroken", cell: (hold) => <bdi>{`${hold.scope} ${hold.target ?? ""}`}</bdi> },
+  { title: "Cap", class: "double unbroken", cell: (hold) => <bdi>{`${hold.scope} ${visibleName(hold.target ?? "")}`}</bdi> },
   { title: "Delayed", cell: (hold) => DELAYED[hold.kind] ?? hold.kind },
   { title: "Server", cell: (hold) => hold.server },
   { title: "Session", cell: ({ session }) => (session === null ? NONE : <a class="mono" href={link("sessions", { id: session })}>{session}</a>) },
@@ -197,10 +198,10 @@ function Holds({ held }: { held: Hold[] }): JSX.Element {
 const capTarget = ({ scope, target }: Cap): JSX.Element =>
   scope === "subtree" ? (
     <a class="mono wraps" href={link("data", { path: target })}>
-      {target}
+      {visibleName(target)}
     </a>
   ) : (
-    <bdi class="mono wraps">{target}</bdi>
+    <bdi class="mono wraps">{visibleName(target)}</bdi>
   );
 
 function CapState({ cap, held }: { cap: Cap; held: Hold[] }): JSX.Element {
