@@ -6,6 +6,7 @@ import contextlib
 import json
 import re
 import subprocess
+import time
 
 from console_cluster import call, name_of, until, why
 from harness import cases, protocol, servers, waiting, web
@@ -16,6 +17,17 @@ from harness.machine import SYNC_FAILS, SYNC_HANGS, SYNC_WORKS, Machine
 SETTINGS = {"tickTime": "200", "electionTimeout": "400", "syncLimit": "8", "maxSessionTimeout": "60000",
             "reconfigEnabled": "true", "maxCnxns": "20"}
 TIMEOUT_MS = 2000
+
+
+def await_record(*members):
+    """Waits until each server has recorded a later moment than this one (docs/internals/formats/incidents.md)."""
+    later_ms = time.time() * 1000 + 500
+
+    def is_recorded(path):
+        head = path.read_bytes()[:28] if path.is_file() else b""
+        return head.startswith(b"QUORATIN") and int.from_bytes(head[20:], "little") > later_ms
+
+    waiting.until(lambda: all(is_recorded(each.data / "incidents") for each in members), 60, "the records are saved")
 
 
 class Scene:
@@ -96,9 +108,46 @@ def all_servers_restart(scene):
     for server in scene.cluster:
         server.kill()
     for server in scene.cluster:
+        (server.data / "incidents").unlink(missing_ok=True)
         server.launch()
     scene.blames("no_quorum", "all of its servers were down", has_all_reports=True)
     scene.explains_leader("startup")
+
+
+def an_incident_outlives_all_servers(scene):
+    def restart_all(seconds):
+        for server in (scene.follower, scene.witness, scene.leader):
+            server.kill()
+        back = time.monotonic() + seconds
+        waiting.until(lambda: time.monotonic() > back, 60, "the outage lasts")
+        for server in scene.cluster:
+            server.launch()
+        until(scene.witness, "cluster", lambda answer: answer["state"] == "healthy", "the servers are back")
+
+    scene.connect(scene.witness)
+    silent = name_of(scene.client)
+    scene.blames(None, "Its client was silent")
+    before = scene.ask("session", silent)["session"]
+    await_record(*scene.cluster)
+    waiting.until(lambda: before["address"].encode() in (scene.witness.data / "incidents").read_bytes(), 60,
+                  "the session's end is saved")
+    scene.connect(scene.follower)
+    began = time.monotonic()
+    restart_all(5)
+    longest_ms = (time.monotonic() - began + 5) * 1000
+    scene.await_expiry()
+    await_record(*scene.cluster)
+    restart_all(0)
+
+    scene.blames("no_quorum", r"no quorum for [\d.]+ s: server 1 was down, server 2 was down, server 3 was down", True)
+    after = scene.ask("session", silent)["session"]
+    same((after["reason"], after["address"]), (before["reason"], before["address"]), "the earlier expiry")
+    answer = scene.ask("leader")
+    election = [each for each in answer["changes"] if int(each["term"]) > scene.term][-1]
+    same(election["previous_leader"], str(scene.leader.number), f"the previous leader in {answer}")
+    check(4500 < election["leaderless_ms"] < longest_ms and "first election" not in election["reason"], answer)
+    told = why(scene.options, scene.witness, "leader").stdout
+    check(re.search(r"Outage from .* UTC until .* UTC.\n  The cluster had no quorum for", told), told)
 
 
 def its_server_is_killed_and_wiped(scene):
@@ -236,6 +285,40 @@ def every_fault_has_a_case():
     same(sorted(" ".join(FAULTS.values()).split()), sorted(kinds), "the faults")
 
 
+def a_bad_record_stops_nothing(options):
+    server, stranger = (web.with_admin(servers.tested(options)) for _ in range(2))
+    path = server.data / "incidents"
+
+    def terms():
+        return len(until(server, "leader/changes", lambda answer: answer["changes"], "a leader")["changes"])
+
+    def restart_after(change):
+        same(server.stop(), 0, "the exit code")
+        change()
+        server.start()
+        same(protocol.opened(server.port).create("/n-", b"", 2).error, 0, "a write")
+
+    for each in (server, stranger):
+        each.start()
+    await_record(server, stranger)
+    same(path.stat().st_mode & 0o777, 0o600, "the file's mode")
+    for content in (b"", path.read_bytes()[:-3], b"x" * (5 << 20), (stranger.data / "incidents").read_bytes()):
+        restart_after(lambda content=content: path.write_bytes(content))
+        await_record(server)
+        same(terms(), 1, f"the leader changes after a file of {len(content)} bytes")
+    aside = server.home / "aside"
+    restart_after(lambda: (path.rename(aside), path.mkdir()))
+    waiting.until(lambda: "cannot keep the record of incidents" in server.log_tail(), 60, "the warning")
+    server.pause()
+    path.rmdir()
+    aside.rename(path)
+    server.resume()
+    await_record(server)
+    same(terms(), 2, "the leader changes once the file can be read")
+    for each in (server, stranger):
+        each.destroy()
+
+
 def play(options, case):
     """A busy machine adds pauses and elections of its own, which `why` rightly names too, hence three tries."""
     for tries_left in (2, 1, 0):
@@ -257,8 +340,9 @@ def main():
     report.run("every fault of the simulator has a case", every_fault_has_a_case)
     Machine(servers.tested(options))  # The harness sets itself up on first use, which must be on the main thread.
     with concurrent.futures.ThreadPoolExecutor(3) as pool:  # The cases mostly wait.
-        names = {case.__name__.replace("_", " "): case for case in FAULTS}
+        names = {case.__name__.replace("_", " "): case for case in (an_incident_outlives_all_servers, *FAULTS)}
         plays = {name: pool.submit(play, options, case) for name, case in names.items() if (options.only or "") in name}
+        report.run("a bad record stops nothing", a_bad_record_stops_nothing, options)
         for name, outcome in plays.items():
             report.run(name, outcome.result)
     report.finish()

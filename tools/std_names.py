@@ -53,7 +53,7 @@ NAMES = {
     "string_view": "string_view",
     "thread": "thread jthread this_thread",
     "tuple": "tuple ignore get",
-    "type_traits": "make_unsigned_t remove_cvref_t remove_const_t is_trivially_copyable_v is_enum_v is_convertible_v is_invocable_v "
+    "type_traits": "make_unsigned_t remove_cvref_t remove_const_t is_trivially_copyable_v is_enum_v is_unsigned_v is_convertible_v is_invocable_v "
                    "is_void_v invoke_result_t is_invocable_r_v",
     "unordered_map": "unordered_map",
     "unordered_set": "unordered_set",

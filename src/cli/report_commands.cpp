@@ -49,7 +49,7 @@ void add_why(CLI::App& app, int& exit_code) {
   CLI::App* session = command->add_subcommand("session", "Explain why a session ended, or show that it is alive");
   add_session_id(*session, *options);
   session->callback([options, &exit_code] { exit_code = reports::run_why_session(*options); });
-  CLI::App* leader = command->add_subcommand("leader", "List the latest leader changes with their reasons");
+  CLI::App* leader = command->add_subcommand("leader", "List the latest leader changes and outages with their reasons");
   add_report_limit(*leader, *options, admin::LeaderHistory::changes_max, "How many changes to list. Default: 10");
   leader->callback([options, &exit_code] { exit_code = reports::run_why_leader(*options); });
   for (CLI::App* question : {session, leader}) {

@@ -89,7 +89,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                                         peers_->foreign_servers()}
                                 : admin::FileDifference{};
                 }},
-               member_),
+               member_, storage_.directory()),
       fresh_reads_([this](std::uint64_t id, bool by_lease) {
         ask_barrier(http_front, {.id = id, .by_lease = by_lease});
         work_left_ = true;
@@ -122,6 +122,7 @@ ExitCode Loop::run(LoopLink& link) {
     }
     link.enter(admin::Stage::stopping);
     clients_.stop_accepting();
+    cluster_.finish(net::monotonic_now());
     member_.finish();
     // The next start would record these changes again, but restore --to, for example, may read the journal before then.
     if (const std::future<void> flushed = storage_.history().flush(); flushed.valid()) {

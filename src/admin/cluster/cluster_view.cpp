@@ -10,6 +10,7 @@
 
 #include "admin/cluster/json_fields.hpp"
 #include "admin/cluster/leader_history.hpp"
+#include "admin/cluster/outage_view.hpp"
 #include "base/json_writer.hpp"
 
 namespace quorate::admin {
@@ -147,6 +148,26 @@ void write_health(JsonWriter& json, const Survey& survey, const ClusterHealth& h
   json.field("term", std::to_string(raw(health.term)));
 }
 
+// No server has watched a leader change during which all of them were restarted. The outage tells its length, and what
+// the servers recorded before they went down tells its cause.
+void explain_restarts(std::vector<LeaderChange>& changes, const std::vector<ClusterOutage>& outages) {
+  for (std::size_t i = 0; i + 1 < changes.size(); ++i) {
+    LeaderChange& change = changes[i];
+    const auto outage = std::ranges::find(outages, change.term, &ClusterOutage::first_term);
+    if (change.cause != LeaderCause::startup || outage == outages.end()) {
+      continue;
+    }
+    change.previous = changes[i + 1].leader;
+    change.leaderless_ms = outage->length_ms;
+    for (const LeaderChange& vacancy : outage->interrupted) {
+      if (vacancy.previous_term == changes[i + 1].term && vacancy.cause > change.cause) {
+        change.cause = vacancy.cause;
+        change.silence_ms = vacancy.silence_ms;
+      }
+    }
+  }
+}
+
 }  // namespace
 
 ClusterHealth assess_cluster(const Survey& survey) {
@@ -205,6 +226,9 @@ JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
   JsonWriter json;
   write_health(json, survey, assess_cluster(survey));
   std::vector<LeaderChange> changes = merge_leader_changes(survey);
+  std::vector<ClusterOutage> outages = cluster_outages(survey);
+  explain_restarts(changes, outages);
+  outages.resize(std::min(outages.size(), limit));
   changes.resize(std::min(changes.size(), limit));
   json.key("changes").begin_array();
   for (const LeaderChange& change : changes) {
@@ -220,6 +244,16 @@ JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
     }
     json.field("cause", name_of(change.cause));
     json.field("reason", explain(change));
+    json.end();
+  }
+  json.end();
+  json.key("outages").begin_array();
+  for (const ClusterOutage& outage : outages) {
+    json.begin_object();
+    json.field("began_ms", outage.began_ms);
+    time_field(json, "ended_ms", outage.is_over ? outage.began_ms + outage.length_ms : 0);
+    json.field("length_ms", outage.length_ms);
+    json.field("reason", outage.reason);
     json.end();
   }
   return json;

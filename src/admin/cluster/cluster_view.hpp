@@ -22,7 +22,7 @@ struct ClusterHealth {
 [[nodiscard]] ClusterHealth assess_cluster(const Survey& survey);
 
 [[nodiscard]] JsonWriter cluster_json(const Survey& survey);
-// At most `limit` changes, newest first.
+// At most `limit` changes and as many outages, newest first.
 [[nodiscard]] JsonWriter leader_changes_json(const Survey& survey, std::size_t limit);
 
 }  // namespace quorate::admin

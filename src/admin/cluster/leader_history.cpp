@@ -154,6 +154,9 @@ std::string explain(const LeaderChange& change) {
     case LeaderCause::unknown:
       return "The election took place before the reachable members started.";
     case LeaderCause::startup:
+      if (change.previous != NodeId{}) {
+        return fmt::format("Server {} was the leader until an outage, which ended with a restart.", previous);
+      }
       return "This was the first election after the servers started.";
     case LeaderCause::unexplained:
       return fmt::format("Server {} handed over or stopped, and no reachable member recorded why.", previous);

@@ -42,17 +42,21 @@ void OutageHistory::note_outage(NodeId server, OutageCause cause, MonoTime since
     periods_.erase(over == periods_.end() ? periods_.begin() : over);
   }
   periods_.push_back({.server = server, .cause = cause, .began = since});
+  ++revision_;
 }
 
 void OutageHistory::note_service(NodeId server, MonoTime now) {
   if (Period* period = open_period(server)) {
     period->ended = now;
+    ++revision_;
   }
 }
 
 void OutageHistory::note_process_ended(NodeId server, MonoTime now) {
   note_outage(server, OutageCause::process_ended, now);
-  open_period(server)->cause = OutageCause::process_ended;
+  if (std::exchange(open_period(server)->cause, OutageCause::process_ended) != OutageCause::process_ended) {
+    ++revision_;
+  }
 }
 
 void OutageHistory::note_ends(Zxid newest, MonoTime now) {

@@ -39,6 +39,8 @@ class OutageHistory {
   [[nodiscard]] std::vector<Outage> outages(MonoTime now, std::uint64_t wall_ms) const;
   // Returns when this server applied the session end with this zxid, in wall-clock time. See EndReport::seen_ms.
   [[nodiscard]] std::uint64_t seen_ms(Zxid end, MonoTime now, std::uint64_t wall_ms) const;
+  // Returns a number that rises whenever an outage begins, ends or gets another cause.
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
  private:
   struct Period {
@@ -50,6 +52,7 @@ class OutageHistory {
   [[nodiscard]] Period* open_period(NodeId server);
 
   NodeId self_;
+  std::uint64_t revision_ = 0;
   std::optional<MonoTime> last_turn_;
   std::deque<Period> periods_;
   std::deque<std::pair<Zxid, std::optional<MonoTime>>> ends_;  // Sorted by zxid.

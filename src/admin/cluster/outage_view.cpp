@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <iterator>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -35,8 +37,28 @@ std::int64_t before_survey(std::uint64_t time_ms, std::uint64_t now_ms) {
 }
 
 Interval interval_of(const Outage& outage, const Report& report) {
-  return {.from = outage.cause == OutageCause::starting ? long_ago : before_survey(outage.began_ms, report.time_ms),
+  const bool is_start = outage.cause == OutageCause::starting;
+  const std::uint64_t began_ms = is_start ? outage.down_since_ms : outage.began_ms;
+  return {.from = is_start && began_ms == 0 ? long_ago : before_survey(began_ms, report.time_ms),
           .to = outage.ended_ms == 0 ? 0 : before_survey(outage.ended_ms, report.time_ms)};
+}
+
+// Returns the periods in which a member did not serve, as far as `counts` accepts them. An outage during which the
+// server was restarted has two records, which are joined here.
+std::vector<Interval> own_outages(const MemberAnswer& answer, bool (*counts)(const Outage&)) {
+  std::vector<Interval> periods;
+  for (const Outage& outage : answer.report.outages) {
+    if (outage.server != answer.server || !counts(outage)) {
+      continue;
+    }
+    const Interval own = interval_of(outage, answer.report);
+    if (outage.down_since_ms != 0 && !periods.empty() && periods.back().overlaps(own)) {
+      periods.back().to = own.to;
+    } else {
+      periods.push_back(own);
+    }
+  }
+  return periods;
 }
 
 // Returns a phrase to follow a server's name, as in "server 2 was down".
@@ -78,11 +100,9 @@ std::optional<Interval> common_outage(const Survey& survey, const Interval& endi
     }
     ++witnesses;
     std::vector<Interval> narrowed;
-    for (const Outage& outage : answer.report.outages) {
+    for (const Interval& own : own_outages(answer, [](const Outage&) { return true; })) {
       for (const Interval& earlier : common) {
-        const Interval own = interval_of(outage, answer.report);
-        if (outage.server == answer.server && own.overlaps(earlier) && own.within(earlier).to >= ending.from &&
-            narrowed.size() < report_rows_max) {
+        if (own.overlaps(earlier) && own.within(earlier).to >= ending.from && narrowed.size() < report_rows_max) {
           narrowed.push_back(own.within(earlier));
         }
       }
@@ -98,7 +118,8 @@ std::optional<Interval> common_outage(const Survey& survey, const Interval& endi
 }
 
 // Returns a sentence such as "The cluster had no quorum for 33 s: server 1 was down, server 2 was down."
-std::string describe_common(const Survey& survey, const Interval& outage) {
+// `absence` is what it says about a voter that did not answer.
+std::string describe_common(const Survey& survey, const Interval& outage, std::string_view absence) {
   if (outage.from == long_ago) {
     return survey.members.size() == 1 ? "The server was down."
                                       : "The cluster had no quorum, because all of its servers were down.";
@@ -110,7 +131,7 @@ std::string describe_common(const Survey& survey, const Interval& outage) {
       append_item(causes, fmt::format("server {} {}", raw(answer.server), outage_words(own->cause)));
     } else if (answer.is_voter && own == nullptr && answer.reach != MemberAnswer::Reach::older_release &&
                answer.reach != MemberAnswer::Reach::up) {
-      append_item(causes, fmt::format("server {} is still down or cut off", raw(answer.server)));
+      append_item(causes, fmt::format("server {} {}", raw(answer.server), absence));
     }
   }
   return fmt::format("{} for {}: {}.",
@@ -226,7 +247,90 @@ std::optional<OwnerOutage> outage_of_owner(const Survey& survey, NodeId owner, c
   return std::nullopt;
 }
 
+// A server that only turns clients away still votes, and a start without a record proves nothing about the time before.
+bool proves_absence(const Outage& outage) {
+  return outage.cause != OutageCause::drained && outage.cause != OutageCause::no_connections &&
+         (outage.cause != OutageCause::starting || outage.down_since_ms != 0);
+}
+
+// By how many the voters that have a record, and those of them that are in an outage, change at one moment.
+struct VoterStep {
+  std::ptrdiff_t recorded = 0;
+  std::ptrdiff_t out = 0;
+};
+
+void add_steps(const MemberAnswer& voter, std::map<std::int64_t, VoterStep>& steps) {
+  const auto first = std::ranges::find(voter.report.outages, voter.server, &Outage::server);
+  if (first == voter.report.outages.end()) {
+    return;
+  }
+  const Interval oldest = interval_of(*first, voter.report);
+  std::int64_t covered = proves_absence(*first) ? oldest.from : oldest.to;
+  ++steps[covered].recorded;
+  for (const Interval& own : own_outages(voter, proves_absence)) {
+    // The beginning of an outage is dated back, so it may overlap the previous one.
+    if (const std::int64_t from = std::max(own.from, covered); from < own.to) {
+      ++steps[from].out;
+      --steps[own.to].out;
+      covered = own.to;
+    }
+  }
+}
+
+ClusterOutage describe_outage(const Survey& survey, const Interval& time) {
+  ClusterOutage outage{.began_ms = survey.time_ms - std::min(survey.time_ms, static_cast<std::uint64_t>(-time.from)),
+                       .length_ms = static_cast<std::uint64_t>(time.to - time.from),
+                       .is_over = time.to < 0,
+                       .reason = describe_common(survey, time, "cannot be asked now")};
+  for (const MemberAnswer& answer : survey.members) {
+    if (!answer.report.member) {
+      continue;
+    }
+    const auto is_during = [&](const LeaderChange& change) {
+      const std::int64_t then = before_survey(change.time_ms, answer.report.time_ms);
+      return time.overlaps({then - notice_ms, then});
+    };
+    for (const LeaderChange& change : answer.report.member->changes) {
+      if (change.cause == LeaderCause::startup && is_during(change)) {
+        outage.first_term = outage.first_term == Term{} ? change.term : std::min(outage.first_term, change.term);
+      }
+    }
+    std::ranges::copy_if(answer.report.member->interrupted, std::back_inserter(outage.interrupted), is_during);
+  }
+  return outage;
+}
+
 }  // namespace
+
+std::vector<ClusterOutage> cluster_outages(const Survey& survey) {
+  std::map<std::int64_t, VoterStep> steps;
+  std::ptrdiff_t voters = 0;
+  for (const MemberAnswer& answer : survey.members) {
+    if (answer.is_voter) {
+      ++voters;
+      add_steps(answer, steps);
+    }
+  }
+  std::vector<ClusterOutage> outages;
+  VoterStep sum;
+  std::int64_t began = 0;
+  bool was_out = false;
+  for (const auto& [time, step] : steps) {
+    sum = {.recorded = sum.recorded + step.recorded, .out = sum.out + step.out};
+    const bool is_out = sum.out == sum.recorded && 2 * sum.out >= voters;
+    if (was_out && !is_out) {
+      // A shorter gap is an ordinary election, which the leader changes show.
+      if (ClusterOutage outage = describe_outage(survey, {began, time});
+          time - began >= notice_ms || outage.first_term != Term{}) {
+        outages.push_back(std::move(outage));
+      }
+    }
+    began = was_out ? began : time;
+    was_out = is_out;
+  }
+  std::ranges::reverse(outages);
+  return outages;
+}
 
 std::int64_t age_ms_of(const Survey& survey, const EndReport& end) {
   std::optional<std::int64_t> earliest;
@@ -264,7 +368,7 @@ std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& e
                        .reason = fmt::format(
                            "{} Its client could not be served then, and did not return within its timeout of {} "
                            "afterwards. Many clients give up a session in an outage that is longer than its timeout.",
-                           describe_common(survey, *proven), timeout)};
+                           describe_common(survey, *proven, "is still down or cut off"), timeout)};
   }
   if (!owner) {
     return std::nullopt;

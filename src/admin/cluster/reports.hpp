@@ -122,12 +122,13 @@ struct MemberReport {
   std::vector<LoadPoint> load = {};
   std::uint64_t console_port = 0;  // 0 if the member serves no console.
   bool is_https = false;
-  std::optional<HistoryReport> history = {};  // Missing if its release is older than 0.3.0.
+  std::optional<HistoryReport> history = {};   // Missing if its release is older than 0.3.0.
+  std::vector<LeaderChange> interrupted = {};  // The vacancies during which earlier runs of the member ended.
 
   static void fields(auto& it, auto& pass) {
     pass(it.version, it.role, it.term, it.leader, it.commit, it.applied, it.is_serving, it.degradation, it.uptime_ms,
          it.connections, it.watches, it.znodes, it.sessions, it.flushes, it.lags, it.changes, it.vacancy, it.load,
-         it.console_port, it.is_https, it.history);
+         it.console_port, it.is_https, it.history, it.interrupted);
   }
 };
 
@@ -187,7 +188,7 @@ struct EndReport {
 
 // Why a server could not serve its clients. The last two causes are observed by other members.
 enum class OutageCause : std::uint8_t {
-  starting,  // It was down before, for an unknown time.
+  starting,  // It was down before.
   no_leader,
   unconfirmed,  // It heard the leader, but was behind it or was not heard.
   paused,
@@ -204,9 +205,10 @@ struct Outage {
   NodeId server{};
   OutageCause cause = OutageCause::starting;
   std::uint64_t began_ms = 0;
-  std::uint64_t ended_ms = 0;  // 0 if the outage is ongoing.
+  std::uint64_t ended_ms = 0;       // 0 if the outage is ongoing.
+  std::uint64_t down_since_ms = 0;  // For `starting`, when the previous run ended, or 0 if that is unknown.
 
-  static void fields(auto& it, auto& pass) { pass(it.server, it.cause, it.began_ms, it.ended_ms); }
+  static void fields(auto& it, auto& pass) { pass(it.server, it.cause, it.began_ms, it.ended_ms, it.down_since_ms); }
 };
 
 // Estimated sums over the window of the traffic sample.

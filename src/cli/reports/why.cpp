@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/reports/api.hpp"
 #include "cli/reports/commands.hpp"
@@ -31,7 +32,10 @@ void print_session(const Json& answer) {
   print_fact("Client", text_at(session, "address"));
   print_fact("Identity", text_at(session, "identities"));
   print_fact("Timeout", duration_at(session, "timeout_ms"));
-  const std::string paths = text_at(session, "ephemerals");
+  std::string paths;
+  for (const Json& path : member_of(session, "ephemerals")) {
+    append_item(paths, path.is_string() ? name_for_stdout(path.get<std::string>()) : "");
+  }
   const std::string count = text_at(session, "ephemeral_count");
   const bool is_whole = std::to_string(member_of(session, "ephemerals").size()) == count;
   print_fact("Ephemerals",
@@ -52,6 +56,12 @@ void print_leaders(const Json& answer) {
                            gap.empty() ? "" : ", after " + gap + " without a leader"));
     print_line("  " + text_at(change, "reason"));
   }
+  for (const Json& outage : member_of(answer, "outages")) {
+    const std::string end = time_at(outage, "ended_ms");
+    print_line("");
+    print_line(fmt::format("Outage from {} until {}.", time_at(outage, "began_ms"), end.empty() ? "now" : end));
+    print_line("  " + text_at(outage, "reason"));
+  }
 }
 
 void print_session_details(const Json& answer) {
@@ -61,7 +71,7 @@ void print_session_details(const Json& answer) {
   print_fact("Packets", text_at(session, "packets"));
   print_fact("Watches", text_at(session, "watch_count"));
   for (const Json& watch : member_of(session, "watches")) {
-    print_line(fmt::format("    {} ({})", text_at(watch, "path"), text_at(watch, "kind")));
+    print_line(fmt::format("    {} ({})", name_for_stdout(text_at(watch, "path")), text_at(watch, "kind")));
   }
 }
 

@@ -50,5 +50,12 @@ export interface LeaderChange {
   reason: string;
 }
 
+export interface Outage {
+  began_ms: number;
+  ended_ms: number | null;
+  length_ms: number;
+  reason: string;
+}
+
 /** The CSS variable of the color that stands for the member at this position. */
 export const colorOf = (position: number): string => `--member-${position % 7}`;

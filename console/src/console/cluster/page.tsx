@@ -1,4 +1,4 @@
-// The Cluster page: health, members, findings, load and leader changes.
+// The Cluster page: health, members, findings, load, leader changes and outages.
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -10,7 +10,7 @@ import { Findings } from "./findings";
 import { SECONDS_KEPT, useHistory, valueAt } from "./history";
 import { Members } from "./members";
 import { MigrationPanel } from "./migration";
-import type { Cluster, LeaderChange, Measure } from "./model";
+import type { Cluster, LeaderChange, Measure, Outage } from "./model";
 import { type Column, compact, Figure, FoldingTable, latency, NONE, Segments, Time } from "./survey";
 import "./cluster.css";
 
@@ -50,6 +50,13 @@ const CHANGE_COLUMNS: Column<LeaderChange>[] = [
       </>
     ),
   },
+];
+
+const OUTAGE_COLUMNS: Column<Outage>[] = [
+  { title: "Began", cell: (outage) => <Time ms={outage.began_ms} /> },
+  { title: "Ended", cell: ({ ended_ms: ms }) => (ms === null ? <span class="badge bad">ongoing</span> : <Time ms={ms} />) },
+  { title: "Length", class: "number", cell: ({ length_ms: ms }) => (ms < 1000 ? "< 1 s" : duration(ms)) },
+  { title: "Reason", class: "whole reason", cell: ({ reason }) => reason },
 ];
 
 function Figures({ cluster }: { cluster: Cluster }): JSX.Element {
@@ -119,12 +126,13 @@ function OtherConsoles({ cluster }: { cluster: Cluster }): JSX.Element {
 
 export function ClusterPage(): JSX.Element {
   const { data: cluster, error, reload } = usePoll<Cluster>("cluster", { seconds: 4 }, POLL_MS);
-  const leaders = usePoll<{ changes: LeaderChange[] }>("leader/changes", {}, 10_000);
+  const leaders = usePoll<{ changes: LeaderChange[]; outages: Outage[] }>("leader/changes", {}, 10_000);
   // A member that comes back may know a better reason.
-  useEffect(leaders.reload, [cluster?.term, cluster?.leader, cluster?.unreachable.join()]);
+  useEffect(leaders.reload, [cluster?.state, cluster?.term, cluster?.leader, cluster?.unreachable.join()]);
   if (!cluster) return error ? <ErrorNotice error={error} /> : <p class="empty">Asking the members…</p>;
   const [title, tone] = STATES[cluster.state];
   const changes = leaders.data?.changes ?? [];
+  const outages = leaders.data?.outages ?? [];
   return (
     <div class="stack">
       <div class="row">
@@ -146,12 +154,18 @@ export function ClusterPage(): JSX.Element {
         <Members cluster={cluster} onChange={reload} />
         {!error && <Findings state={`${cluster.state} ${cluster.unreachable.join()}`} />}
         <Charts cluster={cluster} changes={changes} />
+        {outages.length > 0 && (
+          <section class="card">
+            <h2>Outages</h2>
+            <FoldingTable label="Outages" columns={OUTAGE_COLUMNS} rows={outages} id={(outage) => String(outages.indexOf(outage))} />
+          </section>
+        )}
         <section class="card">
           <h2>Leader changes</h2>
           {changes.length > 0 ? (
             <FoldingTable label="Leader changes" columns={CHANGE_COLUMNS} rows={changes} id={(change) => change.term} />
           ) : (
-            <p class="empty">{leaders.data ? "No reachable member has had a leader since it started." : "Asking the members…"}</p>
+            <p class="empty">{leaders.data ? "No reachable member has a record of a leader." : "Asking the members…"}</p>
           )}
         </section>
       </div>

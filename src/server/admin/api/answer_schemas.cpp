@@ -342,8 +342,14 @@ LeaderChange
   leaderless_ms       integer?
   cause               string         For programs. docs/console.md lists the causes.
   reason              string         Its wording may change.
+Outage
+  began_ms            integer
+  ended_ms            integer?       Null while it lasts.
+  length_ms           integer
+  reason              string         Its wording may change.
 LeaderChanges +Health
   changes             LeaderChange[] Newest first.
+  outages             Outage[]       The periods without a quorum, newest first.
 Transferred
   leader              decimal
 TimeCorrected

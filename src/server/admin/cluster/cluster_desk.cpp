@@ -34,7 +34,8 @@ admin::MemberAnswer unasked_member(const raft::Configuration& configuration, con
 }  // namespace
 
 // Inquiry numbers start at a random value, so that a late report meant for an earlier run of this server matches none.
-ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member)
+ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member,
+                         const storage::DataDirectory& directory)
     : config_(config),
       replica_(sources.replica),
       log_(sources.log),
@@ -42,7 +43,8 @@ ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& so
       peers_(member.peers()),
       leaders_(config.node, config.cluster.election_ms),
       outages_(config, sources.replica, sources.log, sources.degradation),
-      reporter_(config, sources, leaders_, outages_.history()),
+      reporter_(config, sources, leaders_, outages_.history(), archive_),
+      incidents_(directory, {replica_, leaders_, outages_.history(), reporter_}, archive_),
       last_number_(host::true_random() >> 32U) {}
 
 // The list includes this server even if it is not currently a member.
@@ -270,6 +272,7 @@ void ClusterDesk::turn(MonoTime now) {
   }
   watch_leader(now);
   reporter_.keep_time(now);
+  incidents_.turn(now);
   finish_surveys(now);
   std::erase_if(awaited_, [](auto& is_over) { return is_over(); });
 }

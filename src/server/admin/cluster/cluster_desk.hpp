@@ -16,6 +16,7 @@
 #include "base/ids.hpp"
 #include "host/member/member.hpp"
 #include "replica/replica.hpp"
+#include "server/admin/cluster/incident_keeper.hpp"
 #include "server/admin/cluster/member_reporter.hpp"
 #include "server/admin/cluster/outage_watch.hpp"
 #include "server/config/config.hpp"
@@ -33,7 +34,8 @@ class ClusterDesk {
 
   using Receiver = std::move_only_function<void(const admin::Survey&)>;
 
-  ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member);
+  ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member,
+              const storage::DataDirectory& directory);
 
   // Asks every member, and calls `receiver` in a later loop iteration. If has_room() is false, `receiver` is dropped.
   void survey(const admin::Inquiry& inquiry, Receiver receiver);
@@ -46,6 +48,8 @@ class ClusterDesk {
 
   // Call this in every loop iteration, after reading from the peers.
   void turn(MonoTime now);
+  // Call this after the last iteration.
+  void finish(MonoTime now) { incidents_.finish(now); }
 
  private:
   struct Pending {
@@ -72,7 +76,9 @@ class ClusterDesk {
   host::PeerService* const peers_;  // Null on a standalone server.
   admin::LeaderHistory leaders_;
   OutageWatch outages_;
+  admin::IncidentArchive archive_;
   MemberReporter reporter_;
+  IncidentKeeper incidents_;
   std::map<std::uint64_t, Pending> surveys_;  // Keyed by inquiry number.
   std::uint64_t last_number_;
   std::size_t reports_for_peers_ = 0;  // Reports that are being prepared.

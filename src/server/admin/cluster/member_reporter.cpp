@@ -90,13 +90,14 @@ class FrontTour {
             const admin::OutageHistory& outages)
       : inquiry_(std::move(inquiry)), self_(self) {
     inquiry_.sessions.resize(std::min(inquiry_.sessions.size(), inquiry_.wants_details ? 1 : admin::report_rows_max));
+    inquiry_.ended = std::min<std::uint64_t>(inquiry_.ended, ends_max);
     if (inquiry_.wants_details && !inquiry_.sessions.empty()) {
       if (const replica::EndedSession* end = ended.find(inquiry_.sessions.front())) {
         report_.ends.push_back(end_report(*end));
       }
     } else if (inquiry_.ended > 0) {
       inquiry_.sessions.clear();
-      for (const auto* end : ended.newest(std::min<std::size_t>(inquiry_.ended, ends_max), inquiry_.with_closed)) {
+      for (const auto* end : ended.newest(inquiry_.ended, inquiry_.with_closed)) {
         report_.ends.push_back(end_report(*end));
         inquiry_.sessions.push_back(end->id);
       }
@@ -109,6 +110,22 @@ class FrontTour {
     if (inquiry_.wants_details || inquiry_.ended > 0) {
       report_.outages = outages.outages(now_, report_.time_ms);
     }
+  }
+
+  // Reports the sessions that ended after `zxid`. The connection of a closed session is of no interest.
+  FrontTour(Zxid zxid, NodeId self, const replica::EndedSessions& ended, const admin::OutageHistory& outages)
+      : self_(self) {
+    for (const auto* end : ended.newest(2 * replica::EndedSessions::records_max, /*with_closed=*/true)) {
+      if (end->zxid <= zxid) {
+        break;
+      }
+      report_.ends.push_back(end_report(*end));
+      if (end->cause != replica::EndedSession::Cause::closed) {
+        report_.ends.back().seen_ms = outages.seen_ms(end->zxid, now_, unsigned_ms(wall_));
+        inquiry_.sessions.push_back(end->id);
+      }
+    }
+    std::ranges::sort(inquiry_.sessions);
   }
 
   void visit(replica::Front& front) {
@@ -216,6 +233,13 @@ class FrontTour {
   std::uint64_t watches_ = 0;
 };
 
+// `finish` runs on the main loop.
+void start_tour(const MemberReporter::Sources& sources, const std::shared_ptr<FrontTour>& tour, Task finish) {
+  sources.admin.visit_fronts(
+      [tour](replica::Front& front) { tour->visit(front); },
+      [&inbox = sources.inbox, task = std::move(finish)]() mutable { inbox.post(std::move(task)); });
+}
+
 std::string_view role_name(const replica::Replica& replica) {
   const raft::Core& core = replica.core();
   if (core.role() != raft::Role::follower) {
@@ -237,8 +261,13 @@ struct MemberReporter::Point {
 };
 
 MemberReporter::MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders,
-                               const admin::OutageHistory& outages)
-    : config_(config), sources_(sources), leaders_(leaders), outages_(outages), started_(net::monotonic_now()) {}
+                               const admin::OutageHistory& outages, const admin::IncidentArchive& archive)
+    : config_(config),
+      sources_(sources),
+      leaders_(leaders),
+      outages_(outages),
+      archive_(archive),
+      started_(net::monotonic_now()) {}
 
 void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
   if (!inquiry.wants_checkup) {
@@ -274,11 +303,16 @@ void MemberReporter::visit_fronts(const admin::Inquiry& inquiry, Receiver receiv
     if (asked.wants_traffic || asked.wants_details || asked.wants_checkup) {
       report.holds = hold_reports(sources_.admin.cap_budgets());
     }
+    archive_.complete(report, asked,
+                      [this](SessionId id) { return sources_.replica.tree().sessions().find(id) != nullptr; });
     then(std::move(report));
   };
-  sources_.admin.visit_fronts(
-      [tour](replica::Front& front) { tour->visit(front); },
-      [&inbox = sources_.inbox, task = std::move(finish)]() mutable { inbox.post(std::move(task)); });
+  start_tour(sources_, tour, std::move(finish));
+}
+
+void MemberReporter::report_ends_after(Zxid zxid, Receiver receiver) {
+  auto tour = std::make_shared<FrontTour>(zxid, config_.node, sources_.replica.expirer().ended_sessions(), outages_);
+  start_tour(sources_, tour, [tour, then = std::move(receiver)]() mutable { then(tour->finish(std::nullopt)); });
 }
 
 // The finished load sample is polled for in a later iteration, because posting it would wake an idle main loop.

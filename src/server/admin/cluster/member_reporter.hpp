@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 
+#include "admin/cluster/incident_archive.hpp"
 #include "admin/cluster/leader_history.hpp"
 #include "admin/cluster/load_history.hpp"
 #include "admin/cluster/outage_history.hpp"
@@ -38,10 +39,12 @@ class MemberReporter {
   using Receiver = std::move_only_function<void(admin::Report)>;
 
   MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders,
-                 const admin::OutageHistory& outages);
+                 const admin::OutageHistory& outages, const admin::IncidentArchive& archive);
 
   // Calls `receiver` in a later loop iteration.
   void report(const admin::Inquiry& inquiry, Receiver receiver);
+  // Does the same for all sessions that have ended after `zxid` in this run. The report may exceed a status frame.
+  void report_ends_after(Zxid zxid, Receiver receiver);
   // Call this in every loop iteration. It adds a point to the load history once a second.
   void keep_time(MonoTime now);
 
@@ -54,6 +57,7 @@ class MemberReporter {
   Sources sources_;
   const admin::LeaderHistory& leaders_;
   const admin::OutageHistory& outages_;
+  const admin::IncidentArchive& archive_;
   MonoTime started_;
   admin::LoadHistory load_;
   MachineProbe machine_{config_, sources_.inbox};

@@ -90,7 +90,7 @@ void get_cluster(ConsoleApi& api, const ApiCall& call) {
 }
 
 void get_leader_changes(ConsoleApi& api, const ApiCall& call) {
-  reply_from_survey(api, call, ConsoleApi::Source::status, {.wants_member = true},
+  reply_from_survey(api, call, ConsoleApi::Source::status, {.wants_member = true, .wants_details = true},
                     [count = count_parameter(call, "limit")](const admin::Survey& survey, const admin::Viewer&) {
                       return admin::leader_changes_json(survey, count);
                     });
