@@ -268,6 +268,16 @@ def a_user_without_the_admin_permission_gets_the_same_entries(at):
     same(at.client.get("/team/new").body[0], b"new", "its value after that was taken back")
 
 
+def names_that_look_alike_are_told_apart(at):
+    at.fill("/alike", 0)
+    for name, shown in (("db ", r"db\u0020"), ("d\u200bb", r"d\u200Bb"), ("\u202edb", r"\u202Edb")):
+        at.client.create(f"/alike/{name}")
+        listed = at("history -R /alike -n 1")
+        done = at.shell(printed("to undo", listed) + " --yes")
+        check(shown in listed and shown in done and (listed + done).isascii(), listed + done)
+    same(at.client.children("/alike").body[0], [], "the children after the undos")
+
+
 def an_undo_says_that_it_cannot_be_taken_back(at):
     at.client.create("/locked", acl=[(1, "world", "anyone"), (31, "ip", "10.1.1.1")])
     at("acl /locked world:anyone:cdrwa --auth super:secret")
@@ -335,7 +345,8 @@ def main():
         for case in (a_plan_is_applied_as_it_was_read, a_plan_names_what_it_leaves_out, a_later_change_is_a_conflict,
                      an_application_deletes_beside_its_other_work, conflicts_are_skipped,
                      the_console_undoes_only_the_action, a_user_without_the_admin_permission_gets_the_same_entries,
-                     an_undo_says_that_it_cannot_be_taken_back, finished_locks_take_no_memory):
+                     an_undo_says_that_it_cannot_be_taken_back, names_that_look_alike_are_told_apart,
+                     finished_locks_take_no_memory):
             report.run(case.__name__.replace("_", " "), case, at)
     report.run("a delete whose beginning is lost", a_delete_whose_beginning_is_lost, options)
     report.run("what can be restored is restored", what_can_be_restored_is_restored, options)

@@ -54,7 +54,8 @@ struct Entry {
   std::vector<Footprint*> changes{};  // Oldest first, and never empty.
   Session session{};
   std::string top{};  // The root of the smallest subtree that contains all of the changes.
-  // The same for what the session deleted within copy_delay_ms_max before the entry. EntryReader adds what it deleted after the entry. Empty if there is nothing.
+  // The same for what the session deleted within copy_delay_ms_max before the entry. EntryReader adds what it deleted
+  // after the entry. Empty if there is nothing.
   std::string other_deletes{};
   bool may_be_partial = false;  // Reading has stopped at a gap or a limit, and the entry may have begun before that.
 

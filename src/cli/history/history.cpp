@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/display/visible.hpp"
 #include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/history/change_text.hpp"
@@ -22,25 +23,25 @@ namespace {
 constexpr std::size_t shown_changes_max = 3;
 
 std::string change_line(const zk::Change& change) {
+  const std::string path = visible_name(change.path);
   if (!change.after || !change.before) {
     const zk::ZnodeImage& image = change.after ? *change.after : *change.before;
     const std::string kind =
         image.kind == zk::ZnodeKind::persistent ? "" : fmt::format(" ({})", zk::name_of(image.kind));
-    return fmt::format("{} {}{}: {}", zk::name_of(change.type), change.path, kind, short_value(image));
+    return fmt::format("{} {}{}: {}", zk::name_of(change.type), path, kind, short_value(image));
   }
   if (change.type == zk::ChangeType::counter_raised) {
-    return fmt::format("raised the counter of {}: {} -> {}", change.path, change.before->counter,
-                       change.after->counter);
+    return fmt::format("raised the counter of {}: {} -> {}", path, change.before->counter, change.after->counter);
   }
   if (change.type == zk::ChangeType::data_changed) {
-    return fmt::format("set {}: {}", change.path, value_change_text(*change.before, *change.after));
+    return fmt::format("set {}: {}", path, value_change_text(*change.before, *change.after));
   }
   if (change.before->acl == change.after->acl) {
     const bool is_hidden = change.after->acl.empty() || history::has_hidden_hash(change.after->acl);
-    return fmt::format("changed {}: {}", change.path,
+    return fmt::format("changed {}: {}", path,
                        is_hidden ? "its ACL, in no way that you may see" : "the same ACL again");
   }
-  return fmt::format("changed {}: {}", change.path, difference_text(*change.before, *change.after));
+  return fmt::format("changed {}: {}", path, difference_text(*change.before, *change.after));
 }
 
 // Prints an entry with the commands that undo it (H-510).
@@ -61,10 +62,10 @@ class EntryPrinter {
     const std::string time = past::time_text(newest->time_ms);
     const std::string extent =
         seconds > 1 ? fmt::format(", in {} changes over {} s", entry.changes.size(), seconds) : "";
-    print_line(fmt::format(
-        "{}  {}{}  {}  {}", time, first == newest->position.zxid ? "" : hex_id(first) + "..",
-        hex_id(newest->position.zxid), history::author_text(*newest),
-        is_single ? change_line(*newest) : fmt::format("{} within {}{}", effect.text(), entry.top, extent)));
+    print_line(fmt::format("{}  {}{}  {}  {}", time, first == newest->position.zxid ? "" : hex_id(first) + "..",
+                           hex_id(newest->position.zxid), history::author_text(*newest),
+                           is_single ? change_line(*newest)
+                                     : fmt::format("{} within {}{}", effect.text(), visible_name(entry.top), extent)));
     indent_.assign(time.size() + 2, ' ');
     if (zk::Result<void> printed = is_single ? zk::Result<void>() : print_changes(entry); !printed) {
       return printed;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/display/visible.hpp"
 #include "base/text.hpp"
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
@@ -43,7 +44,7 @@ struct UndoResult {
 
 std::string action_text(const UndoAction& action) {
   if (action.target == nullptr) {
-    return fmt::format("delete {}: {}", action.path, short_value(*action.present));
+    return fmt::format("delete {}: {}", visible_name(action.path), short_value(*action.present));
   }
   std::string details =
       action.present == nullptr ? short_value(*action.target) : difference_text(*action.present, *action.target);
@@ -53,7 +54,7 @@ std::string action_text(const UndoAction& action) {
   if (action.raises_counter()) {
     append_item(details, fmt::format("sequence counter {}", action.counter));
   }
-  return fmt::format("{} {}: {}", action.verb(), action.path, details);
+  return fmt::format("{} {}: {}", action.verb(), visible_name(action.path), details);
 }
 
 std::vector<const UndoAction*> shown_actions(const UndoPlan& plan) {
@@ -94,13 +95,13 @@ std::string apply_command(const UndoScope& scope, const UndoPlan& plan, const zn
 
 void print_left_out(const UndoSearch& search, const znodes::Arguments& arguments) {
   print_some(search.surroundings().left_out, [](const Surroundings::LeftOut& each) {
-    return fmt::format("not undone {}: {}", each.path, each.reason);
+    return fmt::format("not undone {}: {}", visible_name(each.path), each.reason);
   });
   for (const std::string& note : search.notes()) {
-    print_line("note: " + note);
+    print_line("note: " + visible_message(note));
   }
   print_some(search.surroundings().wholes, [&arguments](const Surroundings::Whole& each) {
-    return fmt::format("to undo all of {}, if all were a mistake: {}", each.summary,
+    return fmt::format("to undo all of {}, if all were a mistake: {}", visible_message(each.summary),
                        undo_command(each.scope, arguments.connection));
   });
 }
@@ -108,11 +109,11 @@ void print_left_out(const UndoSearch& search, const znodes::Arguments& arguments
 // Prints the znodes that still differ from their state at --to. `lead` is the label: "after this plan" or "checked".
 void print_remainder(std::string_view lead, const history::Remainder& remainder, const UndoScope& scope) {
   print_line(fmt::format("{}: {}{} within {}{} {} from {}", lead, counted_znodes(remainder.total),
-                         remainder.is_exact ? "" : " or more", scope.path,
-                         scope.moved_to.empty() ? "" : " and " + scope.moved_to,
+                         remainder.is_exact ? "" : " or more", visible_name(scope.path),
+                         scope.moved_to.empty() ? "" : " and " + visible_name(scope.moved_to),
                          remainder.total == 1 ? "differs" : "differ", hex_id(scope.to)));
   for (const history::Remainder::Group& group : remainder.groups) {
-    print_line(fmt::format("  {}{}: {}", group.example,
+    print_line(fmt::format("  {}{}: {}", visible_name(group.example),
                            group.count > 1 ? fmt::format(" and {} more", group.count - 1) : "", group.reason));
   }
 }
@@ -122,14 +123,16 @@ void print_plan(const UndoSearch& search, const subtree::Undo::Forecast& forecas
   const std::int64_t to = search.scope().to;
   print_some(shown_actions(plan), [](const UndoAction* action) { return action_text(*action); });
   print_some(plan.ancestors, [](std::string_view path) {
-    return fmt::format("ancestor {}: the servers have deleted it, and it is created again", path);
+    return fmt::format("ancestor {}: the servers have deleted it, and it is created again", visible_name(path));
   });
-  print_some(plan.left_alone,
-             [](const history::UndoNote& note) { return fmt::format("leave  {}: {}", note.path, note.reason); });
-  print_some(plan.conflicts,
-             [](const history::UndoNote& note) { return fmt::format("conflict {}: {}", note.path, note.reason); });
+  print_some(plan.left_alone, [](const history::UndoNote& note) {
+    return fmt::format("leave  {}: {}", visible_name(note.path), note.reason);
+  });
+  print_some(plan.conflicts, [](const history::UndoNote& note) {
+    return fmt::format("conflict {}: {}", visible_name(note.path), note.reason);
+  });
   print_left_out(search, arguments);
-  print_line("scope: " + search.scope().text());
+  print_line("scope: " + visible_message(search.scope().text()));
   print_remainder("after this plan", search.remainder(), search.scope());
   const UndoPlan::Counts counts = plan.counts();
   if (counts.all() == 0) {

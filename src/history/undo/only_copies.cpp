@@ -77,9 +77,8 @@ class CopyFinder {
       traits[trait] = copy != written_.end() && copy->second >= since ? traits[trait] : 0;
     }
     if (traits != Traits{}) {
-      originals_[change.path].push_back({.deleted = change.position,
-                                         .traits = traits,
-                                         .is_listed = !is_selected && scope.has_path(path)});
+      originals_[change.path].push_back(
+          {.deleted = change.position, .traits = traits, .is_listed = !is_selected && scope.has_path(path)});
     }
   }
 
@@ -153,7 +152,8 @@ class CopyFinder {
       range.after = std::min(range.after, originals.front().deleted.zxid - 1);
     }
     zk::Result<void> read = reader_.visit_all(fewer_areas(areas), range, [this](const zk::Change& change) {
-      if (!originals_.contains(change.path) || change.cause != zk::ChangeCause::request || is_ephemeral_change(change)) {
+      if (!originals_.contains(change.path) || change.cause != zk::ChangeCause::request ||
+          is_ephemeral_change(change)) {
         return;
       }
       Fate& fate = fates_[change.path];

@@ -481,7 +481,8 @@ class ScriptStory {
       put(path);
     }
     for (std::int64_t left = prng_.between(3, 10); left > 0; --left) {
-      put(any_within("/") + name());
+      const std::string parent = any_within("/");
+      put(parent + name());
     }
     start_ = server_.zxid;
     server_.time_ms += 100'000;
@@ -525,7 +526,8 @@ class ScriptStory {
       const auto first = std::exchange(at, std::ranges::next(at, batch, writes.end()));
       server_.request(session_, {first, at});
       if (prng_.chance(1, 8)) {
-        const std::string path = any_within("/app") + (prng_.chance(1, 3) ? name() : "");
+        std::string path = any_within("/app");
+        path += prng_.chance(1, 3) ? name() : "";
         const bool deletes = prng_.chance(1, 3) && path != "/app";
         server_.request(9, {deletes ? Model::Write{.path = path} : with_value(path, value())});
       }
@@ -544,7 +546,8 @@ class ScriptStory {
       if (kind == "release switch" || kind == "move") {
         writes.push_back({to + path.substr(top.size()), server_.get(path)});
       } else if (kind == "overwrite") {
-        writes.push_back(with_value(prng_.chance(1, 5) ? path + name() : path, value()));
+        const std::string target = prng_.chance(1, 5) ? path + name() : path;
+        writes.push_back(with_value(target, value()));
       } else if (kind == "acl") {
         writes.push_back({path, server_.get(path)});
         writes.back().state->acl = serial_;
@@ -559,8 +562,8 @@ class ScriptStory {
       }
     }
     for (const std::string& path : paths | std::views::take(kind == "redeploy" ? paths.size() : 0)) {
-      writes.push_back(with_value(prng_.chance(1, 6) ? Model::parent(path) + name() : path,
-                                  prng_.chance(1, 2) ? value() : server_.get(path)->data));
+      const std::string again = prng_.chance(1, 6) ? Model::parent(path) + name() : path;
+      writes.push_back(with_value(again, prng_.chance(1, 2) ? value() : server_.get(path)->data));
     }
     send(writes);
     ++goals_[kind];

@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { counted, dateTime, duration } from "../shell/format";
 import { link } from "../shell/route";
+import { visibleName } from "../shell/visible";
 import { ErrorNotice, Segments } from "../shell/widgets";
 import { ChangeDetails, type Sides } from "./change";
 import { HistoryFilters, type Filters } from "./filters";
@@ -53,7 +54,7 @@ type OnUndo = (target: UndoTarget) => void;
 function PathLink({ path }: { path: string }): JSX.Element {
   return (
     <a class="mono" href={link("data", { path, tab: "history" })}>
-      <bdi>{path}</bdi>
+      <bdi>{visibleName(path)}</bdi>
     </a>
   );
 }

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { count, counted } from "../shell/format";
+import { visibleMessage, visibleName } from "../shell/visible";
 import { Checkbox, Dialog, ErrorNotice } from "../shell/widgets";
 import { ChangeDetails, type Sides } from "./change";
 import { useChange } from "./dialogs";
@@ -52,7 +53,7 @@ interface Plan extends Remainder {
 const TONES = { create: "good", change: "warn", delete: "bad" };
 
 function remainderText({ differing, differing_exact, differences }: Remainder): string {
-  const reasons = differences.map((each) => ` ${each.example}${each.count > 1 ? ` and ${count(each.count - 1)} more` : ""}: ${each.reason}.`);
+  const reasons = differences.map((each) => ` ${visibleName(each.example)}${each.count > 1 ? ` and ${count(each.count - 1)} more` : ""}: ${each.reason}.`);
   return `${counted(differing, "znode")}${differing_exact ? "" : " or more"} ${differing === 1 ? "differs" : "differ"} from that point.${reasons.join("")}`;
 }
 
@@ -62,7 +63,7 @@ function ActionRow({ action }: { action: Action }): JSX.Element {
     <li>
       <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary>
-          <span class={`badge ${TONES[action.action]}`}>{action.action}</span> <bdi class="mono">{action.path}</bdi>
+          <span class={`badge ${TONES[action.action]}`}>{action.action}</span> <bdi class="mono">{visibleName(action.path)}</bdi>
         </summary>
         {isOpen && <ChangeDetails {...action} />}
       </details>
@@ -76,21 +77,21 @@ function PlanView({ plan, total }: { plan: Plan; total: number }): JSX.Element {
     <>
       <p>{total === 0 && plan.conflicts_total + plan.left_alone_total === 0 ? "There is nothing to undo." : `${count(plan.creates)} to create, ${count(plan.changes)} to change, ${count(plan.deletes)} to delete.`}</p>
       <p class="muted">
-        This goes back to the point before <bdi>{plan.scope}</bdi>. Afterwards, <bdi>{remainderText(plan)}</bdi>
+        This goes back to the point before <bdi>{visibleMessage(plan.scope)}</bdi>. Afterwards, <bdi>{remainderText(plan)}</bdi>
       </p>
       {plan.conflicts_total > 0 && <p class="notice bad">This plan has {counted(plan.conflicts_total, "conflict")}. Undo the later changes first, skip the conflicts, or use quorate undo --force.</p>}
       {plan.notes.map((note) => (
-        <p class="notice warn">{note}</p>
+        <p class="notice warn">{visibleMessage(note)}</p>
       ))}
       <ul class="changes plan" aria-label="Plan">
         {plan.conflict_reasons.map(({ path, reason }) => (
           <li>
-            <span class="badge bad">conflict</span> <bdi class="mono">{path}</bdi>: {reason}.
+            <span class="badge bad">conflict</span> <bdi class="mono">{visibleName(path)}</bdi>: {reason}.
           </li>
         ))}
         {plan.ancestors.map((path) => (
           <li class="muted">
-            The servers have deleted the ancestor <bdi class="mono">{path}</bdi>, and it is created again.
+            The servers have deleted the ancestor <bdi class="mono">{visibleName(path)}</bdi>, and it is created again.
           </li>
         ))}
         {plan.actions.map((action) => (
@@ -98,12 +99,12 @@ function PlanView({ plan, total }: { plan: Plan; total: number }): JSX.Element {
         ))}
         {plan.left_alone.map(({ path, reason }) => (
           <li class="muted">
-            <bdi class="mono">{path}</bdi> is left alone: {reason}.
+            <bdi class="mono">{visibleName(path)}</bdi> is left alone: {reason}.
           </li>
         ))}
         {plan.left_out.map(({ path, reason }) => (
           <li class="muted">
-            <bdi class="mono">{path}</bdi> is not undone: <bdi>{reason}</bdi>.
+            <bdi class="mono">{visibleName(path)}</bdi> is not undone: <bdi>{reason}</bdi>.
           </li>
         ))}
         {unlisted > 0 && <li class="muted">{count(unlisted)} more are not shown.</li>}
@@ -149,12 +150,12 @@ function PlanDialog({ target, onWhole, onDone, onClose }: PlanProps): JSX.Elemen
     }
   };
   return (
-    <Dialog wide title={`${target.only === "deletes" ? "Restore what was deleted" : "Undo the changes"} within ${target.path}?`} action="Apply this plan" disabled={total === 0 || (plan?.conflicts_total !== 0 && !skipsConflicts)} onSubmit={undo} onClose={onClose}>
+    <Dialog wide title={`${target.only === "deletes" ? "Restore what was deleted" : "Undo the changes"} within ${visibleName(target.path)}?`} action="Apply this plan" disabled={total === 0 || (plan?.conflicts_total !== 0 && !skipsConflicts)} onSubmit={undo} onClose={onClose}>
       <ErrorNotice error={error} />
       {plan ? <PlanView plan={plan} total={total} /> : !error && <p class="muted">Reading the history…</p>}
       {plan?.cut_actions.map((whole) => (
         <p class="notice warn">
-          This is only a part of <bdi>{whole.summary}</bdi>.{" "}
+          This is only a part of <bdi>{visibleMessage(whole.summary)}</bdi>.{" "}
           <button type="button" onClick={() => onWhole(whole.undo)}>
             Show the plan for all of them
           </button>
