@@ -201,6 +201,10 @@ def what_can_be_restored_is_restored(options):
         check("partly done" in done and "history.exclude covers" in done and "or more" in done, done)
         same([at.client.get(path).body[0] for path in ("/app/n0", "/moved/keys")], [b"x", b"secret"], "the values")
 
+        at.client.create("/app/keys", b"secret")
+        at("rm -r /app")
+        check("partly done" in at.shell(printed("to undo", at("history /app")) + " --yes"), "without the excluded part")
+
         at.fill("/mixed", 1)
         at.client.create("/mixed/hidden", acl=[digest_entry("bob:pw")])
         at("rm -r /mixed --auth bob:pw")

@@ -57,6 +57,7 @@ struct Entry {
   // The same for what the session deleted within copy_delay_ms_max before the entry. EntryReader adds what it deleted
   // after the entry. Empty if there is nothing.
   std::string other_deletes{};
+  bool is_followed_by_delete = false;  // One of those later deletes came without a long pause.
   bool may_be_partial = false;  // Reading has stopped at a gap or a limit, and the entry may have begun before that.
 
   [[nodiscard]] const Footprint& first() const { return *changes.front(); }

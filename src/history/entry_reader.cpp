@@ -191,7 +191,8 @@ void EntryReader::release(Entry entry) {
     top = std::string(common_top(path, top.empty() ? path : top));
   };
   if (const auto later = later_deletes_.find(entry.session.key()); later != later_deletes_.end()) {
-    widen(entry.other_deletes, later->second);
+    widen(entry.other_deletes, later->second.top);
+    entry.is_followed_by_delete = later->second.first_ms - entry.last().time_ms <= entry_pause_ms_max;
   }
   if (later_deletes_.size() >= deleting_sessions_max) {
     later_deletes_.clear();
@@ -199,7 +200,9 @@ void EntryReader::release(Entry entry) {
   const std::size_t wanted_before = wanted_;
   for (Footprint* change : entry.changes) {
     if (change->type == zk::ChangeType::deleted && !change->is_ephemeral()) {
-      widen(later_deletes_[entry.session.key()], change->path);
+      Deletes& deletes = later_deletes_[entry.session.key()];
+      widen(deletes.top, change->path);
+      deletes.first_ms = std::min(deletes.first_ms, change->time_ms);
     }
     change->is_listed = true;
     wanted_ -= change->is_wanted ? 1U : 0U;

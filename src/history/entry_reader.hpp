@@ -60,6 +60,11 @@ class EntryReader {
   [[nodiscard]] bool is_incomplete() const { return is_incomplete_; }
 
  private:
+  struct Deletes {
+    std::string top{};
+    std::int64_t first_ms = INT64_MAX;
+  };
+
   [[nodiscard]] bool is_all_read() const { return cursor_ <= zk::Position{listing_.range.after + 1}; }
   [[nodiscard]] zk::ChangeQuery query_from(zk::Position from) const;
   [[nodiscard]] zk::Result<void> read_page();
@@ -81,7 +86,7 @@ class EntryReader {
   std::size_t regroup_at_ = 0;  // Grouping waits until the changes have doubled, which keeps its total cost linear.
   std::deque<Entry> ready_;
   Entry current_;
-  std::map<std::uint64_t, std::string> later_deletes_;  // For each session, the common root of its listed deletes.
+  std::map<std::uint64_t, Deletes> later_deletes_;  // The listed deletes of each session.
   std::optional<zk::ChangePage> gap_;
   std::map<zk::Position, zk::Change> details_;  // A cache, which saves a request for each line.
   std::size_t details_bytes_ = 0;

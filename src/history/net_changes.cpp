@@ -26,10 +26,10 @@ std::size_t memory_of_node(const Pair& pair) {
 
 std::size_t memory_of_images(const NetChange& net) {
   std::size_t bytes = memory_of_image(address_of(net.before)) + memory_of_image(address_of(net.after));
-  for (const zk::ZnodeImage* image : {net.overwritten.get(), net.deleted.get()}) {
+  for (const zk::ZnodeImage* image : {net.overwritten.get(), net.deleted.get(), net.reaped.get()}) {
     bytes += image == nullptr ? 0 : sizeof(*image) + memory_of_image(image);
   }
-  return bytes;
+  return bytes + (net.first_value ? net.first_value->size() : 0);
 }
 
 std::shared_ptr<const zk::ZnodeImage> take_image(std::optional<zk::ZnodeImage>& image) {
@@ -65,6 +65,10 @@ void add_selected(NetChange& net, zk::Change& change) {
   net.is_contested = false;
   net.last_zxid = change.position.zxid;
   net.overwritten.reset();
+  net.reaped.reset();
+  if (change.type == zk::ChangeType::data_changed && !net.before && !net.first_value && !change.before->data.empty()) {
+    net.first_value = std::make_shared<const std::string>(std::move(change.before->data));
+  }
   net.deleted = change.after || net.before ? nullptr : take_image(change.before);
 }
 
@@ -77,6 +81,13 @@ void add_unselected(NetChange& net, zk::Change& change) {
     net.contested_zxid = change.position.zxid;
   }
   net.deleted = change.after ? nullptr : take_image(change.before);
+  // A client may create a reaped parent again on demand. Once that one is deleted, the path counts as reaped again.
+  if (net.is_reaped) {
+    net.reaped = net.deleted;
+  } else if (net.reaped && net.deleted && (net.deleted->data.empty() || has_other_kind(*net.reaped, *net.deleted))) {
+    net.deleted = net.reaped;
+    net.is_reaped = true;
+  }
 }
 
 }  // namespace
@@ -92,13 +103,13 @@ void NetChanges::add(zk::Change change, Selected selected) {
   bytes_ -= memory_of_images(net);
   net.highest_counter = std::max(
       {net.highest_counter, change.before ? change.before->counter : 0, change.after ? change.after->counter : 0});
+  net.is_reaped = change.cause == zk::ChangeCause::cleanup;
   if (selected == Selected::no) {
     add_unselected(net, change);
   } else {
     add_selected(net, change);
   }
   net.is_uncertain = net.is_uncertain || selected == Selected::uncertain;
-  net.is_reaped = change.cause == zk::ChangeCause::cleanup;
   net.after = std::move(change.after);
   bytes_ += memory_of_images(net);
   forget_if_idle(found);

@@ -38,6 +38,10 @@ struct NetChange {
   // If the last change was a delete, the znode just before that delete. It is not stored if the delete was selected and
   // `before` is set.
   std::shared_ptr<const zk::ZnodeImage> deleted{};
+  // The last znode at this path that the servers deleted, after the selected changes.
+  std::shared_ptr<const zk::ZnodeImage> reaped{};
+  // If the selected changes have created the znode and then changed its value, the first value that was not empty.
+  std::shared_ptr<const std::string> first_value{};
 
   // Returns the znode as the last selected change left it, or null if that change deleted it.
   [[nodiscard]] const zk::ZnodeImage* left() const {

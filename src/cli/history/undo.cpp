@@ -207,6 +207,8 @@ std::string_view remedy_for(const zk::Error& error) {
       return "it or its parent has been deleted; make a new plan, or undo a path further up";
     case zk::Code::invalid_acl:
       return "an ACL that keeps you from filling a znode can be restored only with a login; use --auth";
+    case zk::Code::no_auth:
+      return "run it again with --auth, as a user whom the ACL allows this or as the super user";
     case zk::Code::quota_exceeded:
       return "with --force, it deletes before it creates";
     default:
@@ -298,9 +300,9 @@ void print_result(const UndoResult& result, const UndoSearch& search, const znod
     print_remainder("checked", *result.checked, search.scope());
   }
   std::string lead = "done";
-  if (!result.is_applied || search.plan().is_partial || !search.check_complete()) {
+  if (!result.is_applied || search.plan().is_partial || !search.check_complete() || search.surroundings().has_unseen) {
     lead = "partly done";
-  } else if (!search.surroundings().left_out.empty() || search.surroundings().has_unseen) {
+  } else if (!search.surroundings().left_out.empty()) {
     lead = "done, but the session's other changes stay";
   }
   if (result.take_back.empty()) {
@@ -373,8 +375,7 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
   }
   // Like a conflict, a kept copy fails only the attempt to apply the plan.
   const zk::Result<void> complete = search.check_complete();
-  return result && (arguments.yes || subtree::code_of(complete) == zk::Code::no_auth) ? reader.explained(complete)
-                                                                                      : result;
+  return result && (arguments.yes || subtree::code_of(complete) == zk::Code::no_auth) ? complete : result;
 }
 
 }  // namespace quorate::cli

@@ -17,8 +17,8 @@ Offers offers_for(const Entry& entry, const Effect& effect) {
   if (effect.deleted + effect.created + effect.changed > 0) {
     offers.undo = scope_of(entry);
     // The session's other deletes have entries of their own in this listing, which are undone in their turn. Outside
-    // the scope's path, they could make the undo keep the new znodes that resemble them.
-    if (effect.created > 0 && !entry.other_deletes.empty()) {
+    // the scope's path, they could make the undo keep the znodes that resemble them.
+    if ((effect.created > 0 || (effect.changed > 0 && entry.is_followed_by_delete)) && !entry.other_deletes.empty()) {
       offers.undo->path = common_top(entry.top, entry.other_deletes);
     }
   }

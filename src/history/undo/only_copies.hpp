@@ -1,7 +1,7 @@
 #pragma once
 
-// Finds the znodes that an undo must not delete unasked, because each may be the only copy of one that the same session
-// has deleted (H-511). A resemblance can only keep a znode. It never adds a write to the plan.
+// Finds the znodes that an undo must not delete or overwrite unasked, because each may be the only copy of one that the
+// same session has deleted (H-511). A resemblance can only keep a znode. It never adds a write to the plan.
 
 #include <string>
 #include <string_view>
@@ -13,12 +13,17 @@
 namespace quorate::history {
 
 struct OnlyCopies {
-  std::vector<std::string_view> paths{};  // Those of the plan's removals that have to stay.
+  std::vector<std::string_view> paths{};  // The znodes that have to stay as they are.
   std::string original{};                 // One of the deleted znodes. Empty if the history does not show them.
 };
 
 // Errors: those of the readers.
 [[nodiscard]] zk::Result<OnlyCopies> find_only_copies(const ScopeReader& reader, const SessionReader& sessions,
                                                       const UndoPlan& plan);
+
+// The same for the first deletes of all other sessions, as when a copy and a delete were two commands. Unrelated
+// clients often delete equal values, so the result is only good for a warning.
+[[nodiscard]] zk::Result<OnlyCopies> find_foreign_copies(const ScopeReader& reader, const SessionReader& sessions,
+                                                         const UndoPlan& plan);
 
 }  // namespace quorate::history

@@ -129,7 +129,7 @@ class UndoPlanner {
     if (!net.is_selected || is_ephemeral_image(left) || is_ephemeral_image(node.present) || net.is_reaped) {
       return;
     }
-    is_disturbed_ = is_disturbed_ || differs(left, node.present);
+    is_disturbed_ = is_disturbed_ || (differs(left, node.present) && net.contested_zxid > options_.deletes_through);
     if (is_net_create(net) && node.present != nullptr) {
       surviving_.emplace(tree::name_of(node.path), left->data);
       surviving_values_.insert(left->data);
@@ -210,10 +210,13 @@ class UndoPlanner {
 
   // Whether the znode is unmodified since the changes being undone. Newer data is ignored if only the ACL is restored.
   // A newer ACL is never ignored, because it might expose the restored data.
-  [[nodiscard]] static bool is_as_left(const Node& node) {
+  [[nodiscard]] bool is_as_left(const Node& node) const {
     const Image* left = node.net->left();
     if (left == nullptr) {
-      return false;
+      // A running client creates missing parents on demand. Writing to such an empty one loses nothing.
+      const Image& present = *node.present;
+      return options_.deletes_through == 0 && node.target != nullptr && present.data.empty() && present.version == 0 &&
+             present.counter > 0 && (present.acl == node.target->acl || present.acl == zk::Acl{zk::AclEntry{}});
     }
     const bool restores_only_acl = !node.must_go() && !has_other_data(*node.present, *node.target);
     return restores_only_acl ? left->acl == node.present->acl : !differs(left, node.present);
@@ -268,7 +271,8 @@ class UndoPlanner {
   }
 
   void check_removal(Node& node) {
-    if (const auto kept = options_.kept.find(node.path); kept != options_.kept.end() && node.must_go()) {
+    if (const auto kept = options_.kept.find(node.path);
+        kept != options_.kept.end() && node.present != nullptr && node.target != node.present) {
       keep(node, kept->second);
     }
     if (node.parent == nullptr || !node.stays) {

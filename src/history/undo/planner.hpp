@@ -21,7 +21,8 @@ struct PlanOptions {
   OnConflict on_conflict = OnConflict::stop;
   // If the scope has only deletes, its last zxid. A znode that was created again by then is left without a conflict.
   std::int64_t deletes_through = 0;
-  std::map<std::string_view, std::string_view> kept{};  // Znodes that must not be deleted, each with the reason.
+  std::map<std::string_view, std::string_view>
+      kept{};  // Znodes that must not be deleted or overwritten, each with the reason.
 };
 
 // `changes` must reach to the present, and have been read with their data.

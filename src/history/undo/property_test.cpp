@@ -368,6 +368,10 @@ class UndoStory {
       expect(!is_clean, "a conflict without a cause", undo->reported.front());
       undo.emplace(server_, UndoRequest{.scope = offer, .on_conflict = OnConflict::skip});
       ++goals_["conflict"];
+    } else if (const zk::Result<void> complete = undo->search().check_complete();
+               !complete && complete.error().message.contains("/jobs/")) {
+      // The application has finished a job just after a create, which looks like a move. The user knows better.
+      undo.emplace(server_, UndoRequest{.scope = offer, .on_conflict = OnConflict::force});
     }
     const Paths stated = stated_by(offer);
     Writes replaced;

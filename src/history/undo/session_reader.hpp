@@ -27,14 +27,19 @@ class SessionReader {
   // which the change at `known` can be seen, and read() then asks there. Errors: those of the PageSource.
   [[nodiscard]] zk::Result<void> find_viewpoint(const std::string& path, zk::Position known);
   // Visits each session's changes of non-ephemeral znodes, oldest first, from a time through a zxid. With
-  // `only_deletes` they have their data. Errors: those of the PageSource.
+  // `only_deletes` they have their data. An unknown session stands for all. Errors: those of the PageSource.
   [[nodiscard]] zk::Result<Coverage> read(const SessionSpans& sessions, std::int64_t from_ms, std::int64_t through,
                                           bool only_deletes, const Visit& visit) const;
+  [[nodiscard]] SessionReader limited_to(std::size_t changes_max) const {
+    SessionReader limited = *this;
+    limited.changes_max_ = changes_max;
+    return limited;
+  }
   [[nodiscard]] const PageSource& pages() const { return pages_; }
 
  private:
   PageSource pages_;
-  const std::size_t changes_max_;
+  std::size_t changes_max_;
   std::string viewpoint_ = "/";
 };
 

@@ -135,6 +135,9 @@ TEST_F(UndoSituations, a_part_of_an_entry_is_undone) {
   const std::vector<Command> parts = lines("/m").at(0).parts;
   EXPECT_EQ(plan_of(parts.at(0)), "=/m");
   EXPECT_EQ(plan_of(parts.at(1)), "+/m/old/x +/m/old/x/deep");
+  EXPECT_EQ(plan_of(parts.at(5)), "") << "the deleted znodes may have been moved there";
+  plan_of(lines("/m").at(0).offers.restore.value());
+  apply();
   EXPECT_EQ(plan_of(parts.at(5)), "-/m/a/b -/m/a");
 }
 
@@ -163,7 +166,9 @@ TEST_F(UndoSituations, the_undo_of_a_deleted_release_leaves_its_equal_successor)
 
 TEST_F(UndoSituations, restoring_what_a_redeploy_has_dropped_keeps_the_new_values) {
   requests(ann, "-/m/old/x/deep -/m/old/x +/m/old/x:new");
-  EXPECT_EQ(plan_of(lines("/m").at(0).offers.restore.value()), "+/m/old/x/deep");
+  const Command restore = lines("/m").at(0).offers.restore.value();
+  requests(bob, "+/m/old/x/deep -/m/old/x/deep");  // An undo that was taken back.
+  EXPECT_EQ(plan_of(restore), "+/m/old/x/deep");
   EXPECT_THAT(conflicts(), IsEmpty());
 }
 
@@ -189,6 +194,43 @@ TEST_F(UndoSituations, a_znode_that_one_transaction_has_renamed_and_edited_stays
   request(ann, "+/other/new -/m/old/y");
   EXPECT_EQ(plan_of(offer("/other")), "");
   EXPECT_EQ(plan_of(whole()), "-/other/new +/m/old/y");
+}
+
+TEST_F(UndoSituations, a_copy_stays_if_it_was_edited_or_has_replaced_a_value) {
+  const ModelServer initial = server;
+  for (const char* words : {"+/other/n:deep -/m/old/x/deep =/other/n", "+/other/n:converted -/m/old/x/deep",
+                            "+/other:deep -/m/old/x/deep"}) {
+    server = initial;
+    requests(ann, words);
+    EXPECT_EQ(plan_of(offer("/other")), "") << words;
+    plan_of(whole());
+    EXPECT_FALSE(search().plan().is_partial);
+  }
+}
+
+TEST_F(UndoSituations, a_plan_warns_if_another_session_has_deleted_the_original) {
+  request(ann, "+/other/n:y");
+  request(bob, "-/m/old/y");
+  EXPECT_EQ(plan_of(offer("/other")), "-/other/n");
+  EXPECT_THAT(search().notes(), ElementsAre(HasSubstr("another session has deleted, such as /m/old/y")));
+}
+
+TEST_F(UndoSituations, a_parent_that_a_client_has_created_on_demand_is_no_conflict) {
+  requests(ann, "-/m/old/x/deep");
+  const ModelServer begun = server;
+  const Command of_child = offer("/m");
+  request(ModelServer::reaper, "-/m/old/x");
+  requests(bob, "+/m/old/x: +/m/old/x/theirs -/m/old/x/theirs -/m/old/x");
+  EXPECT_EQ(plan_of(of_child), "+/m/old/x +/m/old/x/deep");
+  EXPECT_EQ(undo->writes.at(0).state->data, "x");
+  server = begun;
+  request(ann, "-/m/old/x");
+  const Command of_both = offer("/m");
+  request(bob, "+/m/old/x:");
+  plan_of(of_both);
+  EXPECT_THAT(conflicts(), ElementsAre("/m/old/x")) << "without a child, it is no parent";
+  request(bob, "+/m/old/x/theirs");
+  EXPECT_EQ(plan_of(of_both), "=/m/old/x +/m/old/x/deep");
 }
 
 TEST_F(UndoSituations, only_a_hidden_delete_of_the_same_session_keeps_a_new_znode) {
@@ -324,7 +366,7 @@ TEST_F(UndoSituations, a_plan_reads_each_change_a_fixed_number_of_times) {
   }
   plan_of(offer("/m"));
   EXPECT_EQ(undo->writes.size(), 3000U);
-  EXPECT_LT(server.changes_read, 5U * 3000);
+  EXPECT_LT(server.changes_read, 6U * 3000);
 }
 
 TEST_F(UndoSituations, an_older_server_that_hides_the_sessions_gives_an_entry_for_each_transaction) {

@@ -69,6 +69,15 @@ zk::Result<void> UndoSearch::make_plan() {
   if (!only_copies_.paths.empty()) {
     plan_ = plan_undo(reader_->changes(), options);
   }
+  copies = find_foreign_copies(*reader_, sessions_, plan_);
+  if (!copies) {
+    return std::unexpected(copies.error());
+  }
+  if (!copies->paths.empty()) {
+    notes_.insert("this deletes " + std::string(copies->paths.back()) +
+                  ", which may be the only copy of what another session has deleted, such as " + copies->original +
+                  "; if it was moved, undo that delete too");
+  }
   return {};
 }
 
@@ -98,9 +107,9 @@ zk::Result<void> UndoSearch::check_complete() const {
   if (plan_.withheld.empty() && !may_lack_changes) {
     return {};
   }
-  return zk::error(zk::Code::no_auth,
-                   std::string(plan_.withheld.empty() ? scope().path : plan_.withheld) +
-                       ": some of the changes are hidden by an ACL or history.exclude, so the undo is incomplete");
+  return zk::error(zk::Code::no_auth, std::string(plan_.withheld.empty() ? scope().path : plan_.withheld) +
+                                          ": some of the changes are hidden by an ACL or history.exclude, so the undo "
+                                          "is incomplete; a login with more permissions may finish it");
 }
 
 // A pause or a new session may have split a recursive delete into two entries.
