@@ -92,8 +92,14 @@ void TimeChecker::after_turn(const replica::Replica& replica, MonoTime ticked) {
   }
   const WallTime true_time = Clock::true_time(ticked);
   appended_.try_emplace({core.term(), core.log().last().index}, true_time);
-  leader_behind_ms_ = raw(true_time) - raw(replica.node().clock().log_time());
+  const std::int64_t ahead_ms = raw(replica.node().clock().log_time()) - raw(true_time);
+  const std::int64_t step_ms = ahead_ms + std::exchange(leader_behind_ms_, -ahead_ms);
   is_leader_alone_ = has_one_voter(replica);
+  // A sole voter follows each small step of its clock, and several of them can add up to more than the tolerance.
+  if (is_leader_alone_ && core.self() == bad_ && step_ms > rounding_ms && step_ms < node::clock_tolerance_ms &&
+      ahead_ms > node::clock_tolerance_ms && ahead_ms <= bad_error_ms_ + rounding_ms) {
+    is_excused_ = true;
+  }
 }
 
 void TimeChecker::committed(const raft::Entry& entry, const Written& written) {
