@@ -70,15 +70,15 @@ class EntryPrinter {
     if (zk::Result<void> printed = is_single ? zk::Result<void>() : print_changes(entry); !printed) {
       return printed;
     }
+    if (!is_single && !arguments_.opens_entries) {
+      print_line(indent_ + "to open: " + open_command(history::scope_of(entry), arguments_.connection));
+    }
     if (entry.may_be_partial) {
       print_line(indent_ + "warning: a gap or a limit hides what came just before, so the undo may be incomplete");
     }
     const history::Offers offers = history::offers_for(entry, effect);
     offer(arguments_.opens_entries && !is_single ? "to undo the whole entry" : "to undo", offers.undo);
     offer("to only restore what it deleted", offers.restore);
-    if (!is_single && !arguments_.opens_entries) {
-      print_line(indent_ + "to open: " + open_command(history::scope_of(entry), arguments_.connection));
-    }
     return flush_stdout();
   }
 

@@ -59,7 +59,8 @@ zk::Result<std::int64_t> HistoryReader::find_point(const std::string& text) {
 
 zk::Result<void> HistoryReader::read(const std::string& path, zk::ChangeQuery how, std::int64_t from, std::int64_t to,
                                      history::NetChanges& into) {
-  return explained(history::read_changes(pages(), path, how, {.after = from, .through = to}, memory_bytes_max, into));
+  return explained(
+      history::read_changes(pages(), path, std::move(how), {.after = from, .through = to}, memory_bytes_max, into));
 }
 
 zk::Result<void> HistoryReader::rewind(history::Subtree& live, const std::string& root,
