@@ -208,11 +208,25 @@ TEST_F(UndoSituations, a_copy_stays_if_it_was_edited_or_has_replaced_a_value) {
   }
 }
 
-TEST_F(UndoSituations, a_plan_warns_if_another_session_has_deleted_the_original) {
-  request(ann, "+/other/n:y");
+TEST_F(UndoSituations, a_copy_stays_until_the_original_that_another_session_has_deleted_is_back) {
+  requests(ann, "+/m/n:y +/m/unrelated");
+  const Command of_copy = offer("/m");
   request(bob, "-/m/old/y");
-  EXPECT_EQ(plan_of(offer("/other")), "-/other/n");
-  EXPECT_THAT(search().notes(), ElementsAre(HasSubstr("another session has deleted, such as /m/old/y")));
+  EXPECT_EQ(plan_of(of_copy), "-/m/unrelated");
+  EXPECT_THAT(search().notes(), Contains(HasSubstr("another session has deleted, such as /m/old/y")));
+  plan_of(offer("/m"));
+  apply();
+  EXPECT_EQ(plan_of(of_copy), "-/m/unrelated -/m/n");
+}
+
+TEST_F(UndoSituations, a_restore_is_taken_back_although_a_worker_deletes_an_equal_value) {
+  request(3, "+/other/job:y");
+  request(ann, "-/other/job");
+  plan_of(offer("/other"));
+  apply();
+  request(bob, "-/m/old/y");
+  EXPECT_EQ(plan_of(offer("/other")), "-/other/job");
+  EXPECT_THAT(search().notes(), ElementsAre(HasSubstr("if it was moved, undo that delete too")));
 }
 
 TEST_F(UndoSituations, a_parent_that_a_client_has_created_on_demand_is_no_conflict) {

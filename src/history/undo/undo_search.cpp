@@ -62,20 +62,26 @@ zk::Result<void> UndoSearch::make_plan() {
   if (!copies) {
     return std::unexpected(copies.error());
   }
-  only_copies_ = std::move(*copies);
-  for (const std::string_view path : only_copies_.paths) {
-    options.kept[path] = "it may be the only copy of a znode that the session has deleted";
+  const auto keep = [&](const OnlyCopies& found, const char* reason) {
+    for (const std::string_view path : found.paths) {
+      options.kept[path] = reason;
+    }
+    if (!found.paths.empty()) {
+      only_copies_ = only_copies_.paths.empty() ? found : only_copies_;
+      plan_ = plan_undo(reader_->changes(), options);
+    }
+  };
+  keep(*copies, "it may be the only copy of a znode that the session has deleted");
+  zk::Result<ForeignCopies> foreign = find_foreign_copies(*reader_, sessions_, plan_);
+  if (!foreign) {
+    return std::unexpected(foreign.error());
   }
-  if (!only_copies_.paths.empty()) {
-    plan_ = plan_undo(reader_->changes(), options);
-  }
-  copies = find_foreign_copies(*reader_, sessions_, plan_);
-  if (!copies) {
-    return std::unexpected(copies.error());
-  }
-  if (!copies->paths.empty()) {
-    notes_.insert("this deletes " + std::string(copies->paths.back()) +
-                  ", which may be the only copy of what another session has deleted, such as " + copies->original +
+  foreign->moved.is_foreign = true;
+  keep(foreign->moved, "it may be the only copy of a znode that another session has deleted");
+  std::erase_if(foreign->similar.paths, [&options](std::string_view path) { return options.kept.contains(path); });
+  if (const OnlyCopies& similar = foreign->similar; !similar.paths.empty()) {
+    notes_.insert("this deletes " + std::string(similar.paths.back()) +
+                  ", which may be the only copy of what another session has deleted, such as " + similar.original +
                   "; if it was moved, undo that delete too");
   }
   return {};
@@ -95,7 +101,8 @@ zk::Result<void> UndoSearch::check_complete() const {
   if (!only_copies_.paths.empty()) {
     const std::string kept = std::string(only_copies_.paths.back()) + " stays, because it may be the only copy of ";
     if (!only_copies_.original.empty()) {
-      return zk::error(zk::Code::bad_version, kept + "what the session has deleted, such as " + only_copies_.original +
+      return zk::error(zk::Code::bad_version, kept + (only_copies_.is_foreign ? "what another" : "what the") +
+                                                  " session has deleted, such as " + only_copies_.original +
                                                   "; undo that delete first, or use --force if you need neither");
     }
     return zk::error(zk::Code::no_auth,
