@@ -90,14 +90,12 @@ class Sites:
         same(sorted(synced(self.members[OBSERVER]).children("/sites").body[0]), sorted(self.written), "the writes")
 
     def latency(self):
-        """A write travels to the leader and back, and from there to the nearest majority and back."""
-        commit = 2 * ONE_WAY_MS["A", "B"]
+        """A write travels to the leader, and from the quickest majority to a voter, or through the leader to an observer."""
         said = []
-        for site, numbers in SITES.items():
-            least = commit + 2 * ONE_WAY_MS.get(("A", site), 0)
-            took = min(self.write(self.members[numbers[-1]]) for _ in range(3))
-            check(took >= least - 4, f"a write in {site} took {took:.0f} ms, less than its links allow")
-            said.append(f"{took:.0f} ms from {site} (links: {least})")
+        for number, least in ((NEIGHBOUR, 40), (3, 40), (1, 80), (OBSERVER, 120)):
+            took = min(self.write(self.members[number]) for _ in range(3))
+            check(took >= least - 4, f"a write at server {number} took {took:.0f} ms, less than its links allow")
+            said.append(f"{took:.0f} ms at server {number} (links: {least})")
         return ", ".join(said)
 
     def reads_are_local(self):

@@ -27,6 +27,7 @@
 #include "cli/up/control.hpp"
 #include "cli/up/order.hpp"
 #include "client/load/channel.hpp"
+#include "formats/quorum_groups.hpp"
 #include "formats/server_line.hpp"
 #include "net/address.hpp"
 #include "net/clock.hpp"
@@ -197,15 +198,53 @@ int read_members(const Target& target, const std::function<int(const std::string
   return members ? show(members->bytes) : complain(explain(members.error()));
 }
 
-int change(const Target& target, const zk::Reconfig& wanted) {
+// A cluster with groups takes only complete lists (protocol 12.2), so this applies the change to its present `members`.
+// A server that loses its vote also leaves its group.
+Result<zk::Reconfig> with_groups(const zk::Reconfig& wanted, const std::string& members) {
+  const replica::VersionedServers current = replica::split_version(members);
+  const formats::GroupLines lines = formats::GroupLines::in(current.servers);
+  node::ServerList servers;
+  if (lines.empty() ||
+      !node::read_members(wanted.members.empty() ? current.servers : wanted.members, servers, /*skips_groups=*/true)) {
+    return wanted;
+  }
+  const std::vector<NodeId> voters = formats::quorums_of(servers, {}).voters;
+  std::erase_if(servers,
+                [&wanted](const formats::ServerLine& line) { return std::to_string(line.id) == wanted.leaving; });
+  if (const auto joining = formats::parse_server_line(wanted.joining)) {
+    node::put_server(servers, *joining);
+  }
+  Result<QuorumGroups> groups = lines.resolve(voters);
+  if (groups) {
+    std::erase_if(*groups, [&](const GroupMember& each) {
+      const formats::ServerLine* const line = node::find_line(servers, each.server);
+      return line != nullptr ? line->observer : std::to_string(raw(each.server)) == wanted.leaving;
+    });
+    groups = formats::GroupLines::in(formats::group_lines(*groups)).resolve(formats::quorums_of(servers, {}).voters);
+  }
+  if (!groups) {
+    return failure(
+        ErrorCode::invalid,
+        groups.error().message + ". Give all server, group and weight lines to reconfig -file in quorate shell");
+  }
+  return zk::Reconfig{.members = node::describe(servers) + formats::group_lines(*groups),
+                      .from_version = wanted.members.empty() ? raw(current.version) : wanted.from_version};
+}
+
+int change(const Target& target, const zk::Reconfig& asked) {
   zk::Options options = target.cluster.client_options();
   options.session_timeout = std::max(options.session_timeout, long_session);
   zk::Result<zk::Client> session = connect(options);
   if (!session) {
     return complain(session.error().message);
   }
+  const zk::Result<zk::Data> present = session->get_config();
+  const Result<zk::Reconfig> wanted = with_groups(asked, present ? present->bytes : "");
+  if (!wanted) {
+    return complain(wanted.error().message);
+  }
   const ProgressLine progress("members");
-  const zk::Result<zk::Data> members = await_reconfig(*session, wanted);
+  const zk::Result<zk::Data> members = await_reconfig(*session, *wanted);
   return members ? show_members(members->bytes) : complain(explain(members.error()));
 }
 

@@ -108,6 +108,7 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
   for (bool has_started = false;;) {
     if (config.cluster.watcher != nullptr) {
       config.cluster.servers = config.cluster.watcher->lines_for_start();
+      config.cluster.groups = config.cluster.watcher->groups();
     }
     server::Started<std::unique_ptr<server::Server>> server =
         server::Server::start(config, disk, &signals, &(*admin)->link());

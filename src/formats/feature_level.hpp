@@ -41,13 +41,16 @@ inline constexpr std::uint32_t imported_stats_level = 9;
 // features came in the same release.
 inline constexpr std::uint32_t attachments_level = imported_stats_level;
 
+// Configurations and reconfig requests may have groups and weights.
+inline constexpr std::uint32_t groups_level = 10;
+
 // Returns whether the cluster is raised to this level only when a request first needs it.
 constexpr bool is_raised_on_demand(std::uint32_t level) {
-  return level >= local_addresses_level && level <= imported_stats_level;
+  return level >= local_addresses_level && level <= groups_level;
 }
 
 // Returns the level to raise a cluster to when all its members can read level `common`. A raise rules out a downgrade
-// to the previous version, so a cluster moves to levels 2 to 4 only if it uses their features. Levels 5 to 9 are never
+// to the previous version, so a cluster moves to levels 2 to 4 only if it uses their features. Levels 5 to 10 are never
 // chosen here, because they are raised on demand.
 constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids, bool has_acl_schemes = false,
                                      bool has_keeper_extensions = false) {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "base/siphash.hpp"
+#include "formats/siphash.hpp"
 #include "history/paths.hpp"
 
 namespace quorate::history {
@@ -56,7 +56,7 @@ class BlockSearch {
   [[nodiscard]] std::uint64_t token_of(std::int64_t session) {
     if (last_token_ == 0 || session != last_session_) {
       last_session_ = session;
-      last_token_ = siphash(std::to_string(session), ~secret_, secret_) | 1U;
+      last_token_ = formats::siphash(std::to_string(session), ~secret_, secret_) | 1U;
     }
     return last_token_;
   }

@@ -32,9 +32,11 @@ const Blob* value_in(const paxos::Message& message) {
 Agreement::Agreement(ImportRecord record, std::vector<NodeId> peers, Prng prng)
     : record_(std::move(record)), peers_(std::move(peers)) {
   if (counts(record_.copy)) {
-    decree_.emplace(
-        paxos::Config{.self = record_.copy.server, .voters = record_.copy.voters, .retry_us_max = 1'000'000},
-        record_.decree, prng);
+    decree_.emplace(paxos::Config{.self = record_.copy.server,
+                                  .voters = record_.copy.voters,
+                                  .retry_us_max = 1'000'000,
+                                  .groups = record_.copy.groups},
+                    record_.decree, prng);
   }
 }
 
@@ -79,7 +81,7 @@ void Agreement::receive_note(NodeId from, ByteView bytes, MonoTime now) {
 void Agreement::deliberate(NodeId from, const paxos::Message& message) {
   const auto offer = offers_.find(from);
   if (!decree_ || offer == offers_.end() || !counts(offer->second.copy) ||
-      offer->second.copy.voters != record_.copy.voters || find_conflict(record_.copy, offer->second.copy)) {
+      offer->second.copy.quorums() != record_.copy.quorums() || find_conflict(record_.copy, offer->second.copy)) {
     return;
   }
   const auto* promise = std::get_if<paxos::Promise>(&message);
@@ -135,7 +137,7 @@ void Agreement::compare_offers(MonoTime now) {
   for (const auto& [server, offer] : offers_) {
     copies.push_back(offer.copy);
   }
-  verdict_ = compare(record_.copy.voters, copies);
+  verdict_ = compare(record_.copy.voters, copies, record_.copy.groups);
   const Copy* origin = std::exchange(verdict_.origin, nullptr);
   if (!members_.empty()) {
     verdict_.kind = Verdict::Kind::refuse;

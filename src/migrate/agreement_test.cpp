@@ -339,5 +339,26 @@ TEST(import_agreement, does_not_revive_a_choice_from_before_zookeeper_ran_again)
   EXPECT_THAT(network.running(NodeId{1}).objection().value_or(""), ::testing::HasSubstr("ZooKeeper has run since"));
 }
 
+TEST(import_comparison, needs_a_quorum_under_zookeepers_weights) {
+  const QuorumGroups heavy{{NodeId{1}, 1, 1}, {NodeId{2}, 1, 1}, {NodeId{3}, 1, 10}};
+  std::vector copies{copy_of(1, 1, 5), copy_of(2, 1, 5), copy_of(3, 1, 9)};
+  const std::string plain(encode_copy(copies[0]).view());
+  for (Copy& copy : copies) {
+    copy.recorded_voters = copy.voters;
+    copy.recorded_groups = heavy;
+  }
+  EXPECT_EQ(winner_of({copies[0], copies[1]}), 0) << "only /zookeeper/config has the weights";
+  for (Copy& copy : copies) {
+    copy.recorded_voters.clear();
+    copy.groups = std::exchange(copy.recorded_groups, {});
+  }
+  EXPECT_EQ(compare(ids_up_to(3), std::span(copies).first(2), heavy).kind, Verdict::Kind::wait);
+  EXPECT_EQ(compare(ids_up_to(3), std::span(copies).last(1), heavy).kind, Verdict::Kind::start);
+
+  const std::string sample = '\x02' + plain.substr(1) + "\x03\x01\x01\x01\x02\x01\x01\x03\x01\x0a" + '\0';
+  EXPECT_EQ(encode_copy(copies[0]).view(), sample);
+  EXPECT_EQ(decode_copy(sample).value().groups, heavy);
+}
+
 }  // namespace
 }  // namespace quorate::migrate

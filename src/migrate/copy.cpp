@@ -11,6 +11,7 @@
 
 #include "base/limits.hpp"
 #include "base/text.hpp"
+#include "formats/quorum_groups.hpp"
 #include "formats/server_line.hpp"
 #include "tree/tree.hpp"
 
@@ -32,13 +33,13 @@ std::string list_ids(std::span<const NodeId> ids) {
   return text.empty() ? "none" : text;
 }
 
-Verdict wait_for(std::span<const NodeId> voters, std::span<const NodeId> present, std::string_view named_by,
+Verdict wait_for(const QuorumSystem& system, std::span<const NodeId> present, std::string_view named_by,
                  std::string_view remarks) {
   return {.kind = Verdict::Kind::wait,
           .origin = nullptr,
           .reason = fmt::format(
               "waiting for the imported data of {} of ZooKeeper's voters ({}, by {}); compared so far: {}{}",
-              voters.size() / 2 + 1, list_ids(voters), named_by, list_ids(present), remarks)};
+              system.quorum_text(), list_ids(system.voters), named_by, list_ids(present), remarks)};
 }
 
 const Stamp* find_mark(const Copy& copy, std::int64_t zxid) {
@@ -67,7 +68,7 @@ std::vector<NodeId> find_supporters(std::span<const Copy* const> ranked, std::st
 
 // Chooses the newest usable copy. An unusable one may be skipped if the older copies still form a majority, because any
 // majority has every acknowledged write.
-Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> ranked, std::string remarks) {
+Verdict choose(const QuorumSystem& listed, std::span<const Copy* const> ranked, std::string remarks) {
   std::vector<NodeId> present;
   for (std::span<const Copy* const> rest = ranked; !rest.empty(); rest = rest.subspan(1)) {
     const Copy& candidate = *rest.front();
@@ -80,14 +81,13 @@ Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> rank
       continue;
     }
     const std::vector<NodeId> supporters = find_supporters(rest, remarks);
-    if (supporters.size() <= voters.size() / 2) {
+    if (!listed.is_quorum(supporters)) {
       continue;
     }
     // The configuration file may predate ZooKeeper's last reconfig. So also require a majority of the voters in the
     // candidate's /zookeeper/config, which reflects every acknowledged reconfig.
-    const std::vector<NodeId>& recorded = candidate.recorded_voters;
-    const auto is_supporter = [&supporters](NodeId id) { return has_id(supporters, id); };
-    if (!recorded.empty() && std::cmp_less_equal(std::ranges::count_if(recorded, is_supporter), recorded.size() / 2)) {
+    const QuorumSystem recorded = candidate.recorded_quorums();
+    if (!recorded.voters.empty() && !recorded.is_quorum(supporters)) {
       return wait_for(recorded, supporters, fmt::format("/zookeeper/config on server {}", raw(candidate.server)),
                       remarks);
     }
@@ -97,7 +97,7 @@ Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> rank
                                   remarks)};
   }
   std::ranges::sort(present);
-  return wait_for(voters, present, "the server lines", remarks);
+  return wait_for(listed, present, "the server lines", remarks);
 }
 
 }  // namespace
@@ -150,6 +150,12 @@ std::vector<NodeId> recorded_voters(const DataTree& data) {
   return voters;
 }
 
+QuorumGroups recorded_groups(const DataTree& data) {
+  const std::optional<std::uint32_t> position = data.position_of(tree::members_path);
+  const auto lines = formats::GroupLines::in(position ? data.znodes()[*position].data : empty_bytes);
+  return lines.resolve(recorded_voters(data)).value_or(QuorumGroups());
+}
+
 bool counts(const Copy& copy) {
   return has_id(copy.voters, copy.server) && (copy.current_epoch > 0 || copy.last_zxid > 0) && !copy.has_loss;
 }
@@ -186,7 +192,7 @@ std::optional<std::string> find_objection(const Copy& own, const Copy& origin) {
   return find_conflict(own, origin);
 }
 
-Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies) {
+Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies, const QuorumGroups& groups) {
   std::vector<const Copy*> ranked;
   std::string uncounted;
   for (const Copy& copy : copies) {
@@ -198,6 +204,9 @@ Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies) {
     if (!std::ranges::equal(copy.voters, voters)) {
       uncounted +=
           fmt::format("; server {} was imported with other voters ({})", raw(copy.server), list_ids(copy.voters));
+    } else if (copy.groups != groups) {
+      uncounted += fmt::format("; server {} was imported with other quorums ({})", raw(copy.server),
+                               formats::describe_groups(copy.groups));
     } else if (!counts(copy)) {
       uncounted +=
           fmt::format("; server {} does not count (an observer, empty, without a log, or imported with --accept-loss)",
@@ -209,7 +218,7 @@ Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies) {
   std::ranges::sort(ranked, std::ranges::greater(), [](const Copy* copy) {
     return std::tuple(copy->current_epoch, copy->last_zxid, !copy->is_partial, copy->server);
   });
-  return choose(voters, ranked, std::move(uncounted));
+  return choose({.voters = {voters.begin(), voters.end()}, .groups = groups}, ranked, std::move(uncounted));
 }
 
 std::string describe(const Copy& copy) {

@@ -4,6 +4,7 @@
 //
 // ZooKeeper acknowledges a write once a majority of its voters has logged it, and elects the server with the highest
 // (currentEpoch, last zxid) among a majority. The same choice among imported copies keeps every acknowledged write.
+// With groups and weights, their quorums take the place of majorities.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/quorum_system.hpp"
 #include "migrate/loader.hpp"
 #include "paxos/cluster.hpp"
 
@@ -35,6 +37,11 @@ struct Copy {
   // The server's logs end before its snapshot does. Such a copy counts towards a majority, but the cluster cannot start
   // from it.
   bool is_partial = false;
+  QuorumGroups groups = {};           // The groups and weights of `voters`.
+  QuorumGroups recorded_groups = {};  // Those of `recorded_voters`.
+
+  [[nodiscard]] QuorumSystem quorums() const { return {.voters = voters, .groups = groups}; }
+  [[nodiscard]] QuorumSystem recorded_quorums() const { return {.voters = recorded_voters, .groups = recorded_groups}; }
 };
 
 // Returns a sample of transactions for Copy::marks, chosen so that the samples of two servers of the same ensemble are
@@ -42,6 +49,8 @@ struct Copy {
 [[nodiscard]] std::vector<Stamp> sample_history(const Loaded& loaded);
 // Returns the ids of the voters that are listed in /zookeeper/config, ascending.
 [[nodiscard]] std::vector<NodeId> recorded_voters(const DataTree& tree);
+// Returns the groups and weights in /zookeeper/config, or none if they are malformed.
+[[nodiscard]] QuorumGroups recorded_groups(const DataTree& tree);
 
 // Returns whether the copy counts towards a majority. It must be a voter's copy with every write that the voter
 // acknowledged, which rules out observers, servers that never held data, and copies with losses.
@@ -65,7 +74,8 @@ struct Verdict {
   std::string reason;            // For the operator.
 };
 // Chooses among `copies`, of which each server has at most one. `voters` are the voters in the server lines.
-[[nodiscard]] Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies);
+[[nodiscard]] Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies,
+                              const QuorumGroups& groups = {});
 
 // Returns a text such as "server 2 (epoch 4, zxid 0x40000011a)".
 [[nodiscard]] std::string describe(const Copy& copy);

@@ -8,6 +8,7 @@
 #include "base/limits.hpp"
 #include "formats/disk/founding_record.hpp"
 #include "formats/packing.hpp"
+#include "formats/quorum_groups.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::migrate {
@@ -19,6 +20,7 @@ constexpr std::uint32_t record_version = 1;
 constexpr std::size_t record_bytes_max = 64U << 10;
 constexpr std::size_t record_checksum_bytes = 8;
 constexpr std::uint8_t copy_version = 1;
+constexpr std::uint8_t copy_with_groups_version = 2;
 constexpr std::uint8_t loss_flag = 1;
 constexpr std::uint8_t partial_flag = 2;
 
@@ -61,7 +63,8 @@ std::optional<ImportRecord> unpack_record(formats::Unpacker& unpacker) {
 Blob encode_copy(const Copy& copy) {
   std::string out;
   formats::Packer packer(out);
-  packer.write_byte(copy_version);
+  const bool has_groups = !copy.groups.empty() || !copy.recorded_groups.empty();
+  packer.write_byte(has_groups ? copy_with_groups_version : copy_version);
   packer.write_varint(encoded(copy.server));
   packer.write_fixed64(copy.cluster.high);
   packer.write_fixed64(copy.cluster.low);
@@ -74,6 +77,10 @@ Blob encode_copy(const Copy& copy) {
   for (const Stamp& mark : copy.marks) {
     packer.write_zigzag(mark.zxid);
     packer.write_zigzag(mark.time);
+  }
+  if (has_groups) {
+    formats::pack_groups(packer, copy.groups);
+    formats::pack_groups(packer, copy.recorded_groups);
   }
   return Blob::adopt(std::move(out));
 }
@@ -95,9 +102,13 @@ std::optional<Copy> decode_copy(ByteView bytes) {
   for (Stamp& mark : copy.marks) {
     mark = {.zxid = unpacker.read_zigzag(), .time = unpacker.read_zigzag()};
   }
-  const bool is_valid = version == copy_version && flags <= (loss_flag | partial_flag) && unpacker.finished() &&
-                        is_server(copy.server) && copy.cluster != paxos::ClusterId{} &&
-                        std::ranges::is_sorted(copy.marks, {}, &Stamp::zxid);
+  if (version == copy_with_groups_version) {
+    copy.groups = formats::unpack_groups(unpacker);
+    copy.recorded_groups = formats::unpack_groups(unpacker);
+  }
+  const bool is_valid = (version == copy_version || !copy.groups.empty() || !copy.recorded_groups.empty()) &&
+                        flags <= (loss_flag | partial_flag) && unpacker.finished() && is_server(copy.server) &&
+                        copy.cluster != paxos::ClusterId{} && std::ranges::is_sorted(copy.marks, {}, &Stamp::zxid);
   return is_valid ? std::optional(std::move(copy)) : std::nullopt;
 }
 

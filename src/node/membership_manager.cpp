@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "formats/entry/configuration.hpp"
+#include "formats/quorum_groups.hpp"
 #include "node/common/server_list.hpp"
 #include "node/members/relocation.hpp"
 
@@ -32,9 +33,10 @@ MembershipManager::MembershipManager(const MembershipSettings& settings, raft::C
       node_(node),
       links_(links),
       joiners_(settings.listed, settings.election_ms),
-      listings_(settings.self.id, settings.listed),
+      listings_(settings.self.id, settings.listed, settings.groups),
       is_unconfirmed_copy_(settings.is_copy) {
   node_.changes().set_host_lookup(settings.lookup);
+  node_.changes().set_initial_groups(settings.groups);
 }
 
 const raft::Configuration& MembershipManager::committed() const {
@@ -54,10 +56,11 @@ void MembershipManager::log_once(std::string text, bool is_warning) {
 
 // ---- Peers and their addresses.
 
-void MembershipManager::set_listed(std::span<const formats::ServerLine> listed) {
+void MembershipManager::set_listed(std::span<const formats::ServerLine> listed, QuorumGroups groups) {
+  settings_.groups = std::move(groups);
   settings_.listed = listed;
   joiners_.set_listed(listed);
-  listings_.set_own(listed);
+  listings_.set_own(listed, settings_.groups);
   followed_.reset();
   recent_lines_.clear();
 }
@@ -178,11 +181,12 @@ RestartCheck::Incumbent MembershipManager::incumbent_of(NodeId id) {
 
 // ---- The feature level.
 
-// A cluster that was bootstrapped with extended server ids requires extended_ids_level even before its feature level
+// A cluster that was bootstrapped with extended server ids or groups requires their level even before its feature level
 // has been raised that far.
 std::uint32_t MembershipManager::required_level(const Node& node) {
   const bool has_extended = formats::has_extended_ids(node.core().configuration());
-  return std::max(node.state().feature_level(), has_extended ? formats::extended_ids_level : 0);
+  return std::max({node.state().feature_level(), has_extended ? formats::extended_ids_level : 0,
+                   raft::has_groups(node.core().configuration()) ? formats::groups_level : 0});
 }
 
 void MembershipManager::update_feature_level() {
@@ -201,8 +205,19 @@ void MembershipManager::update_feature_level() {
   const auto has_extended_id = [](const formats::ServerLine& line) { return is_extended(node_id(line.id)); };
   const bool may_get_extended_ids = settings_.reconfig_enabled || formats::has_extended_ids(current()) ||
                                     std::ranges::any_of(settings_.listed, has_extended_id);
-  node_.levels().set_common_level(
-      formats::level_to_use(common, may_get_extended_ids, settings_.has_acl_schemes, settings_.has_keeper_extensions));
+  const bool needs_groups = raft::has_groups(current()) || (!settings_.groups.empty() && listings_.agree_on_groups());
+  node_.levels().set_common_level(needs_groups && common >= formats::groups_level
+                                      ? common
+                                      : formats::level_to_use(common, may_get_extended_ids, settings_.has_acl_schemes,
+                                                              settings_.has_keeper_extensions));
+  node_.changes().set_initial_groups(has_member_without_groups() ? QuorumGroups() : settings_.groups);
+}
+
+// A new cluster takes its groups without waiting for absent members, unless it knows that one could not read them.
+bool MembershipManager::has_member_without_groups() const {
+  return !settings_.groups.empty() && std::ranges::any_of(current().members, [this](const raft::Member& member) {
+    return node_.levels().level_of(member).value_or(formats::groups_level) < formats::groups_level;
+  });
 }
 
 // ---- Membership changes.
@@ -239,8 +254,14 @@ Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::ve
         ErrorCode::refused,
         "a server id of 0 or above 254 needs feature level 2; upgrade every member and start those that are down");
   }
-  Result<void> accepted = kind == Change::Kind::first_voters ? node_.mutable_core().change_members_at_once(target)
-                                                             : node_.mutable_core().change_members(target);
+  if (kind == Change::Kind::first_voters && has_member_without_groups()) {
+    return failure(ErrorCode::refused, "groups and weights need feature level 10; upgrade every member");
+  }
+  raft::Core& core = node_.mutable_core();
+  Result<void> accepted =
+      kind == Change::Kind::first_voters
+          ? core.change_members_at_once(target, settings_.groups)
+          : core.change_members(target, false, kind == Change::Kind::groups ? settings_.groups : current().groups);
   round.changes.push_back({.kind = kind, .target = std::move(target), .is_accepted = accepted.has_value()});
   return accepted;
 }
@@ -270,8 +291,8 @@ std::vector<NodeId> MembershipManager::awaited_voters(const raft::Configuration&
   return awaited;
 }
 
-// Adds all listed voters in one change, so that every later quorum is a majority of them. The core refuses the change
-// until such a majority has caught up.
+// Adds all listed voters in one change, so that every later decision needs a quorum of them. The core refuses the
+// change until such a quorum has caught up.
 void MembershipManager::add_listed_voters(Round& round) {
   std::vector<raft::Member> target = joiners_.with_listed_voters(current());
   std::string absent;
@@ -282,9 +303,25 @@ void MembershipManager::add_listed_voters(Round& round) {
     }
   }
   const Result<void> accepted = propose(round, Change::Kind::first_voters, std::move(target));
-  log_once(accepted ? "a majority of the voters has the data"
+  log_once(accepted ? std::string(settings_.groups.empty() ? "a majority" : "a quorum") + " of the voters has the data"
                     : "not serving clients yet: " + accepted.error().message + absent,
            false);
+}
+
+// Gives the cluster the groups and weights on which the files agree. Returns whether a change has begun.
+bool MembershipManager::follow_groups(Round& round) {
+  if (settings_.groups == current().groups || !listings_.agree_on_groups() || node_.is_forming() ||
+      !node_.core().takes_changes()) {
+    return false;
+  }
+  const std::string words = "changing the quorums to " + formats::describe_groups(settings_.groups) +
+                            ", as the configuration files of all reachable members say";
+  const Result<void> accepted =
+      required_level(node_) >= formats::groups_level
+          ? propose(round, Change::Kind::groups, current().members)
+          : failure(ErrorCode::refused, "that needs feature level 10, so every member must be upgraded and running");
+  log_once(accepted ? words : words + "; postponed: " + accepted.error().message, false);
+  return accepted.has_value();
 }
 
 // Retires a member or changes its role if the configuration files call for it. Returns whether a change
@@ -301,6 +338,9 @@ bool MembershipManager::follow_listings(Round& round, MonoTime now) {
                         .listed = link.listed};
   };
   listings_.observe(current(), report_of, now);
+  if (follow_groups(round)) {
+    return true;
+  }
   std::optional<Joiners::Step> step = listings_.retire(current());
   const Change::Kind kind = step ? Change::Kind::retirement : Change::Kind::role;
   if (!step && now >= next_role_change_) {

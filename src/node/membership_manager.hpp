@@ -9,7 +9,7 @@
 // These always hold:
 //  - A connected member is never replaced (F-702). A member is never retired while any reachable member, itself
 //    included, lists it. A member's role changes only if all reachable members' files agree.
-//  - A sole voter whose file lists more voters adds them all in one change, once a majority of them has caught up
+//  - A sole voter whose file lists more voters adds them all in one change, once a quorum of them has caught up
 //
 //  - A server whose listed address differs from its logged one dials only listed addresses. It may belong to a
 //    restored copy of a cluster, whose logged addresses lead to the original (F-706).
@@ -66,8 +66,9 @@ struct MembershipSettings {
   bool allows_single_voter = false;  // standaloneEnabled=false
   bool has_acl_schemes = false;      // The sasl or x509 ACL scheme is enabled.
   bool has_keeper_extensions = false;
-  bool is_copy = false;    // The data directory is a file copy.
-  HostLookup lookup = {};  // If empty, addresses are compared as text.
+  bool is_copy = false;      // The data directory is a file copy.
+  HostLookup lookup = {};    // If empty, addresses are compared as text.
+  QuorumGroups groups = {};  // The groups and weights of zoo.cfg.
 };
 
 class MembershipManager {
@@ -78,7 +79,7 @@ class MembershipManager {
 
   // A membership change that was proposed to the node. The kind `admission` covers every step from Joiners::next().
   struct Change {
-    enum class Kind : std::uint8_t { admission, retirement, address_update, first_voters, role };
+    enum class Kind : std::uint8_t { admission, retirement, address_update, first_voters, role, groups };
     Kind kind{};
     std::vector<raft::Member> target;
     bool is_accepted = false;
@@ -103,7 +104,7 @@ class MembershipManager {
                     const PeerLinks& links);
 
   // If `self` is the only voter of `current` but the configuration file lists more voters, returns those others. This
-  // server must not serve until a majority has joined (Node::is_forming). Even if the others do not answer, they may
+  // server must not serve until a quorum has joined (Node::is_forming). Even if the others do not answer, they may
   // hold data of their own, or this disk may be an old image from before they became voters. Returns an empty list if
   // the log shows that one of them was deliberately removed or made an observer.
   [[nodiscard]] static std::vector<NodeId> awaited_voters(const raft::Configuration& current,
@@ -114,7 +115,7 @@ class MembershipManager {
 
   // Replaces the server lines, which need not include this server's own. They must stay valid until the next
   // call or until this object is destroyed. The next follow_log() returns the updated peers.
-  void set_listed(std::span<const formats::ServerLine> listed);
+  void set_listed(std::span<const formats::ServerLine> listed, QuorumGroups groups = {});
 
   // Call at the start of every loop iteration. Returns the peers if the membership has changed.
   [[nodiscard]] std::optional<PeerList> follow_log();
@@ -159,6 +160,8 @@ class MembershipManager {
   [[nodiscard]] paxos::Seats recalled() const;
   [[nodiscard]] std::map<NodeId, std::string> may_return() const;
   void add_listed_voters(Round& round);
+  [[nodiscard]] bool follow_groups(Round& round);
+  [[nodiscard]] bool has_member_without_groups() const;
   [[nodiscard]] bool follow_listings(Round& round, MonoTime now);
   [[nodiscard]] std::optional<Joiners::Step> follow_move() const;
   void admit(Round& round, MonoTime now);

@@ -207,7 +207,7 @@ Result<void> Node::receive(NodeId from, raft::Message&& message) {
       return valid;
     }
     (void)disk_.trim(found->part);
-  } else if (const auto* read = std::get_if<raft::ReadRequest>(&message); read != nullptr && is_forming_) {
+  } else if (const auto read = is_forming_ ? raft::read_request_in(message) : std::nullopt) {
     core_.refuse_read(from, *read);  // The follower would start serving if its read index were confirmed.
     return {};
   } else if (std::holds_alternative<raft::TimeoutNow>(message) && disk_.disk_space() != DiskSpace::enough) {
@@ -273,7 +273,7 @@ Result<void> Node::receive(NodeId from, formats::ClockReading&& reading) {
 }
 
 void Node::compare_digests(Index index) {
-  const StateDigests::Verdict verdict = digests_.judge(index, raft::Electorate(core_.configuration()));
+  const StateDigests::Verdict verdict = digests_.judge(index, core_.electorate());
   if (verdict == StateDigests::Verdict::diverged) {
     divergence_ = {
         .kind = Divergence::Kind::majority,

@@ -77,6 +77,10 @@ class Node {
   // Call it after a snapshot or a scrub has traversed the whole state. Returns false if the state is corrupt, in which
   // case this server has diverged.
   bool confirm_state();
+  // Halts this server until an operator has chosen between its history and another one.
+  void halt_for_other_history(std::string reason) {
+    divergence_ = {.kind = Divergence::Kind::history, .reason = std::move(reason)};
+  }
   // Completes Output::snapshot_install by replacing the whole state. The caller must first make the snapshot `id`
   // durable, reset the stored log to the snapshot's index (R-606 steps 1 and 2), and abandon any snapshot being
   // written. `state` comes from Application::load(). It holds the old state afterwards, so that the slow destruction

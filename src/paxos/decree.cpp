@@ -193,7 +193,8 @@ bool Decree::add_answer(NodeId from) {
     return false;
   }
   attempt_->answers.push_back(from);
-  return attempt_->answers.size() == config_.voters.size() / 2 + 1;
+  return is_quorum_of(config_.voters, config_.groups,
+                      [this](NodeId id) { return std::ranges::count(attempt_->answers, id) > 0; });
 }
 
 // The next attempt starts above the ballot that the acceptor has promised, which saves a round trip.

@@ -18,6 +18,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/prng.hpp"
+#include "base/quorum_system.hpp"
 
 namespace quorate::paxos {
 
@@ -116,6 +117,7 @@ struct Config {
   // The base of an attempt's timeout, which is randomized and doubles with each attempt (L-107).
   std::int64_t retry_us = 100'000;
   std::int64_t retry_us_max = 5'000'000;
+  QuorumGroups groups = {};  // If set, their quorums take the place of majorities. All voters must agree on them.
 };
 
 class Decree {

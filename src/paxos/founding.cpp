@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ensure.hpp"
+#include "paxos/deliberation_check.hpp"
 
 namespace quorate::paxos {
 namespace {
@@ -24,6 +25,12 @@ std::vector<NodeId> possible_founders(const FoundingConfig& config) {
 }
 
 }  // namespace
+
+QuorumSystem FoundingConfig::quorums() const {
+  QuorumSystem system{.groups = groups};
+  std::ranges::transform(listed, std::back_inserter(system.voters), &Listed::id);
+  return system;
+}
 
 Founding::Founding(FoundingConfig config, FoundingState recovered, Prng prng)
     : config_(std::move(config)), state_(std::move(recovered)), prng_(prng) {
@@ -358,13 +365,16 @@ Objection Founding::objection_to_order() const {
 void Founding::obey_order() {
   order_objection_ = Objection::none;
   const Seat own{.id = config_.self, .incarnation = config_.incarnation};
-  if (!config_.is_told_to_found || state_.cluster || is_doubled_ || !told().empty() || state_.enrolled == Seats{own} ||
+  const bool starts_alone = config_.is_told_to_found || (config_.may_start_alone && !state_.cluster &&
+                                                         config_.quorums().is_quorum_alone(config_.self));
+  if (!starts_alone || state_.cluster || is_doubled_ || !told().empty() || state_.enrolled == Seats{own} ||
       state_.restore.backup || now_ < after_us(*started_, config_.found_patience_us)) {
     return;
   }
-  order_objection_ = objection_to_order();
-  if (order_objection_ == Objection::none) {
+  if (const Objection objection = objection_to_order(); objection == Objection::none) {
     enrol({own});
+  } else if (config_.is_told_to_found) {
+    order_objection_ = objection;
   }
 }
 
@@ -454,7 +464,7 @@ RestoreView Founding::restore_view() const {
   RestoreView view{
       .self = {.id = config_.self, .incarnation = config_.incarnation},
       .is_voter = peers_.size() < config_.listed.size(),
-      .voters = config_.listed.size(),
+      .listed = config_.quorums(),
       .is_told_to_found = config_.is_told_to_found && !has_heard_of_import_ && waited_us >= config_.found_patience_us};
   for (const Peer& peer : peers_) {
     const auto foreign = foreign_.find(peer.id);
@@ -571,30 +581,9 @@ void Founding::pump_decree() {
 
 void Founding::on(NodeId from, Incarnation sender, const Deliberation& deliberation) {
   const bool is_ours = deliberation.seats == state_.enrolled && holds(state_.enrolled, Seat{from, sender});
-  if (can_deliberate() && is_ours && is_sound(from, deliberation.message)) {
+  if (can_deliberate() && is_ours && is_sound_deliberation(from, deliberation.message, state_.enrolled)) {
     decree_->step(from, deliberation.message);
   }
-}
-
-// Rejects messages that no correct server would send, because Decree trusts its input (S-301).
-bool Founding::is_sound(NodeId from, const Message& message) const {
-  const auto is_value = [this](const Blob& value) {
-    const Result<Cluster> cluster = decode_cluster(value.view());
-    return cluster && seats_of(*cluster) == state_.enrolled;
-  };
-  if (const auto* prepare = std::get_if<Prepare>(&message)) {
-    return prepare->ballot.proposer == from;
-  }
-  if (const auto* promise = std::get_if<Promise>(&message)) {
-    return !promise->accepted || (promise->accepted->ballot < promise->ballot && is_value(promise->accepted->value));
-  }
-  if (const auto* accept = std::get_if<Accept>(&message)) {
-    return accept->proposal.ballot.proposer == from && is_value(accept->proposal.value);
-  }
-  if (const auto* chosen = std::get_if<Chosen>(&message)) {
-    return is_value(chosen->value);
-  }
-  return true;
 }
 
 }  // namespace quorate::paxos

@@ -142,6 +142,10 @@ struct FoundingConfig {
   // This server once belonged to a cluster. It may vote for a backup, but never bootstraps an empty cluster.
   bool has_had_cluster = false;
   std::vector<NodeId> observers = {};  // The listed observers. They are only asked whether a cluster exists.
+  QuorumGroups groups = {};            // The groups and weights of the listed voters.
+  bool may_start_alone = false;        // If this server is a quorum by itself, it acts as with --found.
+
+  [[nodiscard]] QuorumSystem quorums() const;
 };
 
 enum class Standing : std::uint8_t {
@@ -187,7 +191,7 @@ struct Report {
   bool is_other_led = false;    // This server is a member, and a peer reports a different cluster with a leader.
   NodeId other{};               // The server that `objection` is about.
   NodeId voted_for{};           // While restoring: the other server for whose backup this one has voted.
-  std::size_t voters = 0;       // The number of listed voters.
+  QuorumSystem listed = {};
 };
 [[nodiscard]] std::string describe(const Report& report);  // One or two sentences for the operator.
 
@@ -283,7 +287,6 @@ class Founding {
   void propose_in_turn();
   void pump_decree();
   void on(NodeId from, Incarnation sender, const Deliberation& deliberation);
-  [[nodiscard]] bool is_sound(NodeId from, const Message& message) const;
 
   void send(NodeId to, decltype(FoundingMessage::content) content);
 

@@ -98,8 +98,8 @@ std::string restoring(Report report) {
     return line + "this server has voted for the backup on server " + text(report.voted_for) +
            " and waits for that server to start the cluster";
   }
-  return line + "clients are served once " + std::to_string(report.voters / 2 + 1) + " of the " +
-         std::to_string(report.voters) +
+  return line + "clients are served once " + report.listed.quorum_text() + " of the " +
+         std::to_string(report.listed.voters.size()) +
          " listed voters have agreed on one copy of the backup. If most voters are gone for good, quorate doctor may "
          "advise --found";
 }
@@ -175,7 +175,7 @@ Report Founding::report() const {
   } else if (!state_.enrolled.empty()) {
     report.standing = Standing::founding;
   }
-  report.voters = listed.size();
+  report.listed = config_.quorums();
   if (!own && !is_doubled_ && is_restoring()) {
     report_restore(report);
   }

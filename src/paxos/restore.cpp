@@ -140,15 +140,24 @@ RestoreStep next_restore_step(const RestoreState& state, const RestoreView& view
   if (vote && is_withdrawn(*vote, view)) {
     vote.reset();
   }
-  const auto is_majority_with = [&view](const auto& counts) {
-    return 1 + static_cast<std::size_t>(std::ranges::count_if(view.peers, counts)) > view.voters / 2;
+  // With weights, a few servers can be a quorum. They do not overrule a larger number that still holds a cluster's
+  // data.
+  const bool sees_data =
+      std::ranges::any_of(view.peers, [](const RestorePeer& peer) { return peer.cluster.has_value(); });
+  const auto is_quorum_with = [&](const auto& counts) {
+    const ServerTest is_in = [&](NodeId id) {
+      return id == view.self.id || std::ranges::any_of(view.peers, [&](const RestorePeer& peer) {
+               return peer.seat.id == id && counts(peer);
+             });
+    };
+    return view.listed.is_quorum(is_in) && (!sees_data || is_quorum_of(view.listed.voters, {}, is_in));
   };
   const bool is_free = step.obstacle == RestoreObstacle::none;
-  const bool may_vote =
-      !view.may_be_unmounted || (view.peers.size() + 1 == view.voters && std::ranges::all_of(view.peers, can_vote));
+  const bool may_vote = !view.may_be_unmounted || (view.peers.size() + 1 == view.listed.voters.size() &&
+                                                   std::ranges::all_of(view.peers, can_vote));
   const RestorePeer* const preferred = preferred_peer(step.state, view);
   const bool may_stand =
-      is_free && preferred == nullptr && is_electable(view.self, step.state) && is_majority_with(can_vote);
+      is_free && preferred == nullptr && is_electable(view.self, step.state) && is_quorum_with(can_vote);
   if (vote && vote->candidate == view.self && !may_stand) {
     vote.reset();
   }
@@ -157,7 +166,7 @@ RestoreStep next_restore_step(const RestoreState& state, const RestoreView& view
   } else if (!vote && is_free && may_vote && preferred != nullptr) {
     vote = preferred->state.vote;
   }
-  step.creates_cluster = vote && vote->candidate == view.self && is_majority_with([&vote](const RestorePeer& peer) {
+  step.creates_cluster = vote && vote->candidate == view.self && is_quorum_with([&vote](const RestorePeer& peer) {
                            return can_vote(peer) && peer.state.vote == vote;
                          });
   if (!step.creates_cluster && is_free && state.backup && view.is_told_to_found) {

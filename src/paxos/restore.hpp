@@ -3,7 +3,7 @@
 // The election that turns restored data directories into one cluster (docs/internals/founding.md, R-421).
 //
 // A backup may be restored on any number of the listed servers, and the others may be empty. Exactly one restored
-// server may create the cluster: the one for which a majority of the listed voters has durably voted. Each server has
+// server may create the cluster: the one for which a quorum of the listed voters has durably voted. Each server has
 // one vote, and withdraws it only with proof that the candidate will never use that vote. A candidate's silence is no
 // such proof. The functions here are pure. paxos::Founding stores each RestoreState and sends it to the peers.
 
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/quorum_system.hpp"
 #include "paxos/cluster.hpp"
 
 namespace quorate::paxos {
@@ -72,7 +73,7 @@ struct RestorePeer {
 struct RestoreView {
   Seat self;
   bool is_voter = false;
-  std::size_t voters = 0;  // The number of listed voters.
+  QuorumSystem listed = {};
   std::vector<RestorePeer> peers = {};
   bool waits_for_all = false;  // The server has just started, and gives the missing voters time to show their backups.
   bool is_told_to_found = false;  // --found was given, and the wait for the other servers is over.

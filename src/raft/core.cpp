@@ -150,7 +150,7 @@ Result<void> Core::observe_term(NodeId from, const Message& message) {
 }
 
 Result<void> Core::dispatch(NodeId from, Message& message) {
-  static_assert(std::variant_size_v<Message> == 16, "a new message needs a branch here");
+  static_assert(std::variant_size_v<Message> == 20, "a new message needs a branch here");
   if (const auto* append = std::get_if<AppendRequest>(&message)) {
     return append_receiver_.on_append(from, *append);
   }
@@ -175,7 +175,12 @@ Result<void> Core::dispatch(NodeId from, Message& message) {
   if (auto* chunk = std::get_if<RepairChunk>(&message)) {
     return snapshot_receiver_.on_repair_chunk(from, chunk->part);
   }
-  // The remaining messages cannot be malformed.
+  dispatch_infallible(from, message);
+  return {};
+}
+
+// These messages cannot be malformed.
+void Core::dispatch_infallible(NodeId from, const Message& message) {
   if (const auto* vote_request = std::get_if<VoteRequest>(&message)) {
     repair_.meet(from);
     election_.on_vote_request(from, *vote_request);
@@ -184,7 +189,17 @@ Result<void> Core::dispatch(NodeId from, Message& message) {
   } else if (const auto* timeout_now = std::get_if<TimeoutNow>(&message)) {
     election_.on_timeout_now(from, *timeout_now);
   } else if (const auto* flushed = std::get_if<LeaderFlushed>(&message)) {
-    append_receiver_.on_leader_flushed(from, *flushed);
+    if (from == leader()) {
+      append_receiver_.on_flushed(from, VoterFlushed{.term = flushed->term, .index = flushed->index});
+    }
+  } else if (const auto* voter_flushed = std::get_if<VoterFlushed>(&message)) {
+    append_receiver_.on_flushed(from, *voter_flushed);
+  } else if (const auto* mark = std::get_if<CommitMark>(&message)) {
+    early_commit_.on_mark(from, *mark);
+  } else if (const auto* query = std::get_if<TermQuery>(&message)) {
+    reads_.on_query(from, *query);
+  } else if (const auto* answer = std::get_if<TermAnswer>(&message)) {
+    reads_.on_answer(from, *answer);
   } else if (const auto* read_request = std::get_if<ReadRequest>(&message)) {
     reads_.on_request(from, *read_request);
   } else if (const auto* read_reply = std::get_if<ReadReply>(&message)) {
@@ -196,7 +211,6 @@ Result<void> Core::dispatch(NodeId from, Message& message) {
   } else {
     repair_source_.on_request(from, std::get<RepairRequest>(message));
   }
-  return {};
 }
 
 // ---- The disk and the state machine.
@@ -280,6 +294,7 @@ void Core::process_is_gone(NodeId peer) {
   if (Progress* const progress = state_.find_peer(peer)) {
     progress->ask_anew();
   }
+  early_commit_.forget_flush(peer);
   timer_.on_process_gone(peer);
 }
 

@@ -105,14 +105,17 @@ class Core {
 
   // ---- Changing the members and the leader. These fail with ErrorCode::refused and the reason.
 
-  // Starts a change to the complete list `target`. Output::change reports how it ends. Unless `is_forced`, a majority
-  // of the new voters must be healthy.
-  Result<void> change_members(std::vector<Member> target, bool is_forced = false) {
-    return members_.start(std::move(target), is_forced);
+  // Starts a change to the complete list `target`. Output::change reports how it ends. Unless `is_forced`, a quorum
+  // of the new voters must be healthy. Without `groups`, the present groups and weights stay in force.
+  Result<void> change_members(std::vector<Member> target, bool is_forced = false,
+                              const std::optional<QuorumGroups>& groups = {}) {
+    return members_.start(std::move(target), groups.value_or(configuration().groups), is_forced);
   }
-  // Starts a change without waiting for new voters to catch up, or even to exist. A majority of the voters in `target`
+  // Starts a change without waiting for new voters to catch up, or even to exist. A quorum of the voters in `target`
   // must answer, and have every committed entry.
-  Result<void> change_members_at_once(std::vector<Member> target) { return members_.start_at_once(std::move(target)); }
+  Result<void> change_members_at_once(std::vector<Member> target, QuorumGroups groups = {}) {
+    return members_.start_at_once(std::move(target), std::move(groups));
+  }
   Result<void> transfer_leadership(NodeId target) { return transfer_.start(target); }
   // Records the priority that a follower has announced. It only affects successor().
   void set_priority_of(NodeId peer, unsigned priority);
@@ -127,6 +130,8 @@ class Core {
   void unreachable(NodeId peer, bool is_undelivered = true);
   // There is a new connection to `peer`.
   void connected(NodeId peer);
+  // Says what is known of the link to `peer`. It decides which shortcuts are tried, and safety never depends on it.
+  void set_link(NodeId peer, LinkTraits traits) { state_.links[peer] = traits; }
   // Clients of `peer` are waiting for the entries that have been proposed so far. See EarlyCommit.
   void await_commit(NodeId peer) { early_commit_.await_commit(peer); }
   // Says whether the file system is copy-on-write, and so full that not even a vote can be written.
@@ -165,6 +170,7 @@ class Core {
   [[nodiscard]] Index durable_index() const { return state_.log.durable(); }
   [[nodiscard]] WallTime newest_time() const { return state_.newest_time; }
   [[nodiscard]] const Configuration& configuration() const { return state_.configuration(); }
+  [[nodiscard]] const Electorate& electorate() const { return state_.electorate; }
   [[nodiscard]] LogId configuration_id() const { return state_.configurations.effective_id(); }
   // Returns the configuration that a snapshot at `index` has to contain.
   [[nodiscard]] const StoredConfiguration& configuration_at(Index index) const {
@@ -218,6 +224,7 @@ class Core {
   void tick_leader();
   Result<void> observe_term(NodeId from, const Message& message);
   Result<void> dispatch(NodeId from, Message& message);
+  void dispatch_infallible(NodeId from, const Message& message);
   void check_invariants() const;
 
   // A component refers only to components that are declared before it.
@@ -226,16 +233,17 @@ class Core {
   Outbox outbox_{state_, disk_};
 
   Stickiness stickiness_{state_};
-  ReadIndex reads_{state_, outbox_};
+  IncomingSnapshot incoming_{state_, outbox_};
+  LogRepair repair_{state_.config.timing};
+  Doubt doubt_{state_, outbox_, repair_};
+  TermCheck term_check_{state_, outbox_, doubt_};
+  ReadIndex reads_{state_, outbox_, term_check_};
   LeadershipTransfer transfer_{state_, outbox_, reads_};
   MemberChanges members_{state_, transfer_, reads_};
   ProposalLimit proposals_{state_};
   LeaderHealth health_{state_, disk_, transfer_};
   SnapshotSender snapshot_sender_{state_, disk_, outbox_};
-  IncomingSnapshot incoming_{state_, outbox_};
-  LogRepair repair_{state_.config.timing};
   RepairSource repair_source_{state_, disk_, outbox_};
-  Doubt doubt_{state_, outbox_, repair_};
   EarlyCommit early_commit_{state_, outbox_, doubt_, incoming_};
   RoleExtensions extensions_{reads_,    transfer_, members_, proposals_,    health_,
                              incoming_, doubt_,    repair_,  repair_source_};

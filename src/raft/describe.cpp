@@ -98,6 +98,28 @@ std::string body(const RepairChunk& m) {
 std::string body(const LeaderFlushed& m) {
   return "flushed " + text(m.term) + " through " + text(m.index);
 }
+std::string body(const VoterFlushed& m) {
+  return "voter flushed " + text(m.term) + " through " + text(m.index);
+}
+std::string body(const CommitMark& m) {
+  return "acknowledge to " + std::to_string(raw(m.waiter)) + " too " + text(m.term) + " through " + text(m.index);
+}
+std::string body(const TermQuery& m) {
+  return "still in term? " + text(m.term);
+}
+std::string body(const TermAnswer& m) {
+  return "still in term " + text(m.term) + (m.index == Index{} ? "" : " read index " + text(m.index));
+}
+
+// Returns a text such as " groups 1:g1*2 2:g1*1", with each server's group and weight.
+std::string text(const QuorumGroups& groups) {
+  std::string line = groups.empty() ? "" : " groups";
+  for (const GroupMember& each : groups) {
+    line +=
+        " " + std::to_string(raw(each.server)) + ":g" + std::to_string(each.group) + "*" + std::to_string(each.weight);
+  }
+  return line;
+}
 
 }  // namespace
 
@@ -117,13 +139,14 @@ std::string describe(const Configuration& configuration) {
     line += text(member.role);
     line += std::to_string(raw(member.id));
   }
+  line += text(configuration.groups);
   if (is_joint(configuration)) {
     line += " outgoing";
     for (const NodeId id : configuration.outgoing) {
       line += " " + std::to_string(raw(id));
     }
   }
-  return line;
+  return line + text(configuration.outgoing_groups);
 }
 
 std::string describe(const Message& message) {

@@ -1,119 +1,14 @@
-// Tests that a follower commits the entries that both it and its leader have flushed. Each test delivers the
-// messages and completes the flushes explicitly.
+// Tests that a follower commits the entries that a quorum with itself and its leader has flushed. Each test
+// delivers the messages and completes the flushes explicitly.
 
-#include <algorithm>
 #include <gtest/gtest.h>
-#include <map>
-#include <optional>
-#include <tuple>
-#include <utility>
-#include <variant>
-#include <vector>
 
-#include "raft/core.hpp"
-#include "raft/testing/cluster.hpp"
+#include "raft/testing/stepped_cores.hpp"
 
 namespace quorate::raft {
 namespace {
 
-constexpr NodeId first{1};
-constexpr NodeId second{2};
-constexpr NodeId third{3};
-
-// Server 1 leads, and its no-op is committed everywhere.
-class EarlyCommit : public ::testing::Test {
- protected:
-  void found(std::vector<Member> members) {
-    founded_.configuration.members = std::move(members);
-    for (const Member& member : founded_.configuration.members) {
-      start(member.id, founded_);
-    }
-    for (std::int64_t time = 0; leader().role() != Role::leader; time += 100'000) {
-      leader().tick(now_ = MonoTime{time});
-      settle();
-    }
-  }
-  void start(NodeId id, const Recovered& recovered) {
-    cores_.erase(id);
-    cores_.try_emplace(id, Config{.self = id, .codec = testing::test_codec()}, recovered, Blob(), Prng(raw(id)));
-  }
-  Core& core(NodeId id) { return cores_.at(id); }
-  Core& leader() { return core(first); }
-
-  void collect(NodeId id) {
-    while (core(id).has_output()) {
-      Output output;
-      core(id).take_output(output);
-      if (output.token) {
-        tokens_[id] = *output.token;
-      }
-      for (Envelope& envelope : output.send) {
-        sent_.emplace_back(id, std::move(envelope));
-      }
-      for (Envelope& envelope : output.send_after_sync) {
-        promised_[id].push_back(std::move(envelope));
-      }
-      if (!output.apply.empty()) {
-        core(id).applied(output.apply.back().back().index);
-      }
-      reads_.insert(reads_.end(), output.reads.begin(), output.reads.end());
-    }
-  }
-  void flush(NodeId id) {
-    collect(id);
-    if (const auto token = tokens_.extract(id)) {
-      core(id).persisted(token.mapped());
-      for (Envelope& envelope : std::exchange(promised_[id], {})) {
-        sent_.emplace_back(id, std::move(envelope));
-      }
-    }
-    collect(id);
-  }
-  // Delivers the pending messages for `to` whose type is in `Kinds`, or all if `Kinds` is empty. Returns their number.
-  template <class... Kinds>
-  std::size_t deliver(NodeId to) {
-    std::size_t count = 0;
-    for (auto& [from, envelope] : std::exchange(sent_, {})) {
-      if (envelope.to == to && (sizeof...(Kinds) == 0 || (std::holds_alternative<Kinds>(envelope.message) || ...))) {
-        EXPECT_TRUE(core(to).step(from, std::move(envelope.message)));
-        ++count;
-      } else {
-        sent_.emplace_back(from, std::move(envelope));
-      }
-    }
-    collect(to);
-    return count;
-  }
-  void settle() {
-    do {
-      for (const auto& [id, unused] : cores_) {
-        deliver(id);
-        flush(id);
-      }
-    } while (!sent_.empty());
-  }
-  // Proposes a write for which a client of server `waiter` is waiting.
-  Index propose(NodeId waiter) {
-    const Blob command = Blob::copy("write");
-    const Index index = leader().propose({&command, 1}, WallTime{}).value();
-    leader().await_commit(waiter);
-    collect(first);
-    return index;
-  }
-  std::size_t announcements_of_a_write(NodeId waiter) {
-    propose(waiter);
-    flush(first);
-    return deliver<LeaderFlushed>(waiter);
-  }
-
-  Recovered founded_;
-  MonoTime now_{};
-  std::map<NodeId, Core> cores_;
-  std::map<NodeId, PersistToken> tokens_;
-  std::map<NodeId, std::vector<Envelope>> promised_;
-  std::vector<std::pair<NodeId, Envelope>> sent_;
-  std::vector<std::uint64_t> reads_;
-};
+class EarlyCommit : public testing::SteppedCores {};
 
 TEST_F(EarlyCommit, a_follower_commits_once_both_have_flushed_and_before_the_leader_knows) {
   found(testing::voters({1, 2, 3}));
@@ -164,7 +59,7 @@ TEST_F(EarlyCommit, a_read_waits_until_the_leader_has_committed_what_it_announce
   EXPECT_EQ(reads_, std::vector<std::uint64_t>{7});
 }
 
-TEST_F(EarlyCommit, five_voters_do_without) {
+TEST_F(EarlyCommit, five_voters_on_fast_links_do_without) {
   found(testing::voters({1, 2, 3, 4, 5}));
   EXPECT_EQ(announcements_of_a_write(second), 0U);
 }
@@ -215,11 +110,7 @@ TEST_F(EarlyCommit, nothing_is_announced_before_an_entry_of_the_term_is_committe
 
 TEST_F(EarlyCommit, a_server_in_doubt_does_not_count_itself) {
   found(testing::voters({1, 2, 3}));
-  Recovered torn = founded_;
-  torn.hard_state = core(second).hard_state();
-  torn.entries = {core(second).log().at(Index{1})};
-  torn.may_lack_last = true;
-  start(second, torn);
+  restart_in_doubt(second);
   const Index index = propose(second);
   flush(first);
   deliver(second);
@@ -244,6 +135,78 @@ TEST_F(EarlyCommit, the_survey_of_a_damaged_leader_makes_its_announcements_void)
   deliver(second);  // The entry and its announcement come late.
   flush(second);
   EXPECT_LT(core(second).commit_index(), index) << "it has told the survey that it lacks this entry";
+}
+
+TEST_F(EarlyCommit, a_former_leader_in_doubt_leaves_its_term_before_it_answers_a_survey) {
+  found(testing::voters({1, 2, 3}));
+  const Term led = leader().term();
+  restart_in_doubt(first);
+  ASSERT_TRUE(core(first).step(
+      third, LogReport{.term = led, .attempt = 1, .last = {}, .ceiling = {}, .configuration = {}, .is_inquiry = true}));
+  EXPECT_GT(core(first).term(), led);
+}
+
+// Five voters on slow links. A write of server 2 has reached the disk of that server alone.
+class VoterCommit : public testing::SteppedCores {
+ protected:
+  VoterCommit() {
+    links_ = {.has_shortcuts = true, .is_slow = true};
+    found(testing::voters({1, 2, 3, 4, 5}));
+    index_ = propose(second);
+    store_at(second);
+  }
+  void store_at(NodeId id) {
+    deliver<AppendRequest, CommitMark>(id);
+    flush(id);
+  }
+  bool is_committed() {
+    deliver<VoterFlushed, LeaderFlushed>(second);
+    return core(second).commit_index() >= index_;
+  }
+
+  Index index_{};
+};
+
+TEST_F(VoterCommit, needs_a_quorum_and_no_reply_to_the_leader) {
+  store_at(first);
+  EXPECT_EQ(deliver<LeaderFlushed>(second), 0U) << "0.4.0 would commit on this message alone";
+  EXPECT_FALSE(is_committed());
+  deliver(third);
+  EXPECT_FALSE(is_committed()) << "server 3 has not flushed";
+  flush(third);
+  EXPECT_TRUE(is_committed());
+  EXPECT_LT(leader().commit_index(), index_);
+}
+
+TEST_F(VoterCommit, needs_the_leader_in_the_quorum) {
+  store_at(third);
+  store_at(NodeId{4});
+  EXPECT_FALSE(is_committed());
+  store_at(first);
+  EXPECT_TRUE(is_committed());
+}
+
+TEST_F(VoterCommit, ignores_another_term_and_a_process_that_has_ended) {
+  store_at(third);
+  ASSERT_FALSE(is_committed());
+  core(second).process_is_gone(third);
+  ASSERT_TRUE(core(second).step(NodeId{4}, VoterFlushed{.term = Term{raw(leader().term()) - 1}, .index = index_}));
+  store_at(first);
+  EXPECT_FALSE(is_committed());
+}
+
+TEST_F(VoterCommit, a_doubt_ends_only_with_the_marked_entry) {
+  store_at(third);
+  sent_.clear();
+  restart_in_doubt(third);
+  for (int round = 0; round < 5; ++round) {
+    now_ = after_ms(now_, 100);
+    for (auto& [id, each] : cores_) {
+      each.tick(now_);
+      deliver<Heartbeat, HeartbeatReply, ReadRequest, ReadReply>(id);
+    }
+  }
+  EXPECT_TRUE(core(third).is_in_doubt());
 }
 
 }  // namespace

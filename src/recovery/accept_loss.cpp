@@ -74,9 +74,11 @@ Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory
                                       .last = host::last_of(log),
                                       .marked = loss->configuration,
                                       .salvage = loss->salvage};
-  const host::RepairPeers peers =
-      recorded->value_or(host::RepairPeers{.voters = host::incoming_voters(evidence.kept.back().configuration)});
-  const std::optional<std::string> own = host::find_split_risk(evidence, peers.voters, directory.identity().node);
+  const host::RepairPeers peers = recorded->value_or(
+      host::RepairPeers{.voters = raft::incoming_quorums(evidence.kept.back().configuration).voters});
+  // The groups of the configuration file are not known here. The server checks again with those before it leaves.
+  const QuorumSystem listed{.voters = peers.voters, .groups = evidence.kept.back().configuration.groups};
+  const std::optional<std::string> own = host::find_split_risk(evidence, listed, directory.identity().node);
   if (const std::optional<std::string> risk = own ? own : host::objection_of(peers.objector)) {
     return failure(
         ErrorCode::refused,

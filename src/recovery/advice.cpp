@@ -251,7 +251,7 @@ void Adviser::restart_with_new_data() {
                     row.damage == ServerRow::Damage::none ? log_flag(row) : " --log-dir " + shell_word(row.log_path)));
   }
   if (step_.needs_found) {
-    say(fmt::format("Start server {} once with --found added to quorate serve, because most voters are gone.",
+    say(fmt::format("Start server {} once with --found added to quorate serve, because too few voters are left.",
                     raw(step_.target)));
   }
   if (!step_.needs_found || !others.empty()) {
@@ -319,9 +319,16 @@ std::string Adviser::describe_loss() const {
     for (const ServerRow& row : rows_) {
       known = row.end.cluster == end.cluster ? std::max({known, row.lost_through, row.end.index}) : known;
     }
-    loss = fmt::format(
-        "All sessions, and any write after {}. {}", describe_end(end),
-        known > end.index ? fmt::format("The log went at least up to entry {}.", raw(known)) : "There may be none.");
+    loss = fmt::format("All sessions, and any write after {}. ", describe_end(end));
+    if (known > end.index) {
+      loss += fmt::format("The log went at least up to entry {}.", raw(known));
+    } else if (step_.witnesses.empty()) {
+      loss += "There may be none.";
+    } else {
+      loss += fmt::format(
+          "No such write was acknowledged, unless a disk was set back, because there was no quorum without {}.",
+          servers_named(step_.witnesses));
+    }
   }
   for (std::size_t at = 1; at < step_.sides.size() && step_.kind != Step::Kind::choose; ++at) {
     append_item(loss, fmt::format("The writes that are only in {}.", describe_side(step_.sides[at])), " ");

@@ -47,7 +47,8 @@ class Diagnosis {
   }
   // Whether the server can run as the member that the newest log names.
   [[nodiscard]] bool is_member(const ServerRow& row) const;
-  [[nodiscard]] bool has_majority() const;
+  [[nodiscard]] bool has_listed_quorum() const;
+  [[nodiscard]] std::vector<NodeId> find_witnesses() const;
 
   const ServerRows& listed_;
   const Statements& said_;
@@ -134,8 +135,7 @@ std::optional<Step> Diagnosis::trust_quorum() const {
   const std::vector<NodeId> intact = where(is_intact);
   const bool has_quorum =
       !voter_sets_.empty() && std::ranges::all_of(voter_sets_, [&intact](const formats::LoggedVoters& voters) {
-        return voters.size() > 1 &&
-               host::is_majority_of(voters, [&intact](const auto& voter) { return has_id(intact, voter.id); });
+        return voters.members.size() > 1 && voters.quorums().is_quorum(intact);
       });
   return has_quorum && !is_serving() && sides_.size() == 1 ? step_for(Kind::read_log, is_intact) : std::nullopt;
 }
@@ -176,7 +176,7 @@ std::optional<Step> Diagnosis::rejoin() const {
 std::optional<Step> Diagnosis::list_members() const {
   for (const formats::LoggedVoters& voters : voter_sets_) {
     Step step{.kind = Kind::list_members};
-    for (const formats::LoggedVoter& voter : voters) {
+    for (const formats::LoggedVoter& voter : voters.members) {
       const auto is_seen = [&voter](const ServerRow& row) {
         return row.server == voter.id || (host::holds_directory_of(row, voter) && !row.is_file_copy);
       };
@@ -184,7 +184,7 @@ std::optional<Step> Diagnosis::list_members() const {
         step.servers.push_back(voter.id);
       }
     }
-    if (2 * step.servers.size() > voters.size()) {
+    if (voters.quorums().is_quorum(step.servers)) {
       return step;
     }
   }
@@ -194,7 +194,7 @@ std::optional<Step> Diagnosis::list_members() const {
 // Nothing has to be written if every server is empty or already holds the best source, in a form that it can start
 // from.
 std::optional<Step> Diagnosis::start_source() const {
-  if (!source_ || source_->kind != Source::Kind::directory || !has_majority()) {
+  if (!source_ || source_->kind != Source::Kind::directory || !has_listed_quorum()) {
     return std::nullopt;
   }
   const ServerRow& holder = row_at(rows_, source_->server);
@@ -217,18 +217,19 @@ Step Diagnosis::go_on() const {
             .servers = where([](const ServerRow&) { return true; }),
             .sides = sides_,
             .source = source_,
-            .needs_found = !has_majority()};
+            .needs_found = !has_listed_quorum()};
   if (voters.empty() || !source_) {
     return {.kind = voters.empty() ? Kind::add_voter : Kind::name_backup, .servers = step.servers};
   }
   step.target = has_id(voters, source_->server) ? source_->server : voters.front();
+  step.witnesses = find_witnesses();
   // Members that run together can do all of it by themselves.
   const bool is_own_log =
       source_->kind == Source::Kind::directory && !source_->has_journal && step.target == source_->server;
   const bool can_follow = std::ranges::all_of(rows_, [this](const ServerRow& row) {
     return row.is_running() && is_member(row) && row.acceptance != ServerRow::Acceptance::pending;
   });
-  if (is_own_log && can_follow && has_majority() &&
+  if (is_own_log && can_follow && has_listed_quorum() &&
       row_at(rows_, step.target).acceptance == ServerRow::Acceptance::possible) {
     step.kind = Kind::accept_loss;
   }
@@ -255,11 +256,34 @@ bool Diagnosis::is_member(const ServerRow& row) const {
     return voter.id == row.server && voter.incarnation != row.incarnation;
   };
   return is_kept(row) && row.directory == Directory::own && row.damage <= Damage::log &&
-         (voter_sets_.empty() || std::ranges::none_of(voter_sets_.front(), is_replacement));
+         (voter_sets_.empty() || std::ranges::none_of(voter_sets_.front().members, is_replacement));
 }
 
-bool Diagnosis::has_majority() const {
-  return 2 * std::ranges::count_if(rows_, &ServerRow::is_voter) > std::ranges::count_if(listed_, &ServerRow::is_voter);
+// Whether the servers that are left can start a cluster, whichever of their files decides.
+bool Diagnosis::has_listed_quorum() const {
+  QuorumSystem listed;
+  for (const ServerRow& row : listed_) {
+    if (row.is_voter) {
+      listed.voters.push_back(row.server);
+    }
+  }
+  return !rows_.empty() && std::ranges::all_of(rows_, [&](const ServerRow& row) {
+    listed.groups = row.listed_groups;
+    return listed.is_quorum(where(&ServerRow::is_voter));
+  });
+}
+
+// Returns the intact members whose logs the source covers, if every quorum has included one of them.
+std::vector<NodeId> Diagnosis::find_witnesses() const {
+  const std::vector<NodeId> intact = where([this](const ServerRow& row) {
+    return row.is_voter && is_member(row) && row.damage == Damage::none && !row.is_file_copy &&
+           covers(source_->end, row.end);
+  });
+  const auto meets = [&intact](const formats::LoggedVoters& voters) {
+    return voters.quorums().meets_every_quorum(intact);
+  };
+  return sides_.size() == 1 && !voter_sets_.empty() && std::ranges::all_of(voter_sets_, meets) ? intact
+                                                                                               : std::vector<NodeId>();
 }
 
 }  // namespace

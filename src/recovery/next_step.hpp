@@ -48,6 +48,8 @@ struct Step {
   std::optional<Source> source{};  // If it is set, the step loses any write after its end.
   NodeId target{};
   bool needs_found = false;  // Too few voters are left, so `target` has to start with --found.
+  // If set, every acknowledged write has reached one of these servers, and `source` has all that they hold.
+  std::vector<NodeId> witnesses{};
 };
 
 [[nodiscard]] Step next_step(const ServerRows& rows, const Statements& said);

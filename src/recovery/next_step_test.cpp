@@ -16,8 +16,8 @@ using enum Step::Kind;
 class Rows : public ::testing::Test {
  protected:
   Rows() {
-    const formats::LoggedVoters voters{{NodeId{1}, 11, 101}, {NodeId{2}, 12, 102}, {NodeId{3}, 13, 103}};
-    for (const formats::LoggedVoter& voter : voters) {
+    const formats::LoggedVoters voters{.members = {{NodeId{1}, 11, 101}, {NodeId{2}, 12, 102}, {NodeId{3}, 13, 103}}};
+    for (const formats::LoggedVoter& voter : voters.members) {
       rows.push_back({.server = voter.id,
                       .address = voter.address,
                       .data_path = "/data",

@@ -19,7 +19,8 @@ constexpr auto damage_names = std::to_array<std::string_view>({"none", "log", "u
 
 std::vector<std::string> voters_of(const ServerRow& row) {
   std::vector<std::string> ids;
-  for (const formats::LoggedVoter& voter : row.voter_sets.empty() ? formats::LoggedVoters() : row.voter_sets.front()) {
+  for (const formats::LoggedVoter& voter :
+       row.voter_sets.empty() ? std::vector<formats::LoggedVoter>() : row.voter_sets.front().members) {
     ids.push_back(std::to_string(raw(voter.id)));
   }
   return ids;
@@ -34,7 +35,7 @@ std::string notes_of(const ServerRow& row, const ServerRows& rows) {
       {"", "damaged log", "cannot start with this damage", "diverged from the leader", "dataLogDir holds an old log"});
   const auto has_replaced = [&row](const ServerRow& other) {
     return is_behind(row.end, other.end) && !other.voter_sets.empty() &&
-           std::ranges::any_of(other.voter_sets.front(), [&row](const auto& voter) {
+           std::ranges::any_of(other.voter_sets.front().members, [&row](const auto& voter) {
              return voter.id == row.owner && voter.incarnation != row.incarnation;
            });
   };

@@ -5,7 +5,7 @@
 namespace quorate::formats {
 
 std::uint32_t known_feature_level() {
-  return imported_stats_level + 1;
+  return groups_level + 1;
 }
 
 }  // namespace quorate::formats

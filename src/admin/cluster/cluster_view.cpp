@@ -12,6 +12,7 @@
 #include "admin/cluster/leader_history.hpp"
 #include "admin/cluster/outage_view.hpp"
 #include "base/json_writer.hpp"
+#include "formats/quorum_groups.hpp"
 
 namespace quorate::admin {
 namespace {
@@ -172,22 +173,26 @@ void explain_restarts(std::vector<LeaderChange>& changes, const std::vector<Clus
 
 ClusterHealth assess_cluster(const Survey& survey) {
   ClusterHealth health;
-  std::size_t voters = 0;
-  std::size_t reachable = 0;
+  const QuorumSystem quorums = survey.quorums();
+  std::vector<NodeId> running;
   std::string ailments;
   for (const MemberAnswer& answer : survey.members) {
-    voters += answer.is_voter ? 1U : 0U;
-    reachable += answer.is_voter && is_reachable(answer) ? 1U : 0U;
+    if (answer.is_voter && is_reachable(answer)) {
+      running.push_back(answer.server);
+    }
     health.term = std::max(health.term, answer.report.member ? answer.report.member->term : Term{});
     if (const std::string ailment = ailment_of(answer); !ailment.empty()) {
       ailments += fmt::format("Server {} {}. ", raw(answer.server), ailment);
     }
   }
-  const std::size_t quorum = (voters / 2) + 1;
+  const std::size_t voters = quorums.voters.size();
+  const std::size_t reachable = running.size();
+  const std::string quorum =
+      survey.groups.empty() ? quorums.quorum_text() : "defined by " + formats::describe_groups(survey.groups);
   health.leader = confirmed_leader(survey, health.term);
   const std::optional<LeaderChange> vacancy = health.leader == NodeId{} ? merge_vacancies(survey) : std::nullopt;
   const std::string loss = vacancy ? " " + explain(*vacancy) : "";
-  if (reachable < quorum) {
+  if (!quorums.is_quorum(running)) {
     health.state = "no_quorum";
     health.summary = fmt::format(
         "Server {} reaches {} of {} voters, and a quorum is {}. Writes cannot commit until more are back, unless the "
@@ -197,15 +202,16 @@ ClusterHealth assess_cluster(const Survey& survey) {
     health.state = "electing";
     health.summary = "There is no leader, and writes wait until one is elected." + loss;
   } else {
-    const std::size_t spare = reachable - quorum;
+    const std::size_t spare = quorums.failures_tolerated(running);
     health.state = ailments.empty() ? "healthy" : "degraded";
     health.summary = ailments;
     if (survey.members.size() == 1) {
       health.summary += "This server runs alone, so it tolerates no failure.";
     } else {
-      health.summary += fmt::format("{} of {} voters {} up, so the cluster tolerates {} {}failure{}.", reachable,
+      health.summary += fmt::format("{} of {} voters {} up, so the cluster tolerates {} {}failure{}{}.", reachable,
                                     voters, voters == 1 ? "is" : "are", spare == 0 ? "no" : std::to_string(spare),
-                                    reachable < voters ? "further " : "", spare > 1 ? "s" : "");
+                                    reachable < voters ? "further " : "", spare > 1 ? "s" : "",
+                                    survey.groups.empty() ? "" : " in the worst case");
     }
   }
   return health;

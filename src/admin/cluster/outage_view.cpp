@@ -89,16 +89,16 @@ const Outage* outage_during(const MemberAnswer& witness, NodeId server, const In
 }
 
 // Returns the longest period that ended within `ending` and in which none of the reporting voters was serving. If those
-// voters are a majority, it proves that the whole cluster was unavailable.
-std::optional<Interval> common_outage(const Survey& survey, const Interval& ending, bool needs_majority) {
+// voters are a quorum, it proves that the whole cluster was unavailable.
+std::optional<Interval> common_outage(const Survey& survey, const Interval& ending, bool needs_quorum) {
   std::vector<Interval> common{Interval{}};
-  std::ptrdiff_t witnesses = 0;
+  std::vector<NodeId> witnesses;
   for (const MemberAnswer& answer : survey.members) {
-    const bool is_witness = answer.is_voter || (!needs_majority && answer.server == survey.self);
+    const bool is_witness = answer.is_voter || (!needs_quorum && answer.server == survey.self);
     if (!is_witness || answer.report.time_ms == 0) {
       continue;
     }
-    ++witnesses;
+    witnesses.push_back(answer.server);
     std::vector<Interval> narrowed;
     for (const Interval& own : own_outages(answer, [](const Outage&) { return true; })) {
       for (const Interval& earlier : common) {
@@ -110,8 +110,7 @@ std::optional<Interval> common_outage(const Survey& survey, const Interval& endi
     common = std::move(narrowed);
   }
   std::erase_if(common, [&](const Interval& each) { return each.to > ending.to; });
-  const std::ptrdiff_t voters = std::ranges::count(survey.members, true, &MemberAnswer::is_voter);
-  if (common.empty() || witnesses == 0 || (needs_majority && 2 * witnesses <= voters)) {
+  if (common.empty() || witnesses.empty() || (needs_quorum && !survey.quorums().is_quorum(witnesses))) {
     return std::nullopt;
   }
   return std::ranges::max(common, {}, [](const Interval& each) { return each.to - each.from; });
@@ -253,9 +252,9 @@ bool proves_absence(const Outage& outage) {
          (outage.cause != OutageCause::starting || outage.down_since_ms != 0);
 }
 
-// By how many the voters that have a record, and those of them that are in an outage, change at one moment.
+// The voters whose record begins at one moment, and by how much the number of voters in an outage changes then.
 struct VoterStep {
-  std::ptrdiff_t recorded = 0;
+  std::vector<NodeId> recorded;
   std::ptrdiff_t out = 0;
 };
 
@@ -266,7 +265,7 @@ void add_steps(const MemberAnswer& voter, std::map<std::int64_t, VoterStep>& ste
   }
   const Interval oldest = interval_of(*first, voter.report);
   std::int64_t covered = proves_absence(*first) ? oldest.from : oldest.to;
-  ++steps[covered].recorded;
+  steps[covered].recorded.push_back(voter.server);
   for (const Interval& own : own_outages(voter, proves_absence)) {
     // The beginning of an outage is dated back, so it may overlap the previous one.
     if (const std::int64_t from = std::max(own.from, covered); from < own.to) {
@@ -304,10 +303,9 @@ ClusterOutage describe_outage(const Survey& survey, const Interval& time) {
 
 std::vector<ClusterOutage> cluster_outages(const Survey& survey) {
   std::map<std::int64_t, VoterStep> steps;
-  std::ptrdiff_t voters = 0;
+  const QuorumSystem quorums = survey.quorums();
   for (const MemberAnswer& answer : survey.members) {
     if (answer.is_voter) {
-      ++voters;
       add_steps(answer, steps);
     }
   }
@@ -316,8 +314,9 @@ std::vector<ClusterOutage> cluster_outages(const Survey& survey) {
   std::int64_t began = 0;
   bool was_out = false;
   for (const auto& [time, step] : steps) {
-    sum = {.recorded = sum.recorded + step.recorded, .out = sum.out + step.out};
-    const bool is_out = sum.out == sum.recorded && 2 * sum.out >= voters;
+    sum.recorded.insert(sum.recorded.end(), step.recorded.begin(), step.recorded.end());
+    sum.out += step.out;
+    const bool is_out = sum.out == std::ssize(sum.recorded) && quorums.meets_every_quorum(sum.recorded);
     if (was_out && !is_out) {
       // A shorter gap is an ordinary election, which the leader changes show.
       if (ClusterOutage outage = describe_outage(survey, {began, time});
@@ -349,9 +348,9 @@ std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& e
   }
   const Suspicion suspicion = suspicion_of(survey, end, client);
   const std::string timeout = duration_text(end.timeout_ms);
-  const std::optional<Interval> proven = common_outage(survey, suspicion.window, /*needs_majority=*/true);
+  const std::optional<Interval> proven = common_outage(survey, suspicion.window, /*needs_quorum=*/true);
   const std::optional<Interval> common =
-      proven ? proven : common_outage(survey, suspicion.window, /*needs_majority=*/false);
+      proven ? proven : common_outage(survey, suspicion.window, /*needs_quorum=*/false);
   const std::optional<OwnerOutage> owner = outage_of_owner(survey, end.owner, suspicion, client != nullptr);
   // A cluster-wide outage is not the cause if it ended before the session's server failed. Nor is it if it was short
   // and that server stayed down longer, because then it was only the election after the failure.
@@ -383,7 +382,7 @@ std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& e
 }
 
 std::string present_outage(const Survey& survey) {
-  const std::optional<Interval> common = common_outage(survey, {.from = 0, .to = 0}, /*needs_majority=*/false);
+  const std::optional<Interval> common = common_outage(survey, {.from = 0, .to = 0}, /*needs_quorum=*/false);
   if (!common) {
     return {};
   }

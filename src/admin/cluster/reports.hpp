@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/quorum_system.hpp"
 
 namespace quorate::admin {
 
@@ -29,6 +30,7 @@ enum class LeaderCause : std::uint8_t {
   shutdown,
   requested,
   drained,
+  preferred,
 };
 
 struct LeaderChange {
@@ -428,9 +430,12 @@ struct StatusMessage {
   std::optional<Inquiry> inquiry = {};
   std::optional<Report> report = {};
   std::optional<Abdication> abdication = {};
-  std::uint64_t priority = 0;  // The sender's electionPriority, or 0 if this message does not carry it.
+  std::uint64_t priority = 0;     // The sender's electionPriority, or 0 if this message does not carry it.
+  bool is_ready_to_lead = false;  // It accompanies the priority.
 
-  static void fields(auto& it, auto& pass) { pass(it.number, it.inquiry, it.report, it.abdication, it.priority); }
+  static void fields(auto& it, auto& pass) {
+    pass(it.number, it.inquiry, it.report, it.abdication, it.priority, it.is_ready_to_lead);
+  }
 };
 
 // The result of asking one member. This record is local and never sent.
@@ -458,6 +463,17 @@ struct Survey {
   NodeId self{};
   std::uint64_t time_ms = 0;
   std::vector<MemberAnswer> members = {};
+  QuorumGroups groups = {};
+
+  [[nodiscard]] QuorumSystem quorums() const {
+    QuorumSystem system{.groups = groups};
+    for (const MemberAnswer& answer : members) {
+      if (answer.is_voter) {
+        system.voters.push_back(answer.server);
+      }
+    }
+    return system;
+  }
 };
 
 }  // namespace quorate::admin

@@ -14,9 +14,15 @@ namespace quorate::admin {
 void check_machines(const Survey& survey, Diagnoses& findings);
 // Certificates, ports, versions, settings and server lines.
 void check_configuration(const Survey& survey, Diagnoses& findings);
+// Servers and groups that every quorum needs.
+void check_quorums(const Survey& survey, Diagnoses& findings);
 // Gaps in the members' journals.
 void check_history(const Survey& survey, Diagnoses& findings);
 
+// Says which losses the cluster survives when all of its voters are up, in whole sentences.
+[[nodiscard]] std::string describe_tolerance(const QuorumSystem& quorums);
+// Returns whether the absence of the other voters has left the cluster one failure away from losing its quorum.
+[[nodiscard]] bool is_at_risk(const QuorumSystem& quorums, const std::vector<NodeId>& sound);
 // Returns a text such as "server 1" or "servers 1, 2 and 3".
 [[nodiscard]] std::string servers_text(const std::vector<NodeId>& servers);
 // Returns a text such as "512 KiB" or "1.5 GiB".

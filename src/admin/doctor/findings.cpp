@@ -32,17 +32,13 @@ void check_members(const Survey& survey, Diagnoses& findings) {
   const ClusterHealth health = assess_cluster(survey);
   std::vector<NodeId> ailing;
   std::vector<NodeId> unexamined;
-  std::size_t voters = 0;
-  std::size_t sound_voters = 0;
+  std::vector<NodeId> sound;
   for (const MemberAnswer& answer : survey.members) {
     const std::optional<MemberReport>& report = answer.report.member;
     const bool is_sound =
         report ? report->is_serving && report->degradation.empty() : answer.reach == MemberAnswer::Reach::older_release;
-    voters += answer.is_voter ? 1U : 0U;
-    sound_voters += answer.is_voter && is_sound ? 1U : 0U;
-    if (!is_sound) {
-      ailing.push_back(answer.server);
-    } else if (!answer.report.checkup || !answer.report.checkup->machine) {
+    (is_sound ? sound : ailing).push_back(answer.server);
+    if (is_sound && (!answer.report.checkup || !answer.report.checkup->machine)) {
       unexamined.push_back(answer.server);
     }
   }
@@ -50,12 +46,12 @@ void check_members(const Survey& survey, Diagnoses& findings) {
     findings.push_back({critical, "no_quorum", ailing, health.summary, follow_the_step});
   } else if (!ailing.empty()) {
     findings.push_back(
-        {sound_voters <= (voters / 2) + 1 && sound_voters < voters ? critical : warning, "member_unhealthy", ailing,
-         health.summary,
+        {is_at_risk(survey.quorums(), sound) ? critical : warning, "member_unhealthy", ailing, health.summary,
          fmt::format("Read the log of {}, and fix the cause. If a server is gone for good, {}.", servers_text(ailing),
                      has_reconfig(survey) ? "remove it with quorate members remove"
-                                          : "delete its line in every file, and restart the others one "
-                                            "at a time")});
+                                          : std::string("delete its line") +
+                                                (survey.groups.empty() ? "" : ", its weight and its place in a group") +
+                                                " in every file, and restart the others one at a time")});
   }
   if (!unexamined.empty()) {
     findings.push_back(
@@ -209,6 +205,7 @@ Inquiry doctor_inquiry() {
 Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters) {
   Diagnoses findings;
   check_members(survey, findings);
+  check_quorums(survey, findings);
   check_machines(survey, findings);
   check_configuration(survey, findings);
   check_history(survey, findings);
@@ -230,6 +227,7 @@ JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& row
   survey.time_ms = static_cast<std::uint64_t>(raw(now));
   for (const formats::ServerRow& row : rows) {
     survey.members.push_back({.server = row.server, .is_voter = row.is_voter});
+    survey.groups = row.voter_sets.empty() ? survey.groups : row.voter_sets.front().groups;
     survey.members.back().reach = row.is_running() ? MemberAnswer::Reach::up : MemberAnswer::Reach::down;
   }
   return doctor_json(survey, diagnose_rows(rows));
@@ -240,6 +238,7 @@ JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings) {
   JsonWriter json;
   survey_fields(json, survey);
   json.field("members", survey.members.size());
+  json.field("survives", describe_tolerance(survey.quorums()));
   json.key("findings").begin_array();
   for (const Diagnosis& finding : findings) {
     json.begin_object();

@@ -6,6 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "admin/doctor/checks.hpp"
+#include "formats/quorum_groups.hpp"
+
 namespace quorate::admin {
 namespace {
 
@@ -100,6 +103,23 @@ TEST(doctor, a_setting_that_only_a_newer_release_has_does_not_differ) {
   checkup.settings = {{"new", ""}};
   survey.members[1].report.checkup = checkup;
   EXPECT_THAT(summaries_of(survey), ElementsAre("setting_difference ?"));
+}
+
+TEST(doctor, says_which_losses_the_quorums_survive) {
+  Survey survey = sound_survey(6);
+  const auto with = [&survey](std::string_view lines) {
+    survey.groups = formats::GroupLines::in(lines).resolve(survey.quorums().voters).value();
+    return describe_tolerance(survey.quorums());
+  };
+  EXPECT_THAT(with(""), testing::EndsWith("any 2 of its 6 voters."));
+  EXPECT_THAT(with("group.1=1:2:3:4:5:6,weight.2=10"), testing::EndsWith("any one voter except server 2."));
+  EXPECT_THAT(summaries_of(survey), ElementsAre("indispensable_server ?"));
+  EXPECT_THAT(with("group.1=1:2,group.2=3:4,group.3=5:6"),
+              testing::HasSubstr("any 1 of its 6 voters, or all of group 1"));
+  EXPECT_THAT(summaries_of(survey), IsEmpty());
+  EXPECT_THAT(with("group.1=1:2:3,group.2=4:5:6"), testing::EndsWith("any 1 of its 6 voters."));
+  survey.members[5] = {.server = NodeId{6}, .reach = MemberAnswer::Reach::down};
+  EXPECT_THAT(summaries_of(survey), ElementsAre("member_unhealthy !", "indispensable_group ?"));
 }
 
 }  // namespace

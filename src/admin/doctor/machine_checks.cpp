@@ -19,14 +19,6 @@ const MachineReport* machine_of(const MemberAnswer& answer) {
   return answer.report.checkup && answer.report.checkup->machine ? &*answer.report.checkup->machine : nullptr;
 }
 
-bool takes_the_quorum(const Survey& survey, const std::vector<NodeId>& lost) {
-  const auto is_left = [&](const MemberAnswer& answer) {
-    return answer.is_voter && std::ranges::count(lost, answer.server) == 0;
-  };
-  return 2 * std::ranges::count_if(survey.members, is_left) <=
-         std::ranges::count(survey.members, true, &MemberAnswer::is_voter);
-}
-
 void check_sharing(const Survey& survey, Diagnoses& findings) {
   ServerGroups hosts;
   std::map<std::string, ServerGroups> devices;  // By host.
@@ -48,7 +40,7 @@ void check_sharing(const Survey& survey, Diagnoses& findings) {
   }
   const auto add = [&](std::string_view id, const std::vector<NodeId>& group, const std::string& shared,
                        const char* next_step) {
-    const bool is_fatal = takes_the_quorum(survey, group);
+    const bool is_fatal = survey.quorums().meets_every_quorum(group);
     findings.push_back(
         {is_fatal ? warning : note, id, group,
          fmt::format("{} If it fails, {}.", shared, is_fatal ? "the cluster loses its quorum" : "they fail together"),

@@ -79,7 +79,8 @@ std::string describe_lost_quorum(const zk::Options& options) {
                                             : fmt::format(", and {} {} not answer", fmt::join(silent, ", "),
                                                           silent.size() == 1 ? "does" : "do");
   return fmt::format(
-      "no quorum: {} {} running without a leader{}; a majority of the voters must run and reach each other",
+      "no quorum: {} {} running without a leader{}; a majority of the voters must run and reach each other, or a "
+      "quorum of their groups",
       fmt::join(leaderless, ", "), leaderless.size() == 1 ? "is" : "are", others);
 }
 

@@ -25,17 +25,36 @@ constexpr int exit_warning = 26;
 constexpr int exit_critical = 27;
 
 // The finding ids that docs/doctor.md lists.
-constexpr auto finding_ids =
-    std::to_array<std::string_view>({"no_quorum",          "member_unhealthy",  "shared_host",
-                                     "shared_disk",        "slow_flush",        "clock_difference",
-                                     "time_shift",         "low_disk",          "low_memory",
-                                     "certificate_expiry", "unprotected_port",  "version_difference",
-                                     "setting_difference", "unsafe_setting",    "large_znode",
-                                     "large_directory",    "expiring_sessions", "history_gap",
-                                     "cap_reached",        "not_examined",      "zookeeper_revived",
-                                     "sequence_counter",   "incomplete_log",    "damaged_data",
-                                     "accepted_loss",      "short_history",     "membership_difference",
-                                     "two_clusters"});
+constexpr auto finding_ids = std::to_array<std::string_view>({"no_quorum",
+                                                              "member_unhealthy",
+                                                              "shared_host",
+                                                              "shared_disk",
+                                                              "slow_flush",
+                                                              "clock_difference",
+                                                              "time_shift",
+                                                              "low_disk",
+                                                              "low_memory",
+                                                              "certificate_expiry",
+                                                              "unprotected_port",
+                                                              "version_difference",
+                                                              "setting_difference",
+                                                              "unsafe_setting",
+                                                              "large_znode",
+                                                              "large_directory",
+                                                              "expiring_sessions",
+                                                              "history_gap",
+                                                              "cap_reached",
+                                                              "not_examined",
+                                                              "zookeeper_revived",
+                                                              "sequence_counter",
+                                                              "incomplete_log",
+                                                              "damaged_data",
+                                                              "accepted_loss",
+                                                              "short_history",
+                                                              "membership_difference",
+                                                              "two_clusters",
+                                                              "indispensable_server",
+                                                              "indispensable_group"});
 
 // Rejects unknown ids in --ignore. An id that occurs in the answer is accepted too, because the server may be newer.
 Result<ApiAnswer> with_known_ids(Result<ApiAnswer> answer, const ReportOptions& options) {
@@ -82,6 +101,9 @@ void print_findings(const Json& answer) {
   const std::string members = text_at(answer, "members");
   print_line(fmt::format("{} in a cluster of {} member{}", counts.empty() ? "OK: no findings" : counts, members,
                          members == "1" ? "" : "s"));
+  if (member_of(answer, "survives").is_string() && members != "1" && count_findings(answer, "critical") == 0) {
+    print_line(text_at(answer, "survives"));
+  }
 }
 
 void print_advice(const recovery::Advice& advice) {

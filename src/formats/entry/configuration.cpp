@@ -5,6 +5,7 @@
 
 #include "base/ensure.hpp"
 #include "formats/packing.hpp"
+#include "formats/quorum_groups.hpp"
 
 namespace quorate::formats {
 
@@ -12,13 +13,14 @@ namespace {
 
 constexpr std::uint8_t configuration_version = 1;
 constexpr std::uint8_t leaves_automatically_flag = 1;
+constexpr std::uint64_t groups_extension = 1;
 
 constexpr std::size_t member_bytes_max = 10 + 8 + 8 + 1 + 2 + member_address_bytes_max;
 constexpr std::size_t member_bytes_min = 1 + 1 + 8 + 8 + 1 + 1;  // Includes the length prefix.
 constexpr std::size_t removed_bytes_min = 1 + 8 + 8;
 constexpr std::size_t removed_bytes_max = 10 + 8 + 8;
 static_assert(2 + 3 * 2 + configuration_members_max * (2 + member_bytes_max + 10) +
-                      removed_members_max * removed_bytes_max <=
+                      removed_members_max * removed_bytes_max + 2 * configuration_members_max * 30 <=
                   configuration_bytes_max,
               "the largest configuration fits");
 
@@ -86,6 +88,14 @@ raft::Configuration read_configuration(Unpacker& unpacker) {
     removed.incarnation_low = unpacker.read_fixed64();
     configuration.removed.push_back(removed);
   }
+  if (const std::optional<ByteView> bytes = take_extension(unpacker, groups_extension)) {
+    Unpacker extension(*bytes);
+    configuration.groups = unpack_groups(extension);
+    configuration.outgoing_groups = unpack_groups(extension);
+    if (!extension.finished() || !raft::has_groups(configuration)) {
+      unpacker.fail();
+    }
+  }
   read_no_extensions(unpacker, "a configuration's extension");
   return configuration;
 }
@@ -108,6 +118,9 @@ std::string_view broken_rule(const raft::Configuration& configuration) {
       outgoing, [&](NodeId id) { return std::ranges::binary_search(members, id, {}, &raft::Member::id); });
   if (!all_known) {
     return "an outgoing voter that is no member";
+  }
+  if (outgoing.empty() && !configuration.outgoing_groups.empty()) {
+    return "outgoing groups without outgoing voters";
   }
   const bool all_outgoing = std::ranges::all_of(
       members, [&](const raft::Member& member) { return !is_leaving_vote(member.role) || is_outgoing(member.id); });
@@ -144,6 +157,14 @@ void encode_configuration(std::string& out, const raft::Configuration& configura
     packer.write_varint(encoded(removed.id));
     packer.write_fixed64(removed.incarnation_high);
     packer.write_fixed64(removed.incarnation_low);
+  }
+  if (raft::has_groups(configuration)) {
+    record.clear();
+    Packer extension(record);
+    pack_groups(extension, configuration.groups);
+    pack_groups(extension, configuration.outgoing_groups);
+    packer.write_varint(groups_extension);
+    packer.write_sized(record);
   }
 }
 

@@ -180,5 +180,15 @@ TEST(configuration, counts_and_lengths_are_bounded) {  // S-601
   EXPECT_EQ(error_of(members), ErrorCode::corrupt) << "more members than there may be";
 }
 
+TEST(configuration, has_its_groups_in_an_extension) {  // Feature level 10.
+  raft::Configuration grouped = example();
+  grouped.groups = {{NodeId{1}, 5, 300}};
+  grouped.outgoing_groups = {{NodeId{1}, 1, 1}, {NodeId{2}, 2, 0}};
+  const std::string bytes = encoded(grouped);
+  EXPECT_EQ(testing::hex(bytes), testing::hex(encoded(example())) + "010c010105ac0202010101020200");
+  EXPECT_EQ(decode_configuration(bytes).value(), grouped);
+  EXPECT_EQ(error_of(bytes.substr(0, bytes.size() - 1)), ErrorCode::corrupt);
+}
+
 }  // namespace
 }  // namespace quorate::formats

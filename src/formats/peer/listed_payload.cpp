@@ -15,6 +15,9 @@ void encode_listed_servers(std::string& out, const ListedServers& listed, std::u
   writer.list(listed.ids, 1, write_id);
   if (listed.observers && version >= listed_observers_version) {
     writer.list(*listed.observers, 1, write_id);
+    if (!listed.groups.empty() && version >= listed_groups_version) {
+      writer.groups(listed.groups);
+    }
   }
   finish_frame(out, begun, FrameType::listed_servers, counter);
 }
@@ -31,6 +34,10 @@ Result<ListedServers> decode_listed_servers(const Frame& frame) {
   if (is_valid && !reader.finished()) {
     std::vector<NodeId>& observers = listed.observers.emplace();
     is_valid = read_ids(observers) && std::ranges::includes(listed.ids, observers);
+  }
+  if (is_valid && !reader.finished()) {
+    reader.groups(listed.groups);
+    is_valid = !listed.groups.empty();
   }
   if (!is_valid || !reader.finished()) {
     return failure(ErrorCode::corrupt, "peer message: the list of configured servers is malformed");

@@ -15,6 +15,8 @@ namespace quorate::formats {
 inline constexpr std::uint16_t listed_servers_version = 2;
 // The first version in which the frame may name the observers.
 inline constexpr std::uint16_t listed_observers_version = 7;
+// The first version in which the frame may have groups and weights.
+inline constexpr std::uint16_t listed_groups_version = 9;
 
 // Appends a whole frame, omitting fields that a peer of `version` cannot read. listed.ids must not be empty.
 void encode_listed_servers(std::string& out, const ListedServers& listed, std::uint16_t version, FrameCounter& counter);

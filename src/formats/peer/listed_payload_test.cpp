@@ -10,7 +10,7 @@ Result<ListedServers> decode_listed(ByteView payload) {
 }
 
 TEST(listed_payload, is_the_ids_and_for_a_newer_peer_the_observers) {
-  const ListedServers listed{.ids = {NodeId{1}, NodeId{2}, NodeId{7}}, .observers = std::vector{NodeId{7}}};
+  ListedServers listed{.ids = {NodeId{1}, NodeId{2}, NodeId{7}}, .observers = std::vector{NodeId{7}}};
   const auto payload_in = [&listed](std::uint16_t version) {
     std::string bytes;
     FrameCounter counter;
@@ -21,6 +21,10 @@ TEST(listed_payload, is_the_ids_and_for_a_newer_peer_the_observers) {
   EXPECT_EQ(decode_listed(payload_in(6)).value(), ListedServers{.ids = listed.ids});
   EXPECT_EQ(payload_in(7), "\x03\x01\x02\x07\x01\x07");
   EXPECT_EQ(decode_listed(payload_in(7)).value(), listed);
+  listed.groups = {{NodeId{1}, 4, 3}, {NodeId{2}, 4, 1}};
+  EXPECT_EQ(payload_in(8), "\x03\x01\x02\x07\x01\x07");
+  EXPECT_EQ(payload_in(9), payload_in(8) + "\x02\x01\x04\x03\x02\x04\x01");
+  EXPECT_EQ(decode_listed(payload_in(9)).value(), listed);
 }
 
 TEST(listed_payload, refuses_malformed_lists) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/quorum_system.hpp"
 
 namespace quorate::formats {
 
@@ -12,6 +13,7 @@ namespace quorate::formats {
 struct ListedServers {
   std::vector<NodeId> ids = {};                       // Ascending. Empty if there is no report.
   std::optional<std::vector<NodeId>> observers = {};  // A subset of `ids`. An older release does not report it.
+  QuorumGroups groups = {};                           // An older release reports none, and does not start with any.
 
   friend bool operator==(const ListedServers&, const ListedServers&) = default;
 };

@@ -18,6 +18,7 @@
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "formats/packing.hpp"
+#include "formats/quorum_groups.hpp"
 #include "raft/common/entry.hpp"
 
 namespace quorate::formats {
@@ -52,6 +53,7 @@ class FieldWriter {
     number(id.term);
     number(id.index);
   }
+  void groups(const QuorumGroups& all) { pack_groups(packer_, all); }
   void blob(const Blob& bytes) { packer_.write_sized(bytes.view()); }
   void rest(const Blob& bytes) { packer_.write_raw(bytes.view()); }
   // Each element takes at least `element_bytes_min`.
@@ -109,6 +111,7 @@ class FieldReader {
     number(id.index);
     require((id.term == Term{}) == (id.index == Index{}));
   }
+  void groups(QuorumGroups& all) { all = unpack_groups(unpacker_); }
   void blob(Blob& bytes) {
     const std::size_t length = unpacker_.read_sized().size();
     bytes = payload_.slice(unpacker_.position() - length, length);

@@ -20,7 +20,7 @@ constexpr std::size_t sequence_at = 16;
 
 constexpr std::size_t small = 256;  // Enough for a dozen integer fields.
 constexpr std::size_t founding_bytes_max = 512U << 10;
-constexpr std::size_t listed_bytes_max = 8U << 10;
+constexpr std::size_t listed_bytes_max = 16U << 10;
 constexpr std::size_t application_bytes_max = 64U << 10;
 
 constexpr std::size_t idle_bytes_max = 1U << 20;  // The largest buffer that an idle FrameReader keeps.
@@ -70,6 +70,23 @@ constexpr std::array rules{
               .lane = Lane::control,
               .payload_bytes_max = 2 * small,
               .version_min = clock_reading_version},
+    FrameRule{.type = FrameType::voter_flushed,
+              .lane = Lane::control,
+              .payload_bytes_max = small,
+              .version_min = shortcuts_version},
+    // A mark travels with its entries, so it costs no system call.
+    FrameRule{.type = FrameType::commit_mark,
+              .lane = Lane::bulk,
+              .payload_bytes_max = small,
+              .version_min = shortcuts_version},
+    FrameRule{.type = FrameType::term_query,
+              .lane = Lane::control,
+              .payload_bytes_max = small,
+              .version_min = shortcuts_version},
+    FrameRule{.type = FrameType::term_answer,
+              .lane = Lane::control,
+              .payload_bytes_max = small,
+              .version_min = shortcuts_version},
 };
 
 std::unexpected<Error> corrupt(const char* what) {

@@ -17,8 +17,8 @@
 
 namespace quorate::formats {
 
-// These numbers must never change. The alternatives of raft::Message start at 16, and the other alternatives of
-// PeerMessage at 32.
+// These numbers must never change. The alternatives of raft::Message start at 16 and continue at 48, and the other
+// alternatives of PeerMessage at 32.
 enum class FrameType : std::uint8_t {
   ping = 1,            // A liveness probe that either side may send. It has no payload.
   pong = 2,            // The answer to a ping. It has no payload.
@@ -46,6 +46,10 @@ enum class FrameType : std::uint8_t {
   application = 34,
   state_digest = 35,
   clock_reading = 36,
+  voter_flushed = 48,
+  commit_mark = 49,
+  term_query = 50,
+  term_answer = 51,
 };
 
 struct FrameRule {
@@ -75,6 +79,8 @@ inline constexpr std::uint16_t early_commit_version = 5;
 inline constexpr std::uint16_t loss_note_version = 6;
 // The first protocol version that has paxos::RowNote.
 inline constexpr std::uint16_t row_note_version = 8;
+// The first version in which followers count acknowledgements and confirm reads themselves.
+inline constexpr std::uint16_t shortcuts_version = 9;
 
 // Numbers the frames in one direction of one connection.
 struct FrameCounter {

@@ -129,6 +129,32 @@ void pass_fields(auto& io, Is<raft::LeaderFlushed> auto& message) {
   io.positive(message.index);
 }
 
+void pass_fields(auto& io, Is<raft::VoterFlushed> auto& message) {
+  io.positive(message.term);
+  io.positive(message.index);
+  io.fixed(message.incarnation);
+}
+
+void pass_fields(auto& io, Is<raft::CommitMark> auto& message) {
+  io.positive(message.term);
+  io.server(message.waiter);
+  io.positive(message.index);
+}
+
+void pass_fields(auto& io, Is<raft::TermQuery> auto& message) {
+  io.positive(message.term);
+  io.fixed(message.attempt);
+  io.maybe(message.configuration, [](auto& to, auto& id) { to.position(id); });
+}
+
+void pass_fields(auto& io, Is<raft::TermAnswer> auto& message) {
+  io.positive(message.term);
+  io.fixed(message.attempt);
+  io.fixed(message.incarnation);
+  io.number(message.index);
+  io.number(message.commit);
+}
+
 void pass_fields(auto& io, Is<StreamId> auto& stream) {
   io.server(stream.server);
   io.fixed(stream.incarnation);
@@ -183,6 +209,7 @@ constexpr std::array raft_types = {
     FrameType::heartbeat,      FrameType::heartbeat_reply, FrameType::snapshot_chunk, FrameType::snapshot_reply,
     FrameType::timeout_now,    FrameType::read_request,    FrameType::read_reply,     FrameType::log_report,
     FrameType::repair_request, FrameType::repair_entries,  FrameType::repair_chunk,   FrameType::leader_flushed,
+    FrameType::voter_flushed,  FrameType::commit_mark,     FrameType::term_query,     FrameType::term_answer,
 };
 static_assert(raft_types.size() == std::variant_size_v<raft::Message>);
 constexpr std::array own_types = {FrameType::stream_writes, FrameType::stream_expected, FrameType::application,

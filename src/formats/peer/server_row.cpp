@@ -1,5 +1,6 @@
 #include "formats/peer/server_row.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "formats/peer/payload_fields.hpp"
@@ -50,7 +51,7 @@ void pass_row(auto& io, Is<ServerRow> auto& row) {
   pass_choice(io, row.damage, ServerRow::Damage::old_log);
   io.number(row.lost_through);
   io.list(row.voter_sets, 1, [](auto& outer, auto& voters) {
-    outer.list(voters, 1, [](auto& to, auto& voter) {
+    outer.list(voters.members, 1, [](auto& to, auto& voter) {
       to.server(voter.id);
       to.fixed(voter.incarnation);
       to.fixed(voter.address);
@@ -66,12 +67,29 @@ void pass_row(auto& io, Is<ServerRow> auto& row) {
   pass_choice(io, row.acceptance, ServerRow::Acceptance::pending);
 }
 
+void pass_groups(auto& io, Is<ServerRow> auto& row) {
+  io.groups(row.listed_groups);
+  for (auto& voters : row.voter_sets) {
+    io.groups(voters.groups);
+  }
+}
+
 // A journal has only committed entries. A log that is longer but older ends with entries that a later leader replaced.
 bool journal_has_more(const DataEnd& journal, const DataEnd& log) {
   return journal.index > log.index || (log.time_ms != 0 && journal.time_ms > log.time_ms);
 }
 
 }  // namespace
+
+QuorumSystem LoggedVoters::quorums() const {
+  QuorumSystem system{.groups = groups};
+  std::ranges::transform(members, std::back_inserter(system.voters), &LoggedVoter::id);
+  return system;
+}
+
+bool LoggedVoters::is_quorum(const std::function<bool(const LoggedVoter&)>& is_in) const {
+  return quorums().is_quorum([&](NodeId id) { return is_in(*std::ranges::find(members, id, &LoggedVoter::id)); });
+}
 
 bool is_behind(const DataEnd& one, const DataEnd& other) {
   if (one.cluster != other.cluster) {
@@ -104,6 +122,7 @@ std::string encode_row(const ServerRow& row) {
   std::string bytes;
   FieldWriter writer(bytes);
   pass_row(writer, row);
+  pass_groups(writer, row);
   return bytes;
 }
 
@@ -112,6 +131,9 @@ Result<ServerRow> decode_row(const Blob& bytes) {
   reader.require(bytes.size() <= server_row_bytes_max);
   ServerRow row;
   pass_row(reader, row);
+  if (!reader.finished()) {  // A row of protocol version 8 ends here.
+    pass_groups(reader, row);
+  }
   (void)reader.rest();
   return reader.finished() ? Result<ServerRow>(std::move(row))
                            : failure(ErrorCode::corrupt, "a server's row is malformed");

@@ -10,6 +10,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/quorum_system.hpp"
 #include "base/result.hpp"
 
 namespace quorate::formats {
@@ -50,7 +51,18 @@ struct LoggedVoter {
 
   friend bool operator==(const LoggedVoter&, const LoggedVoter&) = default;
 };
-using LoggedVoters = std::vector<LoggedVoter>;
+
+// One set of voters in the log.
+struct LoggedVoters {
+  std::vector<LoggedVoter> members{};
+  QuorumGroups groups{};
+
+  [[nodiscard]] QuorumSystem quorums() const;
+  // Returns whether the voters that pass the test are a quorum.
+  [[nodiscard]] bool is_quorum(const std::function<bool(const LoggedVoter&)>& is_in) const;
+
+  friend bool operator==(const LoggedVoters&, const LoggedVoters&) = default;
+};
 
 struct ServerRow {
   // A server is `loading` while it reads its data or receives a snapshot.
@@ -80,6 +92,7 @@ struct ServerRow {
   std::string config_file{};
   std::string data_path{};
   std::string log_path{};
+  QuorumGroups listed_groups{};  // The groups and weights in its configuration file.
 
   // ---- The process.
   State state = State::not_seen;

@@ -53,6 +53,11 @@ class MessageMaker {
         raft::Message(
             raft::RepairChunk{{.term = term(), .id = snapshot(), .offset = any(), .total = any(), .bytes = blob(300)}}),
         raft::Message(raft::LeaderFlushed{.term = term(), .index = Index{positive()}}),
+        raft::Message(raft::VoterFlushed{.term = term(), .index = Index{positive()}, .incarnation = any()}),
+        raft::Message(raft::CommitMark{.term = term(), .waiter = stream().server, .index = Index{positive()}}),
+        raft::Message(raft::TermQuery{.term = term(), .attempt = any(), .configuration = position()}),
+        raft::Message(raft::TermAnswer{
+            .term = term(), .attempt = any(), .incarnation = any(), .index = Index{any()}, .commit = Index{any()}}),
         StreamWrites{.term = term(), .stream = stream(), .first = positive(), .commands = {blob(9), blob(200)}},
         StreamExpected{.term = term(), .stream = stream(), .number = positive()},
         ApplicationMessage{.term = term(), .bytes = Blob::copy("touches")},

@@ -10,7 +10,8 @@ const formats::ServerLine* ClusterOptions::find(NodeId id) const {
 }
 
 bool ClusterOptions::has_new_lines() const {
-  return watcher != nullptr && node::listed_ids(watcher->lines_for_start()) != node::listed_ids(servers);
+  return watcher != nullptr &&
+         (node::listed_ids(watcher->lines_for_start()) != node::listed_ids(servers) || watcher->groups() != groups);
 }
 
 }  // namespace quorate::host

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/quorum_system.hpp"
 #include "formats/server_line.hpp"
 
 namespace quorate::host {
@@ -20,6 +21,8 @@ class ServerLineSource {
   // Like lines(), but always includes the line that this server had when it started, because the server cannot restart
   // in-process without a line of its own.
   [[nodiscard]] virtual std::vector<formats::ServerLine> lines_for_start() const = 0;
+  // Returns the current groups and weights.
+  [[nodiscard]] virtual QuorumGroups groups() const = 0;
 };
 
 class RowExchange;
@@ -38,11 +41,13 @@ struct ClusterOptions {
   std::shared_ptr<const ServerLineSource> watcher;  // Supplies updates of `servers`. Null if the list is fixed.
   bool trusts_empty = true;                         // db.autocreate
   std::shared_ptr<RowExchange> rows = nullptr;      // Null in a library member, which exchanges no rows.
+  QuorumGroups groups = {};                         // The group and weight lines.
+  std::int64_t leader_return_ms = 0;                // leaderReturnDelay
 
   [[nodiscard]] bool is_alone() const { return servers.empty(); }
   // Null if no line has this id.
   [[nodiscard]] const formats::ServerLine* find(NodeId id) const;
-  // Returns whether the server ids that are listed now differ from those in `servers`.
+  // Returns whether the server ids or the groups that are listed now differ from those here.
   [[nodiscard]] bool has_new_lines() const;
 };
 

@@ -36,7 +36,7 @@ bool may_still_vote(const formats::LoggedVoter& voter, const ServerRows& rows) {
 // if a voter is empty: its real directory may be newer, and only not mounted.
 bool has_quorum_of_directories(const formats::LoggedVoters& voters, const ServerRows& rows) {
   const bool has_empty = std::ranges::any_of(rows, [](const ServerRow& row) { return row.is_voter && row.is_empty(); });
-  return is_majority_of(voters, [&](const formats::LoggedVoter& voter) {
+  return voters.is_quorum([&](const formats::LoggedVoter& voter) {
     return std::ranges::any_of(
         rows, [&](const ServerRow& row) { return holds_directory_of(row, voter) && !(has_empty && row.is_file_copy); });
   });
@@ -46,11 +46,6 @@ bool has_quorum_of_directories(const formats::LoggedVoters& voters, const Server
 
 bool holds_directory_of(const ServerRow& row, const formats::LoggedVoter& voter) {
   return row.owner == voter.id && row.incarnation == voter.incarnation;
-}
-
-bool is_majority_of(const formats::LoggedVoters& voters,
-                    const std::function<bool(const formats::LoggedVoter&)>& counts) {
-  return 2 * std::ranges::count_if(voters, counts) > std::ssize(voters);
 }
 
 NodeId find_copy_founder(const ServerRows& rows) {
@@ -69,7 +64,7 @@ NodeId find_copy_founder(const ServerRows& rows) {
   const bool are_all_equal =
       std::ranges::all_of(rows, [best](const ServerRow& row) { return !row.is_voter || covers(row.end, best->end); });
   for (const formats::LoggedVoters& voters : best->voter_sets) {
-    const bool may_elect = is_majority_of(voters, [&rows](const auto& voter) { return may_still_vote(voter, rows); });
+    const bool may_elect = voters.is_quorum([&rows](const auto& voter) { return may_still_vote(voter, rows); });
     if (may_elect || !(are_all_equal || has_quorum_of_directories(voters, rows))) {
       return NodeId{};
     }

@@ -16,8 +16,5 @@ namespace quorate::host {
 
 // Whether the row's directory is that of `voter`, or a copy of it.
 [[nodiscard]] bool holds_directory_of(const ServerRow& row, const formats::LoggedVoter& voter);
-// Whether `counts` holds for more than half of the voters.
-[[nodiscard]] bool is_majority_of(const formats::LoggedVoters& voters,
-                                  const std::function<bool(const formats::LoggedVoter&)>& counts);
 
 }  // namespace quorate::host

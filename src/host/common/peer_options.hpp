@@ -8,6 +8,7 @@
 
 #include "base/bytes.hpp"
 #include "formats/feature_level.hpp"
+#include "formats/peer/peer_hello.hpp"
 #include "host/common/cluster_options.hpp"
 #include "host/common/logger.hpp"
 #include "paxos/founding.hpp"
@@ -40,6 +41,10 @@ struct PeerOptions {
   std::function<std::uint64_t()> random = nullptr;
   std::function<ImportDecision(const storage::DataDirectory&)> read_import = nullptr;
   Logger logger = {};
+  // The simulator varies these two. On a link with a shorter round trip, the additional messages of
+  // would cost more than the trip that they save.
+  formats::VersionRange versions = formats::known_versions;
+  std::int64_t slow_round_trip_us = 1000;
 };
 
 // Callbacks that run while a starting server waits for other servers.

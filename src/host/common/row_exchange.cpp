@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "host/common/split_risk.hpp"
 #include "node/members/relocation.hpp"
 
 namespace quorate::host {
@@ -31,22 +30,22 @@ void fill_row(ServerRow& listed, ServerRow reported) {
 std::vector<formats::LoggedVoters> voter_sets_of(const raft::Configuration& newest,
                                                  const raft::Configuration& committed) {
   std::vector<formats::LoggedVoters> sets;
-  const auto add = [&sets](const raft::Configuration& configuration, const std::vector<NodeId>& ids) {
-    formats::LoggedVoters voters;
+  const auto add = [&sets](const raft::Configuration& configuration, const QuorumSystem& set) {
+    formats::LoggedVoters voters{.groups = set.groups};
     for (const raft::Member& member : configuration.members) {
-      if (std::ranges::count(ids, member.id) > 0) {
-        voters.push_back({.id = member.id,
-                          .incarnation = member.incarnation_high,
-                          .address = node::logged_address(configuration, member.id)});
+      if (std::ranges::count(set.voters, member.id) > 0) {
+        voters.members.push_back({.id = member.id,
+                                  .incarnation = member.incarnation_high,
+                                  .address = node::logged_address(configuration, member.id)});
       }
     }
-    if (!voters.empty() && std::ranges::count(sets, voters) == 0) {
+    if (!voters.members.empty() && std::ranges::count(sets, voters) == 0) {
       sets.push_back(std::move(voters));
     }
   };
-  add(newest, incoming_voters(newest));
-  add(newest, newest.outgoing);
-  add(committed, incoming_voters(committed));
+  add(newest, raft::incoming_quorums(newest));
+  add(newest, raft::outgoing_quorums(newest));
+  add(committed, raft::incoming_quorums(committed));
   return sets;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/text.hpp"
 #include "formats/entry/configuration.hpp"
+#include "formats/quorum_groups.hpp"
 
 namespace quorate::host {
 
@@ -18,19 +19,17 @@ struct KnownConfiguration {
   bool is_committed = false;
 };
 
-// Whether a majority of `voters` can remain after `self` and any majority of `listed` have left.
-bool may_remain(const std::vector<NodeId>& voters, const std::vector<NodeId>& listed, NodeId self) {
-  std::size_t inside = 0;
-  std::size_t outside = 0;
-  for (const NodeId voter : voters) {
-    if (!std::ranges::binary_search(listed, voter)) {
-      ++outside;
-    } else if (voter != self) {
-      ++inside;
-    }
-  }
-  const std::size_t minority = listed.empty() ? 0 : (listed.size() - 1) / 2;
-  return outside + std::min(inside, minority) > voters.size() / 2;
+// Whether a quorum of `logged` can remain after `self` and any quorum of `listed` have left.
+bool may_remain(const QuorumSystem& logged, const QuorumSystem& listed, NodeId self) {
+  return std::ranges::any_of(listed.subsets(), [&](std::vector<NodeId> leaving) {
+    leaving.push_back(self);
+    return (listed.voters.empty() || listed.is_quorum(leaving)) && !logged.meets_every_quorum(leaving);
+  });
+}
+
+std::string quorums_named(const QuorumSystem& system) {
+  return servers_named(system.voters) +
+         (system.groups.empty() ? "" : " (" + formats::describe_groups(system.groups) + ")");
 }
 
 // Collects the configurations in the log and in the entries salvaged from damaged files. The bootstrap configuration is
@@ -68,21 +67,20 @@ bool is_marked_entry_lost(const MemberEvidence& evidence) {
 
 }  // namespace
 
-std::optional<std::string> find_split_risk(const MemberEvidence& evidence, const std::vector<NodeId>& listed,
-                                           NodeId self) {
+std::optional<std::string> find_split_risk(const MemberEvidence& evidence, const QuorumSystem& listed, NodeId self) {
   const std::map<raft::LogId, KnownConfiguration> known = known_configurations(evidence);
   if (!known.empty() && is_marked_entry_lost(evidence)) {
     return fmt::format("the lost entry {} changed the members, and nothing shows how", raw(evidence.marked.index));
   }
   // Check the newest committed configuration and all later ones, because some server may be using any of them.
   for (const auto& [id, each] : std::views::reverse(known)) {
-    for (const std::vector<NodeId>& voters :
-         {incoming_voters(each.configuration),
-          each.is_committed ? std::vector<NodeId>() : each.configuration.outgoing}) {
+    for (const QuorumSystem& voters :
+         {raft::incoming_quorums(each.configuration),
+          each.is_committed ? QuorumSystem() : raft::outgoing_quorums(each.configuration)}) {
       if (may_remain(voters, listed, self)) {
-        return fmt::format(
-            "entry {} names {} as the voters, which can elect a leader without a majority of the listed {}",
-            raw(id.index), servers_named(voters), servers_named(listed));
+        return fmt::format("entry {} names {} as the voters, which can elect a leader without a {} of the listed {}",
+                           raw(id.index), quorums_named(voters), listed.groups.empty() ? "majority" : "quorum",
+                           quorums_named(listed));
       }
     }
     if (each.is_committed) {
@@ -97,16 +95,6 @@ std::optional<std::string> objection_of(NodeId objector) {
     return std::nullopt;
   }
   return fmt::format("the log of server {} shows a change of members", raw(objector));
-}
-
-std::vector<NodeId> incoming_voters(const raft::Configuration& configuration) {
-  std::vector<NodeId> voters;
-  for (const raft::Member& member : configuration.members) {
-    if (member.role == raft::MemberRole::voter) {
-      voters.push_back(member.id);
-    }
-  }
-  return voters;
 }
 
 std::string servers_named(const std::vector<NodeId>& ids) {

@@ -1,7 +1,7 @@
 #pragma once
 
 // Decides whether continuing after a data loss could leave two running clusters. A new cluster starts once a
-// majority of the voters in the configuration file has left the old one. That is safe only if the servers that stay
+// quorum of the voters in the configuration file has left the old one. That is safe only if the servers that stay
 // cannot form a quorum of the old cluster. They might, if a lost log entry changed the old cluster's voters.
 
 #include <optional>
@@ -25,16 +25,14 @@ struct MemberEvidence {
 };
 
 // Returns a phrase that tells the operator why the cluster could split if the server `self` leaves, or nothing if the
-// evidence shows no risk. `listed` are the voters in the configuration file, and must be sorted.
-[[nodiscard]] std::optional<std::string> find_split_risk(const MemberEvidence& evidence,
-                                                         const std::vector<NodeId>& listed, NodeId self);
+// evidence shows no risk. `listed` comes from the configuration file.
+[[nodiscard]] std::optional<std::string> find_split_risk(const MemberEvidence& evidence, const QuorumSystem& listed,
+                                                         NodeId self);
 
 // Returns a phrase that tells the operator that the server `objector` has found a risk of a split, or nothing if
 // `objector` is NodeId{}.
 [[nodiscard]] std::optional<std::string> objection_of(NodeId objector);
 
-// Returns the voters. For a joint configuration, it omits those that are only in the outgoing half.
-[[nodiscard]] std::vector<NodeId> incoming_voters(const raft::Configuration& configuration);
 // Returns a text such as "server 1" or "servers 1, 2".
 [[nodiscard]] std::string servers_named(const std::vector<NodeId>& ids);
 

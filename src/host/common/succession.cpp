@@ -104,11 +104,12 @@ std::string Succession::find_obstacle(const View& view) const {
           raw(id));
     }
   }
-  if (const std::vector<NodeId> missing = missing_voters(view); 2 * missing.size() >= view.voters.size()) {
+  const QuorumSystem listed{.voters = view.voters, .groups = view.groups};
+  if (const std::vector<NodeId> missing = missing_voters(view); listed.meets_every_quorum(missing)) {
     return fmt::format(
-        "waiting for a majority of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later, "
+        "waiting for a {} of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later, "
         "with all volumes mounted. Run quorate doctor",
-        servers_named(missing));
+        view.groups.empty() ? "majority" : "quorum", servers_named(missing));
   }
   return {};
 }

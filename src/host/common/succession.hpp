@@ -34,6 +34,7 @@ class Succession {
     bool is_incomplete = false;  // The member's log has lost entries to damage.
     bool is_accepted = false;
     std::optional<std::string> split_risk = {};
+    QuorumGroups groups = {};  // The groups and weights of `voters`.
   };
   struct Step {
     std::optional<paxos::LossNote> note = {};  // To be sent to all other listed servers.

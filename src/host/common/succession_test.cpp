@@ -160,7 +160,7 @@ bool risks_split(const std::vector<NodeId>& lost_voters, const std::vector<NodeI
   MemberEvidence evidence = three_voters();
   evidence.marked = entry_at(15);
   evidence.salvage = runs;
-  return find_split_risk(evidence, listed, NodeId{1}).has_value();
+  return find_split_risk(evidence, {.voters = listed}, NodeId{1}).has_value();
 }
 
 TEST(SplitRisk, the_servers_that_remain_must_be_no_quorum_of_a_lost_configuration) {
@@ -177,11 +177,12 @@ TEST(SplitRisk, the_servers_that_remain_must_be_no_quorum_of_a_lost_configuratio
 
 TEST(SplitRisk, the_mark_shows_a_change_whose_entry_is_gone) {
   MemberEvidence evidence = three_voters();
-  EXPECT_FALSE(find_split_risk(evidence, numbered({1, 2, 3}), NodeId{1}));
+  EXPECT_FALSE(find_split_risk(evidence, {.voters = numbered({1, 2, 3})}, NodeId{1}));
   evidence.marked = entry_at(15);
-  EXPECT_TRUE(find_split_risk(evidence, numbered({1, 2, 3}), NodeId{1}));
+  EXPECT_TRUE(find_split_risk(evidence, {.voters = numbered({1, 2, 3})}, NodeId{1}));
   evidence.kept.clear();
-  EXPECT_FALSE(find_split_risk(evidence, numbered({1, 2, 3}), NodeId{1})) << "it may be the first configuration";
+  EXPECT_FALSE(find_split_risk(evidence, {.voters = numbered({1, 2, 3})}, NodeId{1}))
+      << "it may be the first configuration";
 }
 
 }  // namespace

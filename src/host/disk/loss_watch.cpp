@@ -24,7 +24,8 @@ LossWatch::LossWatch(const StorageOptions& options, const storage::DataDirectory
   }
 }
 
-void LossWatch::set_listed(std::span<const formats::ServerLine> lines) {
+void LossWatch::set_listed(std::span<const formats::ServerLine> lines, const QuorumGroups& groups) {
+  groups_ = groups;
   others_.clear();
   peers_.voters.clear();
   for (const formats::ServerLine& line : lines) {
@@ -54,7 +55,7 @@ std::optional<std::string> LossWatch::split_risk() const {
                           .last = last,
                           .marked = core_.repair().configuration(),
                           .salvage = core_.repair().salvage()},
-                         peers_.voters, core_.self());
+                         {.voters = peers_.voters, .groups = groups_}, core_.self());
 }
 
 std::optional<std::string> LossWatch::refusal() const {
@@ -83,7 +84,8 @@ void LossWatch::tick(MonoTime now) {
                         .is_fetching = repair.fetch().has_value() || core_.durable_index() < last.index,
                         .is_incomplete = repair.is_active(),
                         .is_accepted = is_accepted_ && repair.is_active(),
-                        .split_risk = is_led ? std::nullopt : split_risk()},
+                        .split_risk = is_led ? std::nullopt : split_risk(),
+                        .groups = groups_},
                        now);
   outgoing_.clear();
   if (step.founds || step.follows != NodeId{}) {

@@ -28,7 +28,7 @@ class LossWatch {
 
   // Sets the servers that the configuration file lists. Except on a standalone server, this class does nothing before
   // the first call.
-  void set_listed(std::span<const formats::ServerLine> lines);
+  void set_listed(std::span<const formats::ServerLine> lines, const QuorumGroups& groups);
   void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
   // Call this once a second.
   void tick(MonoTime now);
@@ -56,6 +56,7 @@ class LossWatch {
   const std::optional<storage::StoredLoss> loss_;
   Succession succession_;
   std::vector<NodeId> others_;  // All listed servers but this one.
+  QuorumGroups groups_;
   RepairPeers peers_;
   RepairPeers written_peers_;
   std::vector<paxos::FoundingEnvelope> outgoing_;

@@ -27,7 +27,8 @@ Member::Member(const Parts& parts, const PeerOptions& options, const paxos::Clus
       application_(parts.application),
       observer_(parts.observer),
       logger_(options.logger),
-      rows_(options.cluster.rows) {
+      rows_(options.cluster.rows),
+      preferred_(node_.core(), options.cluster.leader_return_ms) {
   if (parts.transport != nullptr) {
     peers_ = std::make_unique<PeerService>(options, storage_, cluster, *parts.transport, node_, observer_);
   }
@@ -138,6 +139,7 @@ void Member::run_application() {
 
 void Member::end_turn(Wakeup wakeup) {
   application_.end_turn(now_);
+  return_leadership();
   const bool is_quiet = wakeup == Wakeup::timeout || now_ >= idle_from_;
   storage_.end_turn(is_quiet && !has_work_ && !application_.has_work());
   if (rows_ && rows_->own().state != ServerRow::State::serving && node_.is_serving() &&
@@ -160,7 +162,9 @@ void Member::end_turn(Wakeup wakeup) {
 // ---- The rows of the diagnosis.
 
 void Member::update_row() {
-  rows_->set_own(updated_row(rows_->own(), node_, storage_, !peers_ || peers_->is_led(now_)));
+  ServerRow row = updated_row(rows_->own(), node_, storage_, !peers_ || peers_->is_led(now_));
+  row.listed_groups = peers_ ? peers_->listed_groups() : QuorumGroups();
+  rows_->set_own(std::move(row));
 }
 
 void Member::watch_rows() {
@@ -171,6 +175,12 @@ void Member::watch_rows() {
   update_row();
   const std::uint64_t idle_before = rows_->own().idle_timeouts;
   rows_->tick(now_);
+  if (const NodeId holder = find_bypassed_data(node_.core(), *rows_); holder != NodeId{}) {
+    node_.halt_for_other_history(
+        fmt::format("its weight has let it start an empty cluster without server {}, which holds the data of another "
+                    "cluster. Its own volume may be lost or not mounted",
+                    raw(holder)));
+  }
   if (rows_->own().state != ServerRow::State::waiting || storage_.loss().must_restart()) {
     return;
   }
@@ -203,6 +213,19 @@ Result<void> Member::hand_over(NodeId successor, HandoverCause cause) {
     application_.on_handover(successor, cause);
   }
   return started;
+}
+
+void Member::note_priority(NodeId peer, unsigned priority, bool is_ready) {
+  node_.mutable_core().set_priority_of(peer, priority);
+  preferred_.note_readiness(peer, is_ready);
+}
+
+void Member::return_leadership() {
+  if (const NodeId preferred = preferred_.choose(now_);
+      preferred != NodeId{} && hand_over(preferred, HandoverCause::preferred)) {
+    logger_.info(
+        fmt::format("transferring leadership to server {}, which has a higher electionPriority", raw(preferred)));
+  }
 }
 
 bool Member::is_over() {

@@ -14,6 +14,7 @@
 #include "host/peers/member_observer.hpp"
 #include "host/peers/peer_service.hpp"
 #include "host/startup/divergence_mark.hpp"
+#include "node/members/preferred_leader.hpp"
 #include "node/node.hpp"
 
 namespace quorate::host {
@@ -68,11 +69,11 @@ class Member {
   // Returns the connected voter that is best suited to take over the leadership, or 0 if there is none.
   [[nodiscard]] NodeId successor() const { return peers_ ? peers_->successor(NodeId{}) : NodeId{}; }
   // Starts a membership change directly on this leader, without a client's reconfig request. The simulator uses this.
-  Result<void> change_members(std::vector<raft::Member> target) {
-    return node_.mutable_core().change_members(std::move(target));
+  Result<void> change_members(std::vector<raft::Member> target, const std::optional<QuorumGroups>& groups = {}) {
+    return node_.mutable_core().change_members(std::move(target), false, groups);
   }
-  // Records the election priority that a follower has announced, which affects the choice of a successor.
-  void note_priority(NodeId peer, unsigned priority) { node_.mutable_core().set_priority_of(peer, priority); }
+  // Records the election priority that a follower has announced, and whether it is ready to lead.
+  void note_priority(NodeId peer, unsigned priority, bool is_ready);
 
   // Updates this member's row, and asks the other listed servers for theirs.
   void ask_for_rows();
@@ -103,6 +104,7 @@ class Member {
   bool report_durable();
   void run_application();
   void end_turn(Wakeup wakeup);
+  void return_leadership();
   void update_row();
   void watch_rows();
   void finish_application();
@@ -118,6 +120,7 @@ class Member {
   const Logger logger_;
   const std::shared_ptr<RowExchange> rows_;
   std::unique_ptr<PeerService> peers_;
+  node::PreferredLeader preferred_;
 
   node::Output output_;
   MonoTime now_{};  // When the node was last given the time.

@@ -20,7 +20,7 @@ class MemberEnvironment {
   virtual void flush_all() = 0;
 };
 
-enum class HandoverCause : std::uint8_t { shutdown, requested, drained };
+enum class HandoverCause : std::uint8_t { shutdown, requested, drained, preferred };
 
 // The side of an application that faces its clients. node::Application is the side that executes entries.
 //

@@ -33,4 +33,22 @@ ServerRow updated_row(ServerRow row, const node::Node& node, StorageService& sto
   return row;
 }
 
+NodeId find_bypassed_data(const raft::Core& core, const RowExchange& rows) {
+  const raft::Configuration& configuration = core.configuration();
+  // A restored or rescued cluster is meant to replace the other one.
+  if (configuration.groups.empty() || rows.own().origin ||
+      !raft::incoming_quorums(configuration).is_quorum_alone(core.self())) {
+    return NodeId{};
+  }
+  for (const ServerRow& row : rows.rows()) {
+    const raft::Member* const member = raft::find_member(configuration, row.server);
+    const bool has_other_data = row.directory >= ServerRow::Directory::restored && row.end.cluster != 0 &&
+                                row.end.cluster != rows.own().end.cluster;
+    if (row.is_voter && has_other_data && member != nullptr && raft::is_awaited(*member)) {
+      return row.server;
+    }
+  }
+  return NodeId{};
+}
+
 }  // namespace quorate::host

@@ -11,4 +11,8 @@ namespace quorate::host {
 // Returns `row`, which the start has read from the directory, with the member's present state and log.
 [[nodiscard]] ServerRow updated_row(ServerRow row, const node::Node& node, StorageService& storage, bool is_led);
 
+// A server that is a quorum by itself may bootstrap while the others are silent. If this one has done so,
+// returns a voter that has never joined it and holds other data. Otherwise it returns 0.
+[[nodiscard]] NodeId find_bypassed_data(const raft::Core& core, const RowExchange& rows);
+
 }  // namespace quorate::host

@@ -168,7 +168,7 @@ bool PeerAcceptor::read_hello(Link& link) {
     return false;
   }
   const formats::Verdict verdict = admit(hello);
-  formats::encode_hello_answer(link.pipe.outgoing(), formats::HelloAnswer{.versions = formats::known_versions,
+  formats::encode_hello_answer(link.pipe.outgoing(), formats::HelloAnswer{.versions = config_.versions,
                                                                           .feature_level = config_.supported_level,
                                                                           .sender = config_.self,
                                                                           .verdict = verdict,

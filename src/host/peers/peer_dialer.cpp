@@ -220,7 +220,7 @@ void PeerDialer::fail_handshake(Link& link, std::string_view why) {
 }
 
 void PeerDialer::send_hello(Link& link) {
-  formats::encode_hello(link.pipe.outgoing(), formats::Hello{.versions = formats::known_versions,
+  formats::encode_hello(link.pipe.outgoing(), formats::Hello{.versions = config_.versions,
                                                              .feature_level = config_.supported_level,
                                                              .sender = config_.self,
                                                              .receiver = link.peer,

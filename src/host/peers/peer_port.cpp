@@ -26,7 +26,7 @@ std::uint64_t client_requests_in(const formats::PeerMessage& message) {
     return writes->commands.size();
   }
   const auto* const from_core = std::get_if<raft::Message>(&message);
-  return from_core != nullptr && std::holds_alternative<raft::ReadRequest>(*from_core) ? 1 : 0;
+  return from_core != nullptr && raft::read_request_in(*from_core) ? 1 : 0;
 }
 
 }  // namespace
@@ -210,6 +210,7 @@ Result<void> PeerPort::read_frame(Link& link, const formats::Frame& frame) {
     return {};
   }
   if (frame.type == formats::FrameType::pong) {
+    link.round_trip.on_pong(clock_.now);
     return {};
   }
   if (frame.type == formats::FrameType::listed_servers) {
@@ -429,6 +430,7 @@ void PeerPort::check_open_link(Link& link) {
     if (!link.pipe.is_inside_frame()) {
       table_.send_empty_frame(link, formats::FrameType::ping);
       link.ping_end = link.pipe.queued_bytes();
+      link.round_trip.on_ping(clock_.now);
     }
   }
 }
@@ -467,6 +469,11 @@ const formats::ListedServers* PeerPort::listed_by(NodeId peer) const {
 std::uint16_t PeerPort::version_of(NodeId peer) const {
   const Neighbour* const neighbour = table_.find(peer);
   return neighbour != nullptr ? neighbour->version : std::uint16_t{0};
+}
+
+std::int64_t PeerPort::round_trip_us(NodeId peer) const {
+  const Link* const link = table_.member_control_link(peer);
+  return link != nullptr ? link->round_trip.shortest_us() : 0;
 }
 
 PeerTraffic PeerPort::traffic_with(NodeId peer) const {

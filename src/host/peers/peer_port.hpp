@@ -113,6 +113,8 @@ class PeerPort {
   [[nodiscard]] const formats::ListedServers* listed_by(NodeId peer) const;
   // The protocol version of the latest control lane with this peer, even a closed one, or 0 if there was none.
   [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
+  // The shortest recent round trip to the member, or 0 if none has been measured.
+  [[nodiscard]] std::int64_t round_trip_us(NodeId peer) const;
   // The logged reason why there is no link; empty if none is known.
   [[nodiscard]] std::string trouble_with(NodeId peer) const;
   // Whether the member is disconnected, and in the last few seconds a server with its id has said that it belongs to

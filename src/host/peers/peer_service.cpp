@@ -1,11 +1,14 @@
 #include "host/peers/peer_service.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <iterator>
 #include <memory>
 #include <utility>
 #include <variant>
 
+#include "base/text.hpp"
+#include "formats/quorum_groups.hpp"
 #include "host/common/row_exchange.hpp"
 #include "host/peers/host_cache.hpp"
 #include "node/members/relocation.hpp"
@@ -52,7 +55,8 @@ node::MembershipSettings membership_settings(const PeerOptions& options, const s
           .has_acl_schemes = options.has_acl_schemes,
           .has_keeper_extensions = options.has_keeper_extensions,
           .is_copy = directory.is_copy(),
-          .lookup = lookup};
+          .lookup = lookup,
+          .groups = options.cluster.groups};
 }
 
 }  // namespace
@@ -65,24 +69,26 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
       loss_(storage.loss()),
       self_(identity_of(storage.directory().identity())),
       listed_(options_.cluster.servers),
-      port_(PeerPortConfig{.self = self_,
-                           .feature_level = node::MembershipManager::required_level(node),
-                           .supported_level = options_.supported_level,
-                           .election_ms = options_.cluster.election_ms,
-                           .origin = {.address = node::listed_address(options_.cluster.servers, options_.node),
-                                      .last_index = node.core().log().last().index,
-                                      .is_bound = !options_.cluster.listens_everywhere,
-                                      .is_copy = storage.directory().is_copy()},
-                           .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
-                           .listed = options_.reconfig_enabled ? formats::ListedServers()
-                                                               : node::report_of_lines(options_.cluster.servers),
-                           .logger = options_.logger},
-            transport),
+      port_(
+          PeerPortConfig{.self = self_,
+                         .feature_level = node::MembershipManager::required_level(node),
+                         .supported_level = options_.supported_level,
+                         .election_ms = options_.cluster.election_ms,
+                         .origin = {.address = node::listed_address(options_.cluster.servers, options_.node),
+                                    .last_index = node.core().log().last().index,
+                                    .is_bound = !options_.cluster.listens_everywhere,
+                                    .is_copy = storage.directory().is_copy()},
+                         .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
+                         .listed = options_.reconfig_enabled ? formats::ListedServers()
+                                                             : node::report_of_lines(options_.cluster.servers, groups_),
+                         .logger = options_.logger,
+                         .versions = options_.versions},
+          transport),
       founding_(options_, storage.directory(), member_of(cluster)),
       membership_(membership_settings(options_, storage.directory(), transport),
                   storage::founders_configuration(cluster), node, links_),
       pace_(options_.cluster.heartbeat_ms) {
-  loss_.set_listed(listed_);
+  loss_.set_listed(listed_, groups_);
 }
 
 void PeerService::receive(MonoTime now) {
@@ -98,6 +104,7 @@ void PeerService::receive(MonoTime now) {
   if (now >= next_round_) {
     next_round_ = after_ms(now, node::MembershipManager::round_ms);
     founding_.follow(node_.core().configuration_at(node_.core().commit_index()).configuration);
+    describe_links();
     observer_.before_round();
     node::MembershipManager::Round round = membership_.manage(now);
     observer_.after_round(round);
@@ -175,6 +182,14 @@ void PeerService::set_peers(node::PeerList list, MonoTime now) {
   port_.set_peers(std::move(list.peers), std::move(list.removed), now);
 }
 
+void PeerService::describe_links() {
+  for (const raft::Member& member : node_.core().configuration().members) {
+    node_.mutable_core().set_link(member.id,
+                                  {.has_shortcuts = port_.version_of(member.id) >= formats::shortcuts_version,
+                                   .is_slow = port_.round_trip_us(member.id) >= options_.slow_round_trip_us});
+  }
+}
+
 void PeerService::write_log_lines() {
   for (const node::MembershipManager::LogLine& line : membership_.take_log_lines()) {
     if (line.is_warning) {
@@ -240,16 +255,18 @@ void PeerService::follow_server_lines(MonoTime now) {
   if (unlisted_since_ && now < after_ms(*unlisted_since_, unready_before_leaving_ms)) {
     lines = options_.cluster.watcher->lines_for_start();
   }
-  if (must_restart_ || node::listed_ids(lines) == node::listed_ids(listed_)) {
+  QuorumGroups groups = options_.cluster.watcher->groups();
+  if (must_restart_ || (node::listed_ids(lines) == node::listed_ids(listed_) && groups == groups_)) {
     return;
   }
   listed_ = std::move(lines);
-  membership_.set_listed(listed_);
-  loss_.set_listed(listed_);
+  groups_ = std::move(groups);
+  membership_.set_listed(listed_, groups_);
+  loss_.set_listed(listed_, groups_);
   if (options_.cluster.rows) {
     options_.cluster.rows->set_listed(listed_);
   }
-  port_.set_listed(node::report_of_lines(listed_));
+  port_.set_listed(node::report_of_lines(listed_, groups_));
   port_.flush();
 }
 
@@ -310,6 +327,10 @@ void PeerService::ask_absent() {
 void PeerService::tell_difference(MonoTime now) {
   const std::int64_t leaderless_ms = 5 * options_.cluster.election_ms;
   std::string difference = node::difference_between(listed_, node_.core().configuration(), membership_.host_lookup());
+  if (const QuorumGroups& logged = node_.core().configuration().groups; logged != groups_) {
+    append_item(difference, fmt::format("the file has {} but the cluster has {}", formats::describe_groups(groups_),
+                                        formats::describe_groups(logged)));
+  }
   if (difference != difference_) {
     difference_ = std::move(difference);
     differs_since_ = now;
@@ -323,7 +344,9 @@ void PeerService::tell_difference(MonoTime now) {
 }
 
 std::string PeerService::difference_remedy() const {
-  return node::remedy_for_difference(node_.core().configuration(), options_.reconfig_enabled);
+  const raft::Configuration& logged = node_.core().configuration();
+  return node::remedy_for_difference(logged, options_.reconfig_enabled) +
+         (logged.groups == groups_ ? "" : " docs/quorums.md shows how groups and weights are changed.");
 }
 
 std::vector<NodeId> PeerService::foreign_servers() const {

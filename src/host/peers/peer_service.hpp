@@ -80,6 +80,7 @@ class PeerService {
   [[nodiscard]] bool must_restart_with_new_lines() const { return must_restart_; }
   // Returns the server lines that are in force.
   [[nodiscard]] const std::vector<formats::ServerLine>& listed() const { return listed_; }
+  [[nodiscard]] const QuorumGroups& listed_groups() const { return groups_; }
   // difference() describes how the configuration file's server list differs from the cluster's membership, and is empty
   // if they agree. tick() updates it. difference_remedy() tells the operator how to resolve the difference.
   [[nodiscard]] const std::string& difference() const { return difference_; }
@@ -102,6 +103,7 @@ class PeerService {
 
   void set_peers(node::PeerList list, MonoTime now);
   void follow_server_lines(MonoTime now);
+  void describe_links();
   void write_log_lines();
   void take_founding(MonoTime now);
   void answer_founding(MonoTime now);
@@ -115,6 +117,7 @@ class PeerService {
   LossWatch& loss_;
   const formats::PeerIdentity self_;
   std::vector<formats::ServerLine> listed_;  // The server lines in force.
+  QuorumGroups groups_ = options_.cluster.groups;
   std::optional<MonoTime> unlisted_since_;
   bool must_restart_ = false;
   PeerPort port_;

@@ -199,7 +199,7 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::Peer
     }
     clock_.tick_by(clock_.now);
   }
-  link.version = formats::common_version(formats::known_versions, versions).value_or(0);
+  link.version = formats::common_version(config_.versions, versions).value_or(0);
   if (link.lane == formats::Lane::control) {
     neighbour.version = link.version;
     report_listed(link);

@@ -10,6 +10,7 @@
 #include "host/common/line_limit.hpp"
 #include "host/peers/peer_link.hpp"
 #include "host/peers/peer_types.hpp"
+#include "host/peers/round_trip_meter.hpp"
 #include "node/members/peer_admission.hpp"
 
 namespace quorate::host {
@@ -60,6 +61,7 @@ class PeerTable {
     std::uint64_t arrived = 0;   // How many sent bytes TCP had acknowledged at the last liveness check.
     std::uint64_t ping_end = 0;  // The offset in the outgoing stream at which the last ping ends.
     IoState io = {};
+    RoundTripMeter round_trip = {};
   };
 
   // When and how to dial one lane next.

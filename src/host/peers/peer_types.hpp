@@ -41,6 +41,7 @@ struct PeerPortConfig {
   std::function<node::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
   formats::ListedServers listed = {};  // The servers in our configuration file, which are reported to every peer.
   Logger logger = {};
+  formats::VersionRange versions = formats::known_versions;
 
   // Returns how long a link may be silent before it is closed (F-110). Lanes other than the control lane get more time,
   // because their pings may be queued behind megabytes of data.

@@ -114,6 +114,7 @@ ServerRow blank_row(const StartOptions& options) {
           .config_file = options.config_file,
           .data_path = paths.data,
           .log_path = paths.log.empty() ? paths.data : paths.log,
+          .listed_groups = options.cluster.groups,
           .state = ServerRow::State::stopped};
 }
 

@@ -53,8 +53,8 @@ Result<bool> must_await_voters(const StartOptions& options, const storage::DataD
   if (!awaited.empty()) {
     options.logger.info(
         fmt::format("this server is its cluster's only voter, and also lists server {}. It serves clients once a "
-                    "majority of the listed voters has joined it. To serve without them, start it once with --found",
-                    awaited));
+                    "{} of the listed voters has joined it. To serve without them, start it once with --found",
+                    awaited, options.cluster.groups.empty() ? "majority" : "quorum"));
   }
   return !awaited.empty();
 }

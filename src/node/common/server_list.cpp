@@ -10,6 +10,7 @@
 #include "base/limits.hpp"
 #include "base/text.hpp"
 #include "formats/entry/configuration.hpp"
+#include "formats/quorum_groups.hpp"
 #include "raft/common/quorum.hpp"
 
 namespace quorate::node {
@@ -33,10 +34,10 @@ void put_server(ServerList& servers, formats::ServerLine line) {
   servers.insert(behind, std::move(line));
 }
 
-bool read_members(std::string_view text, ServerList& servers) {
+bool read_members(std::string_view text, ServerList& servers, bool skips_groups) {
   servers.clear();
-  return for_each_part(text, ",\n", [&servers](std::string_view line) {
-    if (line.starts_with(version_key) || line.starts_with('#')) {
+  return for_each_part(text, ",\n", [&](std::string_view line) {
+    if (line.starts_with(version_key) || line.starts_with('#') || (skips_groups && formats::GroupLines::takes(line))) {
       return true;
     }
     std::optional<formats::ServerLine> parsed = parse_member(line);
@@ -81,9 +82,17 @@ std::string describe(const ServerList& servers) {
   return text;
 }
 
+std::string describe_members(const raft::Configuration& configuration) {
+  return describe(servers_of(configuration)) + formats::group_lines(configuration.groups);
+}
+
+Result<QuorumGroups> parse_groups(std::string_view text) {
+  return formats::GroupLines::in(text).resolve(formats::quorums_of(parse_servers(text), {}).voters);
+}
+
 ServerList parse_servers(std::string_view text) {
   ServerList servers;
-  ensure(read_members(text, servers), "the output of describe() can be parsed");
+  ensure(read_members(text, servers, /*skips_groups=*/true), "the output of describe() can be parsed");
   return servers;
 }
 

@@ -50,14 +50,17 @@ bool for_each_part(std::string_view text, std::string_view separators, Visit vis
 
 // Formats the servers as ZooKeeper does, one per line.
 [[nodiscard]] std::string describe(const ServerList& servers);
+// Returns servers_of() and the groups, in the form of /zookeeper/config without its version.
+[[nodiscard]] std::string describe_members(const raft::Configuration& configuration);
 // Parses server lines that are separated by newlines or commas, skipping comments and the version line. Returns false
-// if a line is malformed.
-[[nodiscard]] bool read_members(std::string_view text, ServerList& servers);
+// if a line is malformed. Group and weight lines count as malformed, unless `skips_groups` is set.
+[[nodiscard]] bool read_members(std::string_view text, ServerList& servers, bool skips_groups = false);
 // Parses "server.N=VALUE". Returns nothing if it is malformed, or if the value is too long for a configuration entry.
 [[nodiscard]] std::optional<formats::ServerLine> parse_member(std::string_view line);
 // Inserts the line in id order, replacing any line with the same id.
 void put_server(ServerList& servers, formats::ServerLine line);
-// Parses a text that describe() has produced.
+// These parse the text of a pending change: what describe() has produced, and perhaps group lines.
 [[nodiscard]] ServerList parse_servers(std::string_view text);
+[[nodiscard]] Result<QuorumGroups> parse_groups(std::string_view text);
 
 }  // namespace quorate::node

@@ -78,8 +78,10 @@ void ChangeDriver::tick_as_leader(MonoTime now) {
     drive_change(*state_.pending_change(), now);
   } else if (raw(core_.configuration_id().index) == 0 && !members.front().address.empty() && core_.takes_changes()) {
     // Write the bootstrap configuration to the log. Only the initial members know it, and other servers and clients can
-    // learn it only from a log entry.
-    ensure(core_.change_members(members, true).has_value(), "the configuration in force can be proposed again");
+    // learn it only from a log entry. After --found, the initial members may be too few for the groups.
+    const bool has_quorum = raft::can_decide({.members = members, .groups = initial_groups_});
+    ensure(core_.change_members(members, true, has_quorum ? initial_groups_ : QuorumGroups()).has_value(),
+           "the configuration in force can be proposed again");
   }
 }
 
@@ -120,7 +122,9 @@ void ChangeDriver::drive_change(const formats::PendingChange& change, MonoTime n
   attempt_.is_begun = true;
   if (!reason.empty()) {
     refuse(std::move(reason));
-  } else if (const Result<void> begun = core_.change_members(*target); !begun) {
+  } else if (const Result<QuorumGroups> groups = parse_groups(change.servers); !groups) {
+    refuse(groups.error().message);
+  } else if (const Result<void> begun = core_.change_members(*target, false, *groups); !begun) {
     refuse(begun.error().message);
   }
 }

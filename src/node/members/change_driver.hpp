@@ -45,6 +45,8 @@ class ChangeDriver {
   // Sets whether a reconfig that a client submits here may leave only one voter (standaloneEnabled=false). The default
   // is false.
   void allow_single_voter(bool is_allowed) { allows_single_voter_ = is_allowed; }
+  // Sets the groups and weights with which a new cluster begins. They come from the configuration file.
+  void set_initial_groups(QuorumGroups groups) { initial_groups_ = std::move(groups); }
   // Without a lookup, the addresses in a reconfig are compared as text.
   void set_host_lookup(HostLookup lookup) { lookup_ = std::move(lookup); }
   // If this leader has refused a reconfig since the last call, returns the reason to be logged. Clients get only an
@@ -85,6 +87,7 @@ class ChangeDriver {
   bool allows_single_voter_ = false;
   // The ids that the request removes, including learners that are hidden from clients.
   std::vector<std::uint64_t> leaving_;
+  QuorumGroups initial_groups_;
   Attempt attempt_;
   std::optional<std::string> refusal_;
   std::map<NodeId, raft::Incarnation> candidates_;

@@ -29,7 +29,7 @@ RestartCheck::Incumbent HeldEntries::incumbent(const raft::Core& core, NodeId id
   note(core);
   const auto is_present = [&](NodeId each) { return each != id && (each == core.self() || is_connected(each)); };
   return {.held = of(core.configuration(), id),
-          .is_dispensable = has_had_leader && has_majority(core.configuration(), is_present)};
+          .is_dispensable = has_had_leader && core.electorate().has_quorum(is_present)};
 }
 
 void HeldEntries::raise(const raft::Configuration& configuration, NodeId id, Index index) {

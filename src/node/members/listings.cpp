@@ -18,14 +18,14 @@ std::vector<NodeId> listed_ids(std::span<const formats::ServerLine> lines) {
   return ids;
 }
 
-formats::ListedServers report_of_lines(std::span<const formats::ServerLine> lines) {
+formats::ListedServers report_of_lines(std::span<const formats::ServerLine> lines, const QuorumGroups& groups) {
   std::vector<NodeId> observers;
   for (const formats::ServerLine& line : lines) {
     if (line.observer) {
       observers.push_back(node_id(line.id));
     }
   }
-  return {.ids = listed_ids(lines), .observers = std::move(observers)};
+  return {.ids = listed_ids(lines), .observers = std::move(observers), .groups = groups};
 }
 
 std::vector<formats::ServerLine> reloaded_lines(std::span<const formats::ServerLine> before,
@@ -41,20 +41,18 @@ std::vector<formats::ServerLine> reloaded_lines(std::span<const formats::ServerL
 
 void Listings::observe(const raft::Configuration& current, const std::function<MemberReport(NodeId)>& report_of,
                        MonoTime now) {
-  const formats::ListedServers own = report_of_lines(own_);
+  const formats::ListedServers own = report_of_lines(own_, own_groups_);
   const std::map<NodeId, MonoTime> before = std::exchange(unlinked_since_, {});
   listed_.clear();
   disputed_.clear();
   caught_up_.clear();
+  are_groups_disputed_ = false;
   bool is_anyone_unknown = false;
-  std::size_t voters = 0;
-  std::size_t reporting_voters = 0;
+  std::vector<NodeId> reporting;
   for (const raft::Member& member : current.members) {
     const MemberReport report = member.id == self_
                                     ? MemberReport{.is_linked = true, .has_acknowledged = true, .listed = &own}
                                     : report_of(member.id);
-    const bool is_voter = member.role == raft::MemberRole::voter;
-    voters += is_voter ? 1U : 0U;
     if (!report.is_linked) {
       const auto known = before.find(member.id);
       const MonoTime since = known == before.end() ? now : known->second;
@@ -66,13 +64,16 @@ void Listings::observe(const raft::Configuration& current, const std::function<M
     } else {
       listed_.insert(report.listed->ids.begin(), report.listed->ids.end());
       note_roles(*report.listed);
+      are_groups_disputed_ = are_groups_disputed_ || report.listed->groups != own_groups_;
       if (report.has_caught_up) {
         caught_up_.insert(member.id);
       }
-      reporting_voters += is_voter && report.has_acknowledged ? 1U : 0U;
+      if (report.has_acknowledged) {
+        reporting.push_back(member.id);
+      }
     }
   }
-  is_complete_ = !is_anyone_unknown && reporting_voters > voters / 2;
+  is_complete_ = !is_anyone_unknown && raft::incoming_quorums(current).is_quorum(reporting);
 }
 
 void Listings::note_roles(const formats::ListedServers& listed) {

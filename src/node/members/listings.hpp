@@ -3,9 +3,10 @@
 // Membership managed by configuration files, for clusters that run without reconfig. Operators and supervisors
 // remove a server by deleting its server line and stopping it. The leader collects what each reachable member's file
 // lists, and retires the members that none of them lists, so that dead voters do not pile up. A running member lists
-// itself, unless it has reloaded a file without its line. Roles follow the files in the same way.
+// itself, unless it has reloaded a file without its line. Roles, groups and weights follow the files in the
+// same way.
 //
-// Invariant: a member is retired, or gets another role, only if the files of every reachable member, and of a majority
+// Invariant: a member is retired, or gets another role, only if the files of every reachable member, and of a quorum
 // of the voters, are known to say so. A missing report therefore delays a change and never causes one.
 
 #include <cstdint>
@@ -44,10 +45,14 @@ struct MemberReport {
 class Listings {
  public:
   // `own` holds the server lines of this server's file, and must outlive this object.
-  Listings(NodeId self, std::span<const formats::ServerLine> own) : self_(self), own_(own) {}
+  Listings(NodeId self, std::span<const formats::ServerLine> own, QuorumGroups groups = {})
+      : self_(self), own_(own), own_groups_(std::move(groups)) {}
 
   // Replaces `own`. Call observe() before the next query.
-  void set_own(std::span<const formats::ServerLine> own) { own_ = own; }
+  void set_own(std::span<const formats::ServerLine> own, QuorumGroups groups = {}) {
+    own_ = own;
+    own_groups_ = std::move(groups);
+  }
 
   // The leader calls this several times a second. The other queries answer as of the latest call.
   void observe(const raft::Configuration& current, const std::function<MemberReport(NodeId)>& report_of, MonoTime now);
@@ -62,6 +67,9 @@ class Listings {
   // due. Promotions of members that have caught up come first. A voter is demoted only if there are more voters than
   // the files list, or the limit of seven is reached. Unreachable voters are demoted first, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> change_role(const raft::Configuration& current) const;
+
+  // Returns whether the files of all reachable members have the same groups and weights as this server's.
+  [[nodiscard]] bool agree_on_groups() const { return is_complete_ && !are_groups_disputed_; }
 
   // Returns the servers in `departed` (ChangeDriver::departed) that a reachable member still lists, and that may
   // therefore return. Each gets its address and role from this server's file if it is listed there.
@@ -78,11 +86,13 @@ class Listings {
 
   NodeId self_;
   std::span<const formats::ServerLine> own_;
+  QuorumGroups own_groups_;
+  bool are_groups_disputed_ = false;
   std::map<NodeId, MonoTime> unlinked_since_;
   std::set<NodeId> listed_;    // The ids that this server or a connected member lists.
   std::set<NodeId> disputed_;  // The ids that a connected member omits, or lists in another role than this server does.
   std::set<NodeId> caught_up_;
-  bool is_complete_ = false;  // Every member has reported or is unreachable, and the reports include a majority.
+  bool is_complete_ = false;  // Every member has reported or is unreachable, and the reports include a quorum.
 };
 
 // Returns the lines that a running server uses after its file has changed from `before` to `file`, both ascending by
@@ -92,6 +102,7 @@ class Listings {
                                                               std::span<const formats::ServerLine> file);
 
 [[nodiscard]] std::vector<NodeId> listed_ids(std::span<const formats::ServerLine> lines);
-[[nodiscard]] formats::ListedServers report_of_lines(std::span<const formats::ServerLine> lines);
+[[nodiscard]] formats::ListedServers report_of_lines(std::span<const formats::ServerLine> lines,
+                                                     const QuorumGroups& groups = {});
 
 }  // namespace quorate::node

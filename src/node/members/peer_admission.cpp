@@ -61,13 +61,12 @@ Verdict judge_answer(const Acquaintance& known, const formats::HelloAnswer& answ
 
 bool may_come_from_guest(const formats::PeerMessage& message) {
   const auto* const from_core = std::get_if<raft::Message>(&message);
-  return from_core != nullptr &&
-         (std::holds_alternative<raft::VoteRequest>(*from_core) ||
-          std::holds_alternative<raft::AppendRequest>(*from_core) ||
-          std::holds_alternative<raft::Heartbeat>(*from_core) ||
-          std::holds_alternative<raft::SnapshotChunk>(*from_core) ||
-          std::holds_alternative<raft::TimeoutNow>(*from_core) ||
-          std::holds_alternative<raft::ReadRequest>(*from_core) || raft::is_for_repair(*from_core));
+  return from_core != nullptr && (std::holds_alternative<raft::VoteRequest>(*from_core) ||
+                                  std::holds_alternative<raft::AppendRequest>(*from_core) ||
+                                  std::holds_alternative<raft::Heartbeat>(*from_core) ||
+                                  std::holds_alternative<raft::SnapshotChunk>(*from_core) ||
+                                  std::holds_alternative<raft::TimeoutNow>(*from_core) ||
+                                  raft::read_request_in(*from_core) || raft::is_for_repair(*from_core));
 }
 
 }  // namespace quorate::node

@@ -158,7 +158,8 @@ std::string remedy_for_difference(const raft::Configuration& configuration, bool
                                  ? "Correct the server lines, or change the membership with quorate members."
                                  : "Give all running members the same server lines, restart them one at a time, and "
                                    "start the servers that are listed; the membership then follows.";
-  return remedy + " If there is no leader, list and start a majority of the present voters, which are " + voters +
+  const char* const needed = configuration.groups.empty() ? "a majority" : "a quorum";
+  return remedy + " If there is no leader, list and start " + needed + " of the present voters, which are " + voters +
          ". If they are gone for good, quorate doctor may advise quorate rescue.";
 }
 

@@ -1,7 +1,6 @@
 #include "node/members/restart_check.hpp"
 
 #include <algorithm>
-#include <vector>
 
 namespace quorate::node {
 
@@ -52,19 +51,6 @@ formats::Verdict RestartCheck::judge(std::uint64_t start, const formats::Origin&
       are_addresses_known && origin.address == incumbent.address && origin.is_bound && !origin.is_copy;
   return is_in_its_place && now >= after_ms(pinged_, same_address_wait_ms) ? formats::Verdict::welcome
                                                                            : formats::Verdict::contested;
-}
-
-bool has_majority(const raft::Configuration& configuration, const std::function<bool(NodeId)>& is_present) {
-  const auto is_majority = [&is_present](const std::vector<NodeId>& voters) {
-    return 2 * std::ranges::count_if(voters, is_present) > std::ssize(voters);
-  };
-  std::vector<NodeId> incoming;
-  for (const raft::Member& member : configuration.members) {
-    if (member.role == raft::MemberRole::voter) {
-      incoming.push_back(member.id);
-    }
-  }
-  return is_majority(incoming) && (!raft::is_joint(configuration) || is_majority(configuration.outgoing));
 }
 
 }  // namespace quorate::node

@@ -4,12 +4,10 @@
 // member's incarnation and a higher start counter.
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 
 #include "base/ids.hpp"
 #include "formats/peer/peer_hello.hpp"
-#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 
@@ -17,7 +15,7 @@ namespace quorate::node {
 //
 // Invariant: a process that answers on its links is never displaced. A copy lacks the votes and acknowledgements that
 // the member has given since the copy was made. So a detected copy is admitted as that member only if the cluster has
-// no majority otherwise.
+// no quorum otherwise.
 class RestartCheck {
  public:
   // The member as this server knows it.
@@ -26,7 +24,7 @@ class RestartCheck {
     std::uint64_t address = 0;           // The Origin::address of that process.
     std::optional<MonoTime> heard = {};  // When that process was last heard, if a link to it is still up.
     Index held{};                        // The highest committed index that the member's log is known to have held.
-    bool is_dispensable = false;  // The cluster has had a leader, and a majority is connected without this member.
+    bool is_dispensable = false;         // The cluster has had a leader, and a quorum is connected without this member.
   };
 
   // Checks a greeting with this `start` and `origin`. Returns `welcome`, `copy` or `contested`. After `contested`, the
@@ -40,9 +38,5 @@ class RestartCheck {
   MonoTime pinged_{};        // The time of the oldest unanswered ping.
   unsigned answers_ = 0;     // How often the incumbent was heard after a ping.
 };
-
-// Whether the voters that are present form a majority. A joint configuration needs a majority in both halves.
-[[nodiscard]] bool has_majority(const raft::Configuration& configuration,
-                                const std::function<bool(NodeId)>& is_present);
 
 }  // namespace quorate::node

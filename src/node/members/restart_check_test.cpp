@@ -82,20 +82,5 @@ TEST(RestartCheck, lets_a_crash_explain_a_shorter_log_at_the_same_address) {  //
   EXPECT_EQ(Member().greeted(torn), Verdict::welcome);
 }
 
-TEST(RestartCheck, counts_a_majority_in_both_halves_and_without_learners) {
-  using enum raft::MemberRole;
-  raft::Configuration configuration{
-      .members = {{.id = NodeId{1}}, {.id = NodeId{2}}, {.id = NodeId{3}}, {.id = NodeId{4}, .role = learner}}};
-  const auto but = [](std::uint32_t a, std::uint32_t b) {
-    return [a, b](NodeId id) { return raw(id) != a && raw(id) != b; };
-  };
-  EXPECT_TRUE(has_majority(configuration, but(3, 4)));
-  EXPECT_FALSE(has_majority(configuration, but(2, 3)));
-  configuration.members.back().role = leaving;
-  configuration.outgoing = {NodeId{1}, NodeId{3}, NodeId{4}};
-  EXPECT_FALSE(has_majority(configuration, but(3, 4)));
-  EXPECT_TRUE(has_majority(configuration, but(3, 3)));
-}
-
 }  // namespace
 }  // namespace quorate::node::restart_check_test

@@ -34,8 +34,12 @@ StateDigests::Verdict StateDigests::judge(Index index, const raft::Electorate& v
   };
   for (const Server& server : servers_) {
     const std::optional<std::uint64_t> digest = of(server.id, index);
-    const bool is_majority =
-        digest && voters.has_quorum([this, index, digest](NodeId voter) { return of(voter, index) == digest; });
+    // Each server is one independent witness, whatever its weight.
+    const auto agrees = [&](const raft::VoterSet& set) {
+      const auto has_digest = [&](NodeId voter) { return of(voter, index) == digest; };
+      return set.size() == 0 || is_quorum_of(set.ids(), {}, std::cref(has_digest));
+    };
+    const bool is_majority = digest && agrees(voters.incoming()) && agrees(voters.outgoing());
     if (is_majority) {
       return *digest == *own ? Verdict::agrees : Verdict::diverged;
     }

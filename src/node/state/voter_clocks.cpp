@@ -14,7 +14,8 @@ void VoterClocks::keep_members(const raft::Configuration& configuration, NodeId 
   });
 }
 
-// During joint consensus only the new voters count. That is enough, as a leader must be in contact with their majority.
+// During joint consensus only the new voters count. Each is one independent witness, whatever its weight. With weights,
+// a cluster may serve before most of its voters have ever run, so those are left out.
 std::optional<VoterClocks::Majority> VoterClocks::majority(const raft::Configuration& configuration, MonoTime now,
                                                            std::int64_t age_ms_max) const {
   std::vector<std::int64_t> times;
@@ -22,7 +23,8 @@ std::optional<VoterClocks::Majority> VoterClocks::majority(const raft::Configura
   for (const raft::Member& member : configuration.members) {
     const auto found = readings_.find(member.id);
     const Reading* reading = found == readings_.end() ? nullptr : &found->second;
-    if (member.role != raft::MemberRole::voter || (reading != nullptr && !reading->wall)) {
+    const bool is_vacant = !configuration.groups.empty() && raft::is_awaited(member);
+    if (member.role != raft::MemberRole::voter || is_vacant || (reading != nullptr && !reading->wall)) {
       continue;
     }
     ++voters;

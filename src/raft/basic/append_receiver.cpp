@@ -98,6 +98,7 @@ void AppendReceiver::acknowledge() {
   follower.acknowledged = acknowledgeable();
   outbox_->send(follower.leader,
                 AppendReply{.term = state_->term(), .is_accepted = true, .match = follower.acknowledged, .hint = {}});
+  early_commit_->acknowledge_marked();
 }
 
 void AppendReceiver::on_persisted() {
@@ -143,7 +144,7 @@ Result<void> AppendReceiver::on_heartbeat(NodeId from, const Heartbeat& heartbea
   return {};
 }
 
-void AppendReceiver::on_leader_flushed(NodeId from, const LeaderFlushed& flushed) {
+void AppendReceiver::on_flushed(NodeId from, const VoterFlushed& flushed) {
   if (early_commit_->note_flush(from, flushed)) {
     commit_early();
   }

@@ -38,7 +38,7 @@ class AppendReceiver {
 
   Result<void> on_append(NodeId from, const AppendRequest& request);
   Result<void> on_heartbeat(NodeId from, const Heartbeat& heartbeat);
-  void on_leader_flushed(NodeId from, const LeaderFlushed& flushed);
+  void on_flushed(NodeId from, const VoterFlushed& flushed);
   // Sends the replies that have been waiting for the disk. Call this on a follower whenever a write is confirmed.
   void on_persisted();
   // Tells the leader how much of its log is on this server's disk.

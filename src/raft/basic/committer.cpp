@@ -96,7 +96,8 @@ void Committer::advance() {
   continue_member_change();
 }
 
-// Extension (dissertation 4.2.2). A leader that removes itself stays in office until that change is committed.
+// Extension (dissertation 4.2.2). A leader that removes itself, or its weight, stays in office until that change is
+// committed.
 void Committer::continue_member_change() {
   ensure(state_->has_committed_in_term(), "a leader commits entries of its own term (R-310)");
   if (!state_->is_configuration_committed()) {
@@ -104,7 +105,7 @@ void Committer::continue_member_change() {
   }
   members_->leave_joint();
   members_->advance();
-  const bool is_removed = !is_joint(state_->configuration()) && !state_->electorate.contains(state_->self());
+  const bool is_removed = !is_joint(state_->configuration()) && !state_->electorate.may_lead(state_->self());
   if (is_removed && state_->is_configuration_committed()) {
     sender_->replicate();  // The followers get the commit index before their leader leaves.
     transfer_->name_successor();

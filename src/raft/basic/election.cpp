@@ -70,8 +70,12 @@ void Election::on_timeout_now(NodeId from, const TimeoutNow& message) {
 // server that can win (dissertation 4.2.2). A server does not campaign if Doubt forbids it to vote for itself.
 bool Election::may_campaign() const {
   ensure(state_->role() != Role::leader, "a leader does not campaign");
-  const bool is_voter = state_->is_voter_in(state_->configuration()) ||
-                        state_->is_voter_in(state_->configurations.at(state_->commit).configuration);
+  const auto may_lead_in = [this](const Configuration& configuration) {
+    return state_->is_voter_in(configuration) &&
+           (!has_groups(configuration) || Electorate(configuration).may_lead(state_->self()));
+  };
+  const bool is_voter =
+      may_lead_in(state_->configuration()) || may_lead_in(state_->configurations.at(state_->commit).configuration);
   const bool has_whole_log = !incoming_->is_installing() && !doubt_->is_repairing();
   return is_voter && has_whole_log && may_vote_for(state_->log.last()) && state_->config.priority > 0;
 }
@@ -89,6 +93,7 @@ void Election::campaign(bool is_pre, bool is_transfer) {
     roles_->become_leader();
   } else {
     request_votes();
+    count_votes();  // With weights, this server's own pre-vote may be a quorum.
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/quorum_system.hpp"
 #include "base/result.hpp"
 
 namespace quorate::raft {
@@ -49,6 +50,8 @@ struct Configuration {
   std::vector<NodeId> outgoing = {};
   std::vector<RemovedMember> removed = {};
   bool leaves_automatically = false;  // The leader ends this joint configuration as soon as it is committed.
+  QuorumGroups groups = {};           // The groups and weights of the new voters.
+  QuorumGroups outgoing_groups = {};  // Those of the old voters, in a joint configuration.
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
@@ -68,6 +71,13 @@ inline constexpr std::uint64_t vacant_incarnation_low = UINT64_MAX;
 [[nodiscard]] const Member* find_member(const Configuration& configuration, NodeId id);
 // Returns whether the server is among the new voters or the old ones.
 [[nodiscard]] bool is_voter(const Configuration& configuration, NodeId id);
+// Returns the quorum system of the new voters, or that of the old ones in a joint configuration.
+[[nodiscard]] QuorumSystem incoming_quorums(const Configuration& configuration);
+[[nodiscard]] QuorumSystem outgoing_quorums(const Configuration& configuration);
+// Returns whether either set of voters has groups.
+[[nodiscard]] inline bool has_groups(const Configuration& configuration) {
+  return !configuration.groups.empty() || !configuration.outgoing_groups.empty();
+}
 
 // Converts between a configuration and the bytes of its entry. The host supplies it, because the module `formats`
 // depends on this one.

@@ -88,6 +88,14 @@ bool is_voter(const Configuration& configuration, NodeId id) {
   return (member != nullptr && member->role == MemberRole::voter) || contains(configuration.outgoing, id);
 }
 
+QuorumSystem incoming_quorums(const Configuration& configuration) {
+  return {.voters = voters_of(configuration.members), .groups = configuration.groups};
+}
+
+QuorumSystem outgoing_quorums(const Configuration& configuration) {
+  return {.voters = configuration.outgoing, .groups = configuration.outgoing_groups};
+}
+
 ConfigurationHistory::ConfigurationHistory(StoredConfiguration base) {
   stack_.push_back(std::move(base));
 }
@@ -124,18 +132,21 @@ void ConfigurationHistory::reset(StoredConfiguration base) {
   stack_.push_back(std::move(base));
 }
 
-Configuration first_step(const Configuration& current, std::vector<Member> target) {
+Configuration first_step(const Configuration& current, std::vector<Member> target, const QuorumGroups& groups) {
   ensure(!is_joint(current) && can_decide(current),
          "a change starts from a valid configuration that is not joint (R-403)");
   std::ranges::sort(target, {}, &Member::id);
   const std::vector<NodeId> before = voters_of(current.members);
   Configuration step;
   step.removed = removed_after(current, target);
-  if (difference(before, voters_of(target)) <= 1) {
+  step.groups = groups;
+  // Only majorities are certain to overlap when one voter differs. A new voter with a large weight is a quorum alone.
+  if (groups == current.groups && difference(before, voters_of(target)) <= (groups.empty() ? 1U : 0U)) {
     step.members = std::move(target);
     return step;
   }
   step.outgoing = before;
+  step.outgoing_groups = current.groups;
   step.leaves_automatically = true;
   for (Member& member : target) {
     if (member.role == MemberRole::learner && contains(before, member.id)) {
@@ -161,6 +172,7 @@ Configuration first_step(const Configuration& current, std::vector<Member> targe
 Configuration after_joint(const Configuration& joint) {
   ensure(is_joint(joint), "the configuration to be ended is a joint one");
   Configuration after;
+  after.groups = joint.groups;
   for (const Member& member : joint.members) {
     if (member.role == MemberRole::leaving) {
       continue;
@@ -176,11 +188,14 @@ Configuration after_joint(const Configuration& joint) {
 }
 
 bool can_decide(const Configuration& configuration) {
-  const std::size_t voters = voters_of(configuration.members).size();
-  return voters >= 1 && voters <= voters_max && configuration.outgoing.size() <= voters_max;
+  const auto is_usable = [](const QuorumSystem& set) {
+    return set.voters.size() <= voters_max && set.is_quorum(set.voters);
+  };
+  return is_usable(incoming_quorums(configuration)) &&
+         (!is_joint(configuration) || is_usable(outgoing_quorums(configuration)));
 }
 
-Result<void> check_target(const Configuration& current, const std::vector<Member>& target) {
+Result<void> check_target(const Configuration& current, const std::vector<Member>& target, const QuorumGroups& groups) {
   const auto refuse = [](std::string why) { return failure(ErrorCode::refused, std::move(why)); };
   const std::vector<NodeId> voters = voters_of(target);
   if (voters.empty()) {
@@ -188,6 +203,9 @@ Result<void> check_target(const Configuration& current, const std::vector<Member
   }
   if (voters.size() > voters_max) {
     return refuse("a cluster has at most 7 voters; make the others observers");
+  }
+  if (!are_well_formed(groups) || !QuorumSystem{.voters = voters, .groups = groups}.is_quorum(voters)) {
+    return refuse("these voters have no quorum under the groups and weights (R-440)");
   }
   // While the change is under way, the configuration holds both the old and the new members.
   const auto joining =

@@ -42,14 +42,16 @@ class ConfigurationHistory {
 };
 
 // Returns the first configuration on the way from `current` to `target`. That is the target itself if at most one voter
-// differs, and a joint configuration otherwise.
-[[nodiscard]] Configuration first_step(const Configuration& current, std::vector<Member> target);
+// differs among plain majorities, or if voters and groups stay the same. Otherwise it is a joint configuration.
+[[nodiscard]] Configuration first_step(const Configuration& current, std::vector<Member> target,
+                                       const QuorumGroups& groups = {});
 // Returns the configuration that follows a joint one.
 [[nodiscard]] Configuration after_joint(const Configuration& joint);
 
-// Returns whether the configuration has at least one voter, and at most `voters_max` in each set.
+// Returns whether the configuration has a quorum, and at most `voters_max` voters, in each set.
 [[nodiscard]] bool can_decide(const Configuration& configuration);
 // Fails with the reason if `target` is no valid successor of `current`.
-[[nodiscard]] Result<void> check_target(const Configuration& current, const std::vector<Member>& target);
+[[nodiscard]] Result<void> check_target(const Configuration& current, const std::vector<Member>& target,
+                                        const QuorumGroups& groups = {});
 
 }  // namespace quorate::raft

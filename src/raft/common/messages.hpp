@@ -165,7 +165,8 @@ struct RepairChunk {
   friend bool operator==(const RepairChunk&, const RepairChunk&) = default;
 };
 
-// The leader's log is on its disk up to `index`. A voter that holds those entries durably may commit them.
+// The leader's log is on its disk up to `index`. The receiver and the leader are a quorum. Earlier releases rely on
+// that, so in any other case the leader sends VoterFlushed.
 struct LeaderFlushed {
   Term term{};
   Index index{};
@@ -173,12 +174,54 @@ struct LeaderFlushed {
   friend bool operator==(const LeaderFlushed&, const LeaderFlushed&) = default;
 };
 
-using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, Heartbeat, HeartbeatReply,
-                             SnapshotChunk, SnapshotReply, TimeoutNow, ReadRequest, ReadReply, LogReport, RepairRequest,
-                             RepairEntries, RepairChunk, LeaderFlushed>;
+// The sender has the log of this term's leader on its disk up to `index`. It tells a follower whose clients wait.
+struct VoterFlushed {
+  Term term{};
+  Index index{};
+  std::uint64_t incarnation = 0;  // As in LogReport.
+
+  friend bool operator==(const VoterFlushed&, const VoterFlushed&) = default;
+};
+
+// The leader asks a voter to acknowledge the entries up to `index` to the follower `waiter` too.
+struct CommitMark {
+  Term term{};
+  NodeId waiter{};
+  Index index{};
+
+  friend bool operator==(const CommitMark&, const CommitMark&) = default;
+};
+
+// A follower that has a read asks a voter whether it is still in `term`. It also asks the leader for an index.
+struct TermQuery {
+  Term term{};
+  std::uint64_t attempt = 0;  // Every query has a new number, which the answer repeats.
+  // The configuration by which the sender counts the answers. Without one, it waits for the leader's ReadReply.
+  std::optional<LogId> configuration{};
+
+  friend bool operator==(const TermQuery&, const TermQuery&) = default;
+};
+
+struct TermAnswer {
+  Term term{};
+  std::uint64_t attempt = 0;
+  std::uint64_t incarnation = 0;  // As in LogReport.
+  Index index{};                  // From the leader: the read index.
+  Index commit{};                 // From the leader: its commit index, which may be lower.
+
+  friend bool operator==(const TermAnswer&, const TermAnswer&) = default;
+};
+
+using Message =
+    std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, Heartbeat, HeartbeatReply, SnapshotChunk,
+                 SnapshotReply, TimeoutNow, ReadRequest, ReadReply, LogReport, RepairRequest, RepairEntries,
+                 RepairChunk, LeaderFlushed, VoterFlushed, CommitMark, TermQuery, TermAnswer>;
 
 // Returns whether this is one of the four messages of a repair.
 [[nodiscard]] bool is_for_repair(const Message& message);
+
+// If the message asks a leader for a read index, returns that request.
+[[nodiscard]] std::optional<ReadRequest> read_request_in(const Message& message);
 
 [[nodiscard]] Term term_of(const Message& message);
 

@@ -4,41 +4,47 @@ namespace quorate::raft {
 namespace {
 
 Verdict verdict_of(const VoterSet& set, const std::function<std::optional<bool>(NodeId)>& vote) {
-  std::size_t granted = 0;
-  std::size_t refused = 0;
+  unsigned granted = 0;
+  unsigned possible = 0;
   for (const NodeId id : set.ids()) {
     const std::optional<bool> answer = vote(id);
-    granted += answer == true ? 1U : 0U;
-    refused += answer == false ? 1U : 0U;
+    granted |= answer == true ? set.bit_of(id) : 0U;
+    possible |= answer != false ? set.bit_of(id) : 0U;
   }
-  ensure(2 * set.majority() > set.size(), "two majorities share a voter (RAFT-22)");
-  if (granted >= set.majority()) {
+  if (set.is_quorum(granted)) {
+    ensure(!set.is_quorum(~granted & ((1U << set.size()) - 1)), "two quorums share a voter (RAFT-22)");
     return Verdict::won;
   }
-  return refused > set.size() - set.majority() ? Verdict::lost : Verdict::pending;
+  return set.size() == 0 || set.is_quorum(possible) ? Verdict::pending : Verdict::lost;
 }
 
 }  // namespace
 
-void VoterSet::add(NodeId id) {
-  ensure(count_ < voters_max, "a set has at most voters_max voters (R-414)");
-  ensure(!contains(id), "a set has no duplicate voters");
-  ids_[count_++] = id;
+VoterSet::VoterSet(std::span<const NodeId> voters, const QuorumGroups& groups) {
+  for (const NodeId id : voters) {
+    ensure(count_ < voters_max, "a set has at most voters_max voters (R-414)");
+    ensure(!contains(id), "a set has no duplicate voters");
+    ids_[count_++] = id;
+    const auto member = std::ranges::find(groups, id, &GroupMember::server);
+    weighted_ |= groups.empty() || (member != groups.end() && member->weight > 0) ? bit_of(id) : 0U;
+  }
+  for (unsigned subset = 0; subset < 1U << count_; ++subset) {
+    quorums_[subset] = is_quorum_of(voters, groups, [this, subset](NodeId id) { return (subset & bit_of(id)) != 0; });
+  }
 }
 
-bool VoterSet::contains(NodeId id) const {
-  return std::ranges::find(ids(), id) != ids().end();
-}
-
-Electorate::Electorate(const Configuration& configuration) {
-  for (const Member& member : configuration.members) {
-    if (member.role == MemberRole::voter) {
-      incoming_.add(member.id);
+unsigned VoterSet::bit_of(NodeId id) const {
+  for (std::size_t at = 0; at < count_; ++at) {
+    if (ids_[at] == id) {
+      return 1U << at;
     }
   }
-  for (const NodeId id : configuration.outgoing) {
-    outgoing_.add(id);
-  }
+  return 0;
+}
+
+Electorate::Electorate(const Configuration& configuration)
+    : incoming_(incoming_quorums(configuration).voters, configuration.groups),
+      outgoing_(configuration.outgoing, configuration.outgoing_groups) {
   ensure(configuration.members.empty() || incoming_.size() > 0, "a configuration with members has a voter (R-414)");
 }
 

@@ -1,10 +1,12 @@
 #pragma once
 
-// Quorum arithmetic. A quorum is a majority of the voters. In a joint configuration, it is a majority of the old voters
-// together with a majority of the new ones (dissertation 4.3).
+// Counts votes and acknowledgements. A quorum is a majority of the voters, unless they have groups and weights (see
+// QuorumSystem). In a joint configuration, it is a quorum of the old voters together with a quorum of the new ones
+// (dissertation 4.3).
 
 #include <algorithm>
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -20,19 +22,45 @@ namespace quorate::raft {
 // The maximum number of voters. In a joint configuration it applies to the old and the new voters separately.
 inline constexpr std::size_t voters_max = 7;
 
+// One set of voters, with a table of its quorums. A subset is a number whose bit n stands for the n-th voter.
 class VoterSet {
  public:
-  void add(NodeId id);
-  [[nodiscard]] bool contains(NodeId id) const;
+  VoterSet() = default;
+  VoterSet(std::span<const NodeId> voters, const QuorumGroups& groups);
+
+  [[nodiscard]] bool contains(NodeId id) const { return bit_of(id) != 0; }
+  [[nodiscard]] bool has_weight(NodeId id) const { return (bit_of(id) & weighted_) != 0; }
   [[nodiscard]] std::span<const NodeId> ids() const { return {ids_.data(), count_}; }
   [[nodiscard]] std::size_t size() const { return count_; }
-  [[nodiscard]] std::size_t majority() const { return count_ / 2 + 1; }
+  // Returns the subset that has only this server, or 0 if it is not a voter.
+  [[nodiscard]] unsigned bit_of(NodeId id) const;
+  [[nodiscard]] bool is_quorum(unsigned subset) const { return quorums_[subset]; }
+  [[nodiscard]] bool are_quorum(NodeId one, NodeId other) const { return is_quorum(bit_of(one) | bit_of(other)); }
+
+  // Returns the largest value that a quorum has reached. `reached` returns the value of one voter.
+  template <class Value, class Reached>
+  [[nodiscard]] Value quorum_value(const Reached& reached) const {
+    ensure(count_ > 0, "the set has at least one voter");
+    std::array<Value, voters_max> values{};
+    std::ranges::transform(ids(), values.begin(), reached);
+    Value largest{};
+    for (const Value value : std::span(values).first(count_)) {
+      unsigned subset = 0;
+      for (std::size_t at = 0; at < count_; ++at) {
+        subset |= values[at] >= value ? 1U << at : 0U;
+      }
+      largest = is_quorum(subset) ? std::max(largest, value) : largest;
+    }
+    return largest;
+  }
 
   friend bool operator==(const VoterSet&, const VoterSet&) = default;
 
  private:
   std::array<NodeId, voters_max> ids_{};
   std::size_t count_ = 0;
+  unsigned weighted_ = 0;
+  std::bitset<1U << voters_max> quorums_;
 };
 
 enum class Verdict : std::uint8_t { pending, won, lost };
@@ -46,13 +74,16 @@ class Electorate {
   [[nodiscard]] bool contains(NodeId id) const { return incoming_.contains(id) || outgoing_.contains(id); }
   [[nodiscard]] const VoterSet& incoming() const { return incoming_; }
   [[nodiscard]] const VoterSet& outgoing() const { return outgoing_; }  // Empty unless the configuration is joint.
+  // Returns whether the server is the only voter. One that is a quorum by its weight still has rivals.
   [[nodiscard]] bool is_alone(NodeId id) const;
+  // A voter without weight never leads, as in ZooKeeper.
+  [[nodiscard]] bool may_lead(NodeId id) const { return incoming_.has_weight(id) || outgoing_.has_weight(id); }
 
   // Returns the largest value that a quorum has reached. `reached` returns the value of one voter.
   template <class Value, class Reached>
   [[nodiscard]] Value quorum_value(const Reached& reached) const {
-    const Value incoming = majority_value<Value>(incoming_, reached);
-    return outgoing_.size() == 0 ? incoming : std::min(incoming, majority_value<Value>(outgoing_, reached));
+    const Value incoming = incoming_.quorum_value<Value>(reached);
+    return outgoing_.size() == 0 ? incoming : std::min(incoming, outgoing_.quorum_value<Value>(reached));
   }
   // Returns whether the voters for which `holds` is true are a quorum.
   [[nodiscard]] bool has_quorum(const std::function<bool(NodeId)>& holds) const;
@@ -60,22 +91,6 @@ class Electorate {
   [[nodiscard]] Verdict verdict(const std::function<std::optional<bool>(NodeId)>& vote) const;
 
  private:
-  template <class Value, class Reached>
-  static Value majority_value(const VoterSet& set, const Reached& reached) {
-    ensure(set.size() > 0, "the set has at least one voter");
-    std::array<Value, voters_max> values{};  // An insertion sort keeps them in descending order.
-    std::size_t count = 0;
-    for (const NodeId id : set.ids()) {
-      const Value value = reached(id);
-      std::size_t place = count++;
-      for (; place > 0 && values[place - 1] < value; --place) {
-        values[place] = values[place - 1];
-      }
-      values[place] = value;
-    }
-    return values[set.majority() - 1];
-  }
-
   VoterSet incoming_;
   VoterSet outgoing_;
 };

@@ -127,11 +127,11 @@ TEST(Quorum, learners_do_not_count) {  // R-407
 }
 
 TEST(QuorumDeath, an_eighth_voter_is_a_mistake) {
-  VoterSet set;
-  for (unsigned id = 1; id <= voters_max; ++id) {
-    set.add(NodeId{id});
+  std::vector<NodeId> ids;
+  for (unsigned id = 1; id <= voters_max + 1; ++id) {
+    ids.push_back(NodeId{id});
   }
-  EXPECT_DEATH(set.add(NodeId{8}), "R-414");
+  EXPECT_DEATH(VoterSet(ids, {}), "R-414");
 }
 
 }  // namespace

@@ -15,6 +15,15 @@
 
 namespace quorate::raft {
 
+// What a follower and one other voter have told each other about their disks in this term. See EarlyCommit.
+struct FlushExchange {
+  NodeId peer{};
+  Index flushed{};                // The peer has the leader's log on disk up to here.
+  std::uint64_t incarnation = 0;  // The incarnation that has said so.
+  Index marked{};                 // The peer's clients are waiting for the entries up to here.
+  Index told{};                   // The highest index that this follower has acknowledged to the peer.
+};
+
 struct Follower {
   NodeId leader{};      // The leader of the current term, or 0 while it is unknown.
   MonoTime deadline{};  // The election timeout ends at this time.
@@ -25,6 +34,7 @@ struct Follower {
   Index leader_flushed{};  // The leader has announced that its log is on disk up to here. See EarlyCommit.
   // The newest heartbeat that could not be answered yet, because the current term is not on disk.
   std::optional<std::uint64_t> unanswered_round = {};
+  std::vector<FlushExchange> exchanges = {};
 };
 
 struct Candidate {
@@ -47,6 +57,7 @@ struct Leader {
   MonoTime next_heartbeat{};
   bool must_replicate = false;  // Whether there is something new to send to the followers in the next output.
   Index announced{};            // The highest index that this leader has announced as flushed. See EarlyCommit.
+  Index marked{};               // The highest index that voters may acknowledge to a follower.
 };
 
 using RoleState = std::variant<Follower, Candidate, Leader>;

@@ -12,6 +12,15 @@ constexpr std::int64_t departed_timeouts = 10;
 
 }  // namespace
 
+LinkTraits State::link_to(NodeId peer) const {
+  const auto found = links.find(peer);
+  return found == links.end() ? LinkTraits{} : found->second;
+}
+
+std::uint64_t State::incarnation() const {
+  return config.incarnation ? config.incarnation->high ^ config.incarnation->low : 0;
+}
+
 void State::update_electorate() {
   electorate = Electorate(configuration());
   ensure(is_joint(configuration()) == (electorate.outgoing().size() > 0), "a joint configuration has two voter sets");
@@ -27,6 +36,11 @@ bool State::is_voter_in(const Configuration& in) const {
   }
   return !config.incarnation ||
          (own->incarnation_high == config.incarnation->high && own->incarnation_low == config.incarnation->low);
+}
+
+bool State::has_member(NodeId id, std::uint64_t named) const {
+  const Member* const member = find_member(configuration(), id);
+  return member != nullptr && (!config.incarnation || (member->incarnation_high ^ member->incarnation_low) == named);
 }
 
 std::span<const Progress> State::peers() const {
@@ -58,6 +72,12 @@ bool State::has_live_quorum() const {
     const Progress* peer = find_peer(voter);
     return voter == self() || (peer != nullptr && is_responsive(*peer));
   });
+}
+
+bool State::is_settled_leader() const {
+  const bool is_own_term = has_committed_in_term();
+  const bool is_unchanging = is_configuration_committed() && !is_joint(configuration());
+  return is_own_term && is_unchanging && electorate.contains(self());
 }
 
 void State::append(EntryKind kind, std::span<const Blob> commands, WallTime time) {

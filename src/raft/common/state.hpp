@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <variant>
 
@@ -39,12 +40,16 @@ struct State {
   // Requests that expect a reply are numbered. The numbers start at a random value, so that a reply to a request from
   // before a restart matches no request of this process.
   std::uint64_t last_request_id = 0;
+  std::map<NodeId, LinkTraits> links{};
 
   [[nodiscard]] NodeId self() const { return config.self; }
   [[nodiscard]] Term term() const { return hard_state.term; }
   [[nodiscard]] const Timing& timing() const { return config.timing; }
   [[nodiscard]] const Limits& limits() const { return config.limits; }
   [[nodiscard]] std::uint64_t next_request_id() { return ++last_request_id; }
+  [[nodiscard]] LinkTraits link_to(NodeId peer) const;
+  // Returns this server's incarnation in the form that messages carry.
+  [[nodiscard]] std::uint64_t incarnation() const;
 
   [[nodiscard]] Role role() const {
     if (as_leader() != nullptr) {
@@ -76,6 +81,8 @@ struct State {
   void update_electorate();
   // Returns whether the configuration `in` lists this server as a voter, with its current incarnation.
   [[nodiscard]] bool is_voter_in(const Configuration& in) const;
+  // Returns whether the configuration in force has the server with the incarnation that its message has named.
+  [[nodiscard]] bool has_member(NodeId id, std::uint64_t named) const;
 
   // ---- For a leader. In another role there are no peers, and has_live_quorum(), append() and update_peers() must not
   // be called.
@@ -91,6 +98,8 @@ struct State {
   [[nodiscard]] bool has_committed_in_term() const {
     return as_leader() != nullptr && commit >= as_leader()->term_start;
   }
+  // A leader is settled if every entry that it has not committed is of its own term, and has the same voters.
+  [[nodiscard]] bool is_settled_leader() const;
   // Appends one entry of the current term for each command. They get `time`, or the log's newest time if that is later.
   void append(EntryKind kind, std::span<const Blob> commands, WallTime time);
   // Makes Leader::peers match the configuration.

@@ -55,6 +55,14 @@ Term term_of(const Message& message) {
       message);
 }
 
+std::optional<ReadRequest> read_request_in(const Message& message) {
+  if (const auto* query = std::get_if<TermQuery>(&message)) {
+    return ReadRequest{.term = query->term, .attempt = query->attempt};
+  }
+  const auto* request = std::get_if<ReadRequest>(&message);
+  return request != nullptr ? std::optional(*request) : std::nullopt;
+}
+
 bool is_for_repair(const Message& message) {
   return std::holds_alternative<LogReport>(message) || std::holds_alternative<RepairRequest>(message) ||
          std::holds_alternative<RepairEntries>(message) || std::holds_alternative<RepairChunk>(message);

@@ -158,6 +158,12 @@ struct Incarnation {
   std::uint64_t low = 0;
 };
 
+// What the host knows about its link to a peer.
+struct LinkTraits {
+  bool has_shortcuts = false;  // The peer's release knows TermQuery and VoterFlushed.
+  bool is_slow = false;        // Saving a round trip to the peer is worth additional messages.
+};
+
 struct Config {
   NodeId self{};
   // The identity of this server's data directory. If set, the server is a voter only in configurations that list both

@@ -22,6 +22,9 @@ void Doubt::begin(bool is_timed) {
   is_active_ = true;
   is_timed_ = is_timed;
   may_have_voted_ = is_timed;  // Known damage leaves the term and the vote intact.
+  if (state_->hard_state.vote == state_->self() && !state_->electorate.is_alone(state_->self())) {
+    own_term_ = state_->term();
+  }
 }
 
 void Doubt::end_repair() {

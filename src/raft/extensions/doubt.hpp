@@ -50,6 +50,8 @@ class Doubt {
   [[nodiscard]] bool may_have_voted() const { return is_active_ && may_have_voted_; }
   // Returns a term after `known` in which this server cannot have voted. The caller has to adopt it.
   [[nodiscard]] Term skip_terms_after(Term known);
+  // Returns whether this server may have led the current term before it lost data.
+  [[nodiscard]] bool may_have_led() const { return is_active_ && own_term_ == state_->term(); }
   // Returns whether this server may tell a damaged peer that it has never acknowledged more than its log holds.
   [[nodiscard]] bool may_vouch() const;
 
@@ -71,6 +73,7 @@ class Doubt {
   bool may_have_voted_ = false;
   std::int64_t waited_us_ = 0;  // How long no leader has been heard, excluding pauses of this process.
   LogId longest_;
+  std::optional<Term> own_term_;  // The term at startup, if this server had voted for itself in it.
   std::uint64_t request_id_ = 0;  // The id of the newest ReadRequest to a leader.
   MonoTime ask_again_{};
   std::optional<Index> needed_;  // The index that this server must reach to end the doubt, according to the leader.

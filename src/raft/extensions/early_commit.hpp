@@ -9,12 +9,12 @@
 
 namespace quorate::raft {
 
-// Lets a follower in a cluster of three voters commit before the leader does.
+// Lets a follower commit its own clients' writes before the leader does.
 //
-// In basic Raft, a follower acknowledges an entry, and then waits a round trip for the leader's commit index. Among
-// three voters, the leader and that follower are already a majority. So the leader announces when an entry is on its
-// own disk, and a follower that also has it on disk knows that it is committed. The leader announces only to followers
-// whose clients are waiting.
+// In basic Raft, the acknowledgements go to the leader, and the commit index travels from there to the follower. But an
+// entry is committed once a quorum has it on disk in its term, whoever counts. So the leader "announces" its own flush
+// to the follower. If the two are no quorum, it also "marks" the entry, and the other voters then acknowledge it to
+// that follower too. docs/internals/spec/quorums.md has the argument.
 class EarlyCommit {
  public:
   EarlyCommit(State& state, Outbox& outbox, Doubt& doubt, IncomingSnapshot& incoming)
@@ -29,13 +29,20 @@ class EarlyCommit {
 
   // ---- On a follower.
 
-  // Returns false if the announcement is not from the current leader.
-  bool note_flush(NodeId from, const LeaderFlushed& flushed);
+  void on_mark(NodeId from, const CommitMark& mark);
+  // Passes this follower's newest acknowledgement on to the followers that wait for it.
+  void acknowledge_marked();
+  // Takes the leader's announcement or a voter's acknowledgement. Returns false if it does not count.
+  bool note_flush(NodeId from, const VoterFlushed& flushed);
+  // The process of `peer` has ended, and the next one may find its last write damaged.
+  void forget_flush(NodeId peer);
   // Returns an index above the commit index that this follower may commit, or 0 if there is none.
   [[nodiscard]] Index committable() const;
 
  private:
-  [[nodiscard]] bool may_announce() const;
+  [[nodiscard]] bool may_announce_to(NodeId peer) const;
+  [[nodiscard]] bool is_sound() const;
+  [[nodiscard]] FlushExchange& exchange_with(NodeId peer);
 
   PartRef<State> state_;
   PartRef<Outbox> outbox_;

@@ -16,6 +16,9 @@ Result<void> LeadershipTransfer::start(NodeId target) {
   if (peer == nullptr || !state_->electorate.incoming().contains(target)) {
     return failure(ErrorCode::refused, "leadership goes to another voter only (R-502)");
   }
+  if (!state_->electorate.incoming().has_weight(target)) {
+    return failure(ErrorCode::refused, "a voter without weight does not lead (R-440)");
+  }
   if (!state_->is_responsive(*peer)) {
     return failure(ErrorCode::refused, "that server does not answer (R-502)");
   }
@@ -59,7 +62,7 @@ NodeId LeadershipTransfer::successor(std::span<const NodeId> besides) const {
 }
 
 void LeadershipTransfer::name_successor() {
-  ensure(!state_->electorate.contains(state_->self()),
+  ensure(!state_->electorate.may_lead(state_->self()),
          "only a leader that is no longer a voter names a successor (R-409)");
   if (const NodeId best = best_voter(0, {}); best != NodeId{}) {
     outbox_->send(best, TimeoutNow{.term = state_->term()});
@@ -70,7 +73,7 @@ void LeadershipTransfer::name_successor() {
 // most `lag_max` entries behind that one.
 NodeId LeadershipTransfer::best_voter(std::uint64_t lag_max, std::span<const NodeId> besides) const {
   const auto is_eligible = [&](const Progress& peer) {
-    return state_->electorate.incoming().contains(peer.id()) && state_->is_responsive(peer) &&
+    return state_->electorate.incoming().has_weight(peer.id()) && state_->is_responsive(peer) &&
            std::ranges::count(besides, peer.id()) == 0;
   };
   const Progress* best = nullptr;

@@ -12,6 +12,9 @@ namespace {
 constexpr std::string_view no_quorum_left =
     "fewer than a majority of these voters answer and have caught up (R-414): start the others first; whoever is lost "
     "for good is removed first";
+constexpr std::string_view no_group_quorum_left =
+    "the voters that answer and have caught up are no quorum under these groups and weights (R-414): start the others "
+    "first";
 
 bool becomes_voter(const Configuration& current, const Member& member) {
   const Member* known = find_member(current, member.id);
@@ -70,42 +73,33 @@ Result<void> MemberChanges::may_start() const {
   return {};
 }
 
-// A change that leaves no working majority stops the cluster, and cannot be undone. A voter is healthy if it
+// A change that leaves no working quorum stops the cluster, and cannot be undone. A voter is healthy if it
 // answers and the leader has all its missing entries in memory. A future voter counts as healthy too, because it is
 // promoted only when it has caught up.
-bool MemberChanges::has_healthy_majority(const std::vector<Member>& target) const {
-  std::size_t voters = 0;
-  std::size_t healthy = 0;
-  for (const Member& member : target) {
-    if (member.role != MemberRole::voter) {
-      continue;
-    }
-    ++voters;
-    const Progress* peer = state_->find_peer(member.id);
+bool MemberChanges::has_healthy_quorum(const std::vector<Member>& target, const QuorumGroups& groups) const {
+  const Configuration wanted{.members = target, .groups = groups};
+  return incoming_quorums(wanted).is_quorum([&](NodeId voter) {
+    const Progress* peer = state_->find_peer(voter);
     const bool is_current = peer != nullptr && peer->match() > Index{} && state_->is_responsive(*peer) &&
                             peer->match() >= state_->log.start().index;
-    if (member.id == state_->self() || becomes_voter(state_->configuration(), member) || is_current) {
-      ++healthy;
-    }
-  }
-  ensure(voters > 0, "the target has a voter (R-414)");
-  return healthy > voters / 2;
+    return voter == state_->self() || becomes_voter(state_->configuration(), *find_member(wanted, voter)) || is_current;
+  });
 }
 
-Result<void> MemberChanges::start(std::vector<Member> target, bool is_forced) {
+Result<void> MemberChanges::start(std::vector<Member> target, QuorumGroups groups, bool is_forced) {
   if (Result<void> allowed = may_start(); !allowed) {
     return allowed;
   }
   const Configuration current = state_->configuration();
-  if (Result<void> valid = check_target(current, target); !valid) {
+  if (Result<void> valid = check_target(current, target, groups); !valid) {
     return valid;
   }
-  if (!is_forced && !has_healthy_majority(target)) {
-    return failure(ErrorCode::refused, std::string(no_quorum_left));
+  if (!is_forced && !has_healthy_quorum(target, groups)) {
+    return failure(ErrorCode::refused, std::string(groups.empty() ? no_quorum_left : no_group_quorum_left));
   }
   ensure(!change_ && state_->is_configuration_committed(), "only one change runs at a time (R-403)");
   std::ranges::sort(target, {}, &Member::id);
-  change_ = MemberChange{.target = std::move(target), .is_forced = is_forced};
+  change_ = MemberChange{.target = std::move(target), .groups = std::move(groups), .is_forced = is_forced};
   change_->joining = joining_voters(current, change_->target);
   const Configuration grown = with_learners(current, change_->target);
   if (!change_->joining.empty() && grown != current) {
@@ -115,26 +109,25 @@ Result<void> MemberChanges::start(std::vector<Member> target, bool is_forced) {
   return {};
 }
 
-Result<void> MemberChanges::start_at_once(std::vector<Member> target) {
+Result<void> MemberChanges::start_at_once(std::vector<Member> target, QuorumGroups groups) {
   if (Result<void> allowed = may_start(); !allowed) {
     return allowed;
   }
-  if (Result<void> valid = check_target(state_->configuration(), target); !valid) {
+  if (Result<void> valid = check_target(state_->configuration(), target, groups); !valid) {
     return valid;
   }
-  const auto is_current_voter = [this](const Member& member) {
-    const Progress* peer = state_->find_peer(member.id);
+  const auto has_data = [this](NodeId voter) {
+    const Progress* peer = state_->find_peer(voter);
     const bool is_current = peer != nullptr && state_->is_responsive(*peer) && peer->match() >= state_->commit;
-    return member.role == MemberRole::voter && (member.id == state_->self() || is_current);
+    return voter == state_->self() || is_current;
   };
-  const auto voters = std::ranges::count(target, MemberRole::voter, &Member::role);
-  ensure(voters > 0, "the target has a voter (R-414)");
-  if (std::ranges::count_if(target, is_current_voter) <= voters / 2) {
-    return failure(ErrorCode::refused, "waiting for " + std::to_string(voters / 2 + 1) + " of the " +
-                                           std::to_string(voters) + " voters to have the data");
+  if (const QuorumSystem wanted = incoming_quorums({.members = target, .groups = groups});
+      !wanted.is_quorum(has_data)) {
+    return failure(ErrorCode::refused, "waiting for " + wanted.quorum_text() + " of the " +
+                                           std::to_string(wanted.voters.size()) + " voters to have the data");
   }
   std::ranges::sort(target, {}, &Member::id);
-  change_ = MemberChange{.target = std::move(target), .is_forced = true};
+  change_ = MemberChange{.target = std::move(target), .groups = std::move(groups), .is_forced = true};
   advance();
   return {};
 }
@@ -158,12 +151,12 @@ void MemberChanges::advance() {
     return;
   }
   // Servers may have failed while the learners caught up.
-  if (!change_->is_forced && !has_healthy_majority(change_->target)) {
-    end(false, no_quorum_left);
+  if (!change_->is_forced && !has_healthy_quorum(change_->target, change_->groups)) {
+    end(false, change_->groups.empty() ? no_quorum_left : no_group_quorum_left);
     return;
   }
   change_->is_switching = true;
-  append(first_step(state_->configuration(), change_->target));
+  append(first_step(state_->configuration(), change_->target, change_->groups));
 }
 
 // If a learner is too slow or does not answer, this also fails the whole change.

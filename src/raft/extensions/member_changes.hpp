@@ -16,9 +16,10 @@ namespace quorate::raft {
 // The change of members that a leader is carrying out.
 struct MemberChange {
   std::vector<Member> target;
+  QuorumGroups groups = {};
   std::vector<CatchUp> joining = {};  // The future voters that have to catch up first.
   bool is_switching = false;          // The target, or the joint configuration that leads to it, is in the log.
-  bool is_forced = false;             // The change goes ahead even if no majority of the target is healthy.
+  bool is_forced = false;             // The change goes ahead even if no quorum of the target is healthy.
 };
 
 // Changes the members of the cluster, on the leader (dissertation chapter 4).
@@ -29,7 +30,8 @@ struct MemberChange {
 // 2. If at most one voter differs, the majorities always overlap, and one entry switches to the target.
 // 3. Otherwise the leader first appends a joint configuration, in which every decision needs a majority of both the old
 //    and the new voters. When that is committed, it appends the target.
-// Only one change runs at a time.
+// With groups and weights, step 2 does not hold, so every change of the voters takes step 3. Only one change runs at a
+// time.
 class MemberChanges {
  public:
   MemberChanges(State& state, LeadershipTransfer& transfer, ReadIndex& reads)
@@ -38,8 +40,8 @@ class MemberChanges {
   // Fails with the reason if no change can start now.
   [[nodiscard]] Result<void> may_start() const;
   // See Core::change_members() and Core::change_members_at_once().
-  Result<void> start(std::vector<Member> target, bool is_forced);
-  Result<void> start_at_once(std::vector<Member> target);
+  Result<void> start(std::vector<Member> target, QuorumGroups groups, bool is_forced);
+  Result<void> start_at_once(std::vector<Member> target, QuorumGroups groups);
 
   // Takes the next step if there is one. Call this whenever time passes, a follower acknowledges or an entry commits.
   void advance();
@@ -54,7 +56,7 @@ class MemberChanges {
   void take_outcome(Output& into);
 
  private:
-  [[nodiscard]] bool has_healthy_majority(const std::vector<Member>& target) const;
+  [[nodiscard]] bool has_healthy_quorum(const std::vector<Member>& target, const QuorumGroups& groups) const;
   [[nodiscard]] bool have_learners_caught_up();
   void append(const Configuration& configuration);
   void end(bool is_done, std::string_view reason = {});

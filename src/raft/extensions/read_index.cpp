@@ -47,6 +47,7 @@ void ReadIndex::answer(const ReadWaiter& waiter, std::optional<Index> index) {
 
 void ReadIndex::on_applied() {
   ensure(state_->applied <= state_->commit, "a read sees only committed entries (R-702)");
+  take_confirmed();
   std::erase_if(indexed_, [this](const Indexed& read) {
     const bool is_ready = read.index <= state_->applied;
     if (is_ready) {
@@ -79,17 +80,39 @@ void ReadIndex::take_results(Output& into) {
   into.refused_reads.swap(refused_);
 }
 
+// The leader also starts a round unless its answer is enough, so a voter that the follower cannot reach delays nothing.
+void ReadIndex::on_query(NodeId from, const TermQuery& query) {
+  const ReadRequest request{.term = query.term, .attempt = query.attempt};
+  const std::optional<Index> index = read_point();
+  if (query.term == state_->term() && state_->role() != Role::leader && query.configuration) {
+    term_check_->answer_as_voter(from, query);
+  } else if (query.term != state_->term() || !index || !term_check_->answer_as_leader(from, query, *index)) {
+    await_round(from, request, index);
+  }
+}
+
 // ---- On the leader.
+
+// The request does not say whether it is for a read or a doubt, so it gets the higher index.
+void ReadIndex::on_request(NodeId from, const ReadRequest& request) {
+  await_round(from, request, doubt_point());
+}
+
+// The server may have acknowledged any marked entry to a follower, which can still count that (see EarlyCommit).
+std::optional<Index> ReadIndex::doubt_point() const {
+  const std::optional<Index> index = read_point();
+  return index ? std::optional(std::max(*index, state_->as_leader()->marked)) : std::nullopt;
+}
 
 // A follower's read is always confirmed by a round of heartbeats, never by the lease. Checking the lease needs the
 // exact time at which the read arrived, and the core is given that time only for this server's own reads.
-void ReadIndex::on_request(NodeId from, const ReadRequest& request) {
+void ReadIndex::await_round(NodeId from, const ReadRequest& request, std::optional<Index> index) {
   Leader* const leader = state_->as_leader();
   if (leader == nullptr || request.term != state_->term() || rounds_.size() >= state_->limits().waiting_reads_max) {
     refuse_request(from, request);
     return;
   }
-  rounds_.add(ReadWaiter{.from = from, .id = request.attempt}, read_point());
+  rounds_.add(ReadWaiter{.from = from, .id = request.attempt}, index);
   leader->must_replicate = true;
 }
 
@@ -178,7 +201,25 @@ void ReadIndex::ask_leader(Forwarded& read) {
   ensure(state_->role() == Role::follower, "only a follower asks for a read index (R-705)");
   read.attempt = state_->next_request_id();
   read.deadline = after_us(state_->now, state_->timing().election_us);
-  outbox_->send(state_->leader(), ReadRequest{.term = state_->term(), .attempt = read.attempt});
+  read.tally = term_check_->ask(read.attempt);
+}
+
+void ReadIndex::on_answer(NodeId from, const TermAnswer& answer) {
+  const auto read = std::ranges::find(forwarded_, answer.attempt, &Forwarded::attempt);
+  if (read != forwarded_.end()) {
+    term_check_->count(read->tally, from, answer);
+    take_confirmed();
+  }
+}
+
+void ReadIndex::take_confirmed() {
+  std::erase_if(forwarded_, [this](const Forwarded& read) {
+    const std::optional<Index> index = term_check_->result(read.tally);
+    if (index) {
+      answer(ReadWaiter{.from = NodeId{}, .id = read.id}, index);
+    }
+    return index.has_value();
+  });
 }
 
 void ReadIndex::on_reply(const ReadReply& reply) {

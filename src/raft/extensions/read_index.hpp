@@ -11,6 +11,7 @@
 #include "raft/common/part_ref.hpp"
 #include "raft/common/state.hpp"
 #include "raft/extensions/read_rounds.hpp"
+#include "raft/extensions/term_check.hpp"
 
 namespace quorate::raft {
 
@@ -22,7 +23,7 @@ namespace quorate::raft {
 // 2. It notes its commit index as the read's index.
 // 3. It sends a round of heartbeats. The answers of a quorum prove that it still led after the read arrived.
 // 4. The server that has the read waits until it has applied that index, and then answers from its state.
-// A follower asks the leader for steps 1 to 3.
+// A follower asks the leader for steps 1 to 3. It may also do step 3 itself, which is quicker (see TermCheck).
 //
 // With leases, the leader skips step 3 for slightly less than an election timeout after it sent a round that a quorum
 // has answered, because those servers refuse to vote for that long (see Stickiness). This is safe only if the clocks'
@@ -34,9 +35,17 @@ class ReadIndex {
     std::uint64_t attempt = 0;  // The number of the request to the leader.
     std::uint64_t id = 0;
     MonoTime deadline{};
+    TermCheck::Tally tally{};
   };
 
-  ReadIndex(State& state, Outbox& outbox) : state_(state), outbox_(outbox) {}
+  // A read that has its index, and waits for the state machine.
+  struct Indexed {
+    std::uint64_t id;
+    Index index;
+  };
+
+  ReadIndex(State& state, Outbox& outbox, TermCheck& term_check)
+      : state_(state), outbox_(outbox), term_check_(term_check) {}
 
   // Starts a read of this server. Core::read_index() describes the arguments.
   void start(std::uint64_t id, MonoTime now, bool by_lease);
@@ -46,6 +55,7 @@ class ReadIndex {
   void abandon();
   [[nodiscard]] bool has_results() const { return !ready_.empty() || !refused_.empty(); }
   void take_results(Output& into);
+  void on_query(NodeId from, const TermQuery& query);
 
   // ---- On the leader.
 
@@ -53,6 +63,8 @@ class ReadIndex {
   void refuse_request(NodeId from, const ReadRequest& request);
   // Returns the index for a read that arrives now, or nothing if this server cannot give one yet.
   [[nodiscard]] std::optional<Index> read_point() const;
+  // The same for a server in doubt, which asks how far it has to catch up.
+  [[nodiscard]] std::optional<Index> doubt_point() const;
   // Starts a round of heartbeats, and returns its number.
   [[nodiscard]] std::uint64_t begin_round();
   // Answers the reads whose round a quorum has acknowledged.
@@ -71,25 +83,24 @@ class ReadIndex {
   // ---- On a follower.
 
   void on_reply(const ReadReply& reply);
+  void on_answer(NodeId from, const TermAnswer& answer);
   // Asks the leader again if `peer` is the leader, because requests on the previous connection may be lost.
   void on_connected(NodeId peer);
   // Refuses the reads that the leader has not answered in time.
   void expire_forwarded();
   [[nodiscard]] std::span<const Forwarded> forwarded() const { return forwarded_; }
+  [[nodiscard]] std::span<const Indexed> indexed() const { return indexed_; }
 
  private:
-  // A read that has its index, and waits for the state machine.
-  struct Indexed {
-    std::uint64_t id;
-    Index index;
-  };
-
+  void await_round(NodeId from, const ReadRequest& request, std::optional<Index> index);
   void ask_leader(Forwarded& read);
+  void take_confirmed();
   [[nodiscard]] std::uint64_t round_of_quorum(Index held) const;
   void answer(const ReadWaiter& waiter, std::optional<Index> index);
 
   PartRef<State> state_;
   PartRef<Outbox> outbox_;
+  PartRef<TermCheck> term_check_;
   ReadRounds rounds_;
   std::vector<ConfirmedRead> confirmed_;  // A buffer that confirm_rounds() reuses.
   bool has_given_up_lease_ = false;

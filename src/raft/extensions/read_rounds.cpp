@@ -1,5 +1,7 @@
 #include "raft/extensions/read_rounds.hpp"
 
+#include <algorithm>
+
 #include "base/ensure.hpp"
 
 namespace quorate::raft {
@@ -53,15 +55,18 @@ void ReadRounds::confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, 
     }
   }
   sent_.erase(sent_.begin(), sent);
-  auto waiting = waiting_.begin();
-  for (; waiting != waiting_.end() && waiting->round != 0 && waiting->round <= round; ++waiting) {
+  const auto is_confirmed = [round](const Waiting& each) { return each.round != 0 && each.round <= round; };
+  const auto end = std::ranges::find_if_not(waiting_, is_confirmed);
+  auto kept = waiting_.begin();
+  for (auto waiting = waiting_.begin(); waiting != end; ++waiting) {
     ensure(waiting->index.has_value(), "every read that a round covers has an index (R-702)");
     if (*waiting->index > commit) {
-      break;
+      *kept++ = *waiting;
+    } else {
+      into.push_back(ConfirmedRead{.waiter = waiting->waiter, .index = *waiting->index});
     }
-    into.push_back(ConfirmedRead{.waiter = waiting->waiter, .index = *waiting->index});
   }
-  waiting_.erase(waiting_.begin(), waiting);
+  waiting_.erase(kept, end);
 }
 
 void ReadRounds::restart_lease() {

@@ -59,7 +59,7 @@ class ReadRounds {
     MonoTime at;
   };
 
-  std::vector<Waiting> waiting_;  // The reads in order of arrival, which is also the order of rounds and indexes.
+  std::vector<Waiting> waiting_;  // The reads in order of arrival, which is also the order of rounds.
   std::size_t uncovered_ = 0;     // How many of them have an index but no round.
   std::uint64_t newest_ = 0;
   std::vector<Sent> sent_;  // The rounds that no quorum has answered yet.

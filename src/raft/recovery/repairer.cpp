@@ -13,11 +13,16 @@ void Repairer::begin(Loss loss) {
   repair_->begin(std::move(loss), state_->last_request_id);
   take_salvage();
   end_if_complete();
-  // This server may have led the current term, and announced entries as flushed that it has now lost (see EarlyCommit).
-  // A follower could commit those entries even after reporting to the survey that it lacks them. Starting a new term
-  // voids the announcements, because every server adopts that term before answering.
-  const bool may_have_led = state_->hard_state.vote == state_->self() && !state_->electorate.is_alone(state_->self());
-  if (repair_->is_active() && may_have_led) {
+  if (repair_->is_active()) {
+    leave_own_term();
+  }
+}
+
+// This server may have led the current term, and announced entries as flushed that it has now lost (see EarlyCommit).
+// A follower could commit those entries even after reporting to a survey that it lacks them. Starting a new term
+// voids the announcements, because every server adopts that term before it answers the second round.
+void Repairer::leave_own_term() {
+  if (doubt_->may_have_led()) {
     roles_->become_follower(next(state_->term()), NodeId{});
   }
 }
@@ -69,6 +74,7 @@ void Repairer::end_if_complete() {
 void Repairer::on_report(NodeId from, const LogReport& report) {
   ensure(report.term <= state_->term(), "a newer term is adopted before its message is handled");
   if (report.is_inquiry && state_->role() != Role::leader && !stickiness_->ignores(from)) {
+    leave_own_term();
     outbox_->send(from, own_report(report.attempt, false));
   }
   if (repair_->is_active()) {
@@ -79,10 +85,9 @@ void Repairer::on_report(NodeId from, const LogReport& report) {
 LogReport Repairer::own_report(std::uint64_t attempt, bool is_inquiry) const {
   ensure(state_->role() != Role::leader, "a leader does not answer a survey (R-125)");
   constexpr LogId unbounded{.term = Term{UINT64_MAX}, .index = unknown_index};
-  const Incarnation incarnation = state_->config.incarnation.value_or(Incarnation{});
   LogReport own{.term = state_->term(),
                 .attempt = attempt,
-                .incarnation = incarnation.high ^ incarnation.low,
+                .incarnation = state_->incarnation(),
                 .last = state_->log.last(),
                 .commit = state_->commit,
                 .ceiling = doubt_->may_vouch() ? state_->log.last() : unbounded,

@@ -56,6 +56,7 @@ class Repairer {
   void on_chunk_stored();
 
  private:
+  void leave_own_term();
   [[nodiscard]] bool is_leaderless() const;
   [[nodiscard]] LogReport own_report(std::uint64_t attempt, bool is_inquiry) const;
   void take_salvage();

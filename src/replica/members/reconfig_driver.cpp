@@ -14,27 +14,28 @@ void ReconfigDriver::submit(wire::Command command, Origin&& origin) {
   if (node_.changes().allows_single_voter() && wire::credentials_bytes(with_permit) <= limits::credentials_bytes_max) {
     command.credentials = with_permit;
   }
-  if (needs_higher_level(command)) {
-    // The raise is queued before the reconfig, so it is applied first.
-    node_.writes().raise_level(formats::local_addresses_level);
+  for (const std::uint32_t level : {formats::local_addresses_level, formats::groups_level}) {
+    if (needs_level(command, level)) {
+      node_.writes().raise_level(level);  // The raise is queued before the reconfig, so it is applied first.
+    }
   }
   queue_.enqueue(command, std::move(origin));
 }
 
 // Raising the feature level rules out a downgrade to the previous release. So it is done only for a request that is
 // valid at the higher level and invalid without it, and only if the members support that level.
-bool ReconfigDriver::needs_higher_level(const wire::Command& command) const {
-  if (node_.state().feature_level() >= formats::local_addresses_level ||
-      machine_.check_reconfig(command, AddressRule::strict).status != tree::Status::bad_arguments) {
+bool ReconfigDriver::needs_level(const wire::Command& command, std::uint32_t level) const {
+  if (node_.state().feature_level() >= level ||
+      machine_.check_reconfig(command, level - 1).status != tree::Status::bad_arguments) {
     return false;
   }
-  const Reconfiguration change = machine_.check_reconfig(command, AddressRule::machine_only);
+  const Reconfiguration change = machine_.check_reconfig(command, level);
   const auto supports_level = [&](const raft::Member& member) {
     const std::optional<std::uint32_t> heard = node_.levels().level_of(member);
     // Two kinds of member need not have reported a level. A member that has never run is checked when it connects. A
     // member that this reconfig removes may be down, and must not block its own removal.
     return member.id == node_.core().self() || raft::is_awaited(member) ||
-           (heard ? *heard >= formats::local_addresses_level : !node::has_line(change.servers, raw(member.id)));
+           (heard ? *heard >= level : !node::has_line(change.servers, raw(member.id)));
   };
   return change.status == tree::Status::ok && std::ranges::all_of(node_.core().configuration().members, supports_level);
 }

@@ -38,7 +38,7 @@ class ReconfigDriver {
     AuditEvent who;
   };
 
-  [[nodiscard]] bool needs_higher_level(const wire::Command& command) const;
+  [[nodiscard]] bool needs_level(const wire::Command& command, std::uint32_t level) const;
   void answer_caller(const Outcome& outcome);
   void audit(AuditEvent event, tree::Status status) const;
 

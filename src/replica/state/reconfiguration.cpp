@@ -5,6 +5,7 @@
 
 #include "base/limits.hpp"
 #include "base/text.hpp"
+#include "formats/quorum_groups.hpp"
 #include "raft/common/quorum.hpp"
 #include "tree/acl/address.hpp"
 
@@ -131,7 +132,7 @@ bool permits_single_voter(tree::CredentialsView credentials) {
 }
 
 Reconfiguration reconfigure(const node::ServerList& current, const wire::ReconfigRequest& request,
-                            std::size_t voters_min, AddressRule rule) {
+                            std::size_t voters_min, AddressRule rule, bool allows_groups) {
   const bool is_whole = !is_null(request.new_members);
   Reconfiguration result{.status = tree::Status::ok, .servers = current, .leaving = {}, .is_whole = is_whole};
   if (is_whole && request.new_members.empty()) {
@@ -139,7 +140,7 @@ Reconfiguration reconfigure(const node::ServerList& current, const wire::Reconfi
     return result;
   }
   const bool is_sound = is_whole
-                            ? node::read_members(request.new_members, result.servers)
+                            ? node::read_members(request.new_members, result.servers, allows_groups)
                             : remove_leaving(request.leaving, result) && add_joining(request.joining, result.servers);
   for (std::uint64_t id = 1; is_whole && id <= short_id_max; ++id) {
     if (std::ranges::find(result.servers, id, &formats::ServerLine::id) == result.servers.end()) {
@@ -151,6 +152,13 @@ Reconfiguration reconfigure(const node::ServerList& current, const wire::Reconfi
   if (!is_sound || !can_be_described(result.servers) || has_clash(result.servers, rule) || voters < voters_min ||
       voters > raft::voters_max) {
     result.status = tree::Status::bad_arguments;
+  } else if (is_whole && allows_groups) {
+    const Result<QuorumGroups> groups = node::parse_groups(request.new_members);
+    result.groups = groups.value_or(QuorumGroups());
+    // The pending change is stored as text, which has to give the same groups.
+    const bool is_valid =
+        groups && node::parse_groups(node::describe(result.servers) + formats::group_lines(*groups)) == *groups;
+    result.status = is_valid ? tree::Status::ok : tree::Status::bad_arguments;
   }
   return result;
 }

@@ -35,7 +35,8 @@ enum class AddressRule : std::uint8_t {
 };
 
 // The result of reconfigure(), which applies `request` to the members `current` (protocol 12.2, checks 7 and 8). At
-// least `voters_min` voters must remain: two with ZooKeeper's default for standaloneEnabled, otherwise one.
+// least `voters_min` voters must remain: two with ZooKeeper's default for standaloneEnabled, otherwise one. Group and
+// weight lines are malformed unless `allows_groups` is set.
 struct Reconfiguration {
   tree::Status status = tree::Status::ok;
   node::ServerList servers;
@@ -43,9 +44,11 @@ struct Reconfiguration {
   // all ids up to short_id_max that are not in that list.
   std::vector<std::uint64_t> leaving;
   bool is_whole = false;
+  QuorumGroups groups = {};
 };
 [[nodiscard]] Reconfiguration reconfigure(const node::ServerList& current, const wire::ReconfigRequest& request,
-                                          std::size_t voters_min = 2, AddressRule rule = AddressRule::strict);
+                                          std::size_t voters_min = 2, AddressRule rule = AddressRule::strict,
+                                          bool allows_groups = false);
 
 // A special credential that allows a reconfig to leave only one voter. A server with standaloneEnabled=false adds it to
 // the reconfig's log entry. Because the permission is in the entry, every replica and every replay gets the same

@@ -8,6 +8,7 @@
 
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
+#include "formats/quorum_groups.hpp"
 #include "node/members/pending_change.hpp"
 #include "raft/common/membership.hpp"
 #include "tree/acl/scheme_ids.hpp"
@@ -196,8 +197,10 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
 void StateMachine::end_mirroring(Zxid zxid) {
   context_.zxid = zxid;
   tree_.advance(zxid, context_.time);
-  const std::string servers =
-      raw(state_.configuration_entry().index) == 0 ? "" : node::describe(node::final_servers(state_.configuration()));
+  const std::string servers = raw(state_.configuration_entry().index) == 0
+                                  ? ""
+                                  : node::describe(node::final_servers(state_.configuration())) +
+                                        formats::group_lines(state_.configuration().groups);
   tree_.publish_members(context_, servers.empty() ? std::string() : with_version(servers, zxid));
 }
 
@@ -220,7 +223,7 @@ void StateMachine::end_mirroring(Zxid zxid) {
   const raft::Configuration& configuration = state_.configuration();
   const std::optional<formats::PendingChange>& pending = state_.pending_change();
   const bool is_hidden = raft::is_joint(configuration) || migration().is_mirroring();
-  const std::string servers = is_hidden ? std::string() : node::describe(node::servers_of(configuration));
+  const std::string servers = is_hidden ? std::string() : node::describe_members(configuration);
   const bool is_requested = pending && pending->servers == servers;
   if (!servers.empty() && (is_requested || split_version(tree_.find(tree::members_path)->data).servers != servers)) {
     outcome_.result.stat = tree_.publish_members(context_, with_version(servers, context_.zxid));
@@ -332,13 +335,12 @@ Outcome::Kind StateMachine::execute_request(const wire::Command& command) {
 }
 
 [[gnu::noinline]] Outcome::Kind StateMachine::begin_reconfig(const wire::Command& command) {
-  const bool allows_local = state_.feature_level() >= formats::local_addresses_level;
-  outcome_.change = check_reconfig(command, allows_local ? AddressRule::machine_only : AddressRule::strict);
+  outcome_.change = check_reconfig(command, state_.feature_level());
   outcome_.status = outcome_.change.status;
   if (outcome_.status != tree::Status::ok) {
     return Outcome::Kind::reconfig_rejected;
   }
-  state_.begin_change(node::describe(outcome_.change.servers));
+  state_.begin_change(node::describe(outcome_.change.servers) + formats::group_lines(outcome_.change.groups));
   return Outcome::Kind::reconfig_accepted;
 }
 
@@ -430,7 +432,8 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
 }
 
 // Runs the checks of protocol 12.2 in the order given there. The leader checks later whether enough new members are up.
-[[gnu::noinline]] Reconfiguration StateMachine::check_reconfig(const wire::Command& command, AddressRule rule) const {
+[[gnu::noinline]] Reconfiguration StateMachine::check_reconfig(const wire::Command& command,
+                                                               std::uint32_t level) const {
   const auto rejected = [](tree::Status why) { return Reconfiguration{.status = why, .servers = {}, .leaving = {}}; };
   wire::DecodeScratch scratch;
   wire::Request request;
@@ -464,7 +467,13 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (!may_change && command.request.size() > long_bytes) {
     return rejected(tree::Status::no_auth);
   }
-  Reconfiguration change = reconfigure(current, wanted, permits_single_voter(command.credentials) ? 1 : 2, rule);
+  const bool has_groups = !state_.configuration().groups.empty();
+  if (has_groups && is_null(wanted.new_members)) {
+    return rejected(tree::Status::bad_arguments);
+  }
+  const AddressRule rule = level >= formats::local_addresses_level ? AddressRule::machine_only : AddressRule::strict;
+  Reconfiguration change = reconfigure(current, wanted, permits_single_voter(command.credentials) ? 1 : 2, rule,
+                                       has_groups || level >= formats::groups_level);
   // ZooKeeper has no limits on ids, so this extra check comes after all of ZooKeeper's checks. Extended ids (0, or
   // above 254) are rejected at feature level 1, also when such an entry is replayed later.
   const bool allows_extended =

@@ -100,8 +100,8 @@ class StateMachine {
   bool step_snapshot(std::size_t items);
   void abandon_snapshot();
   [[nodiscard]] bool is_intact() const { return tree_.is_intact() && (!snapshot_tree_ || snapshot_tree_->is_intact()); }
-  // Validates a reconfig against the current state, and changes nothing.
-  [[nodiscard]] Reconfiguration check_reconfig(const wire::Command& command, AddressRule rule) const;
+  // Validates a reconfig against the current state as at this feature level, and changes nothing.
+  [[nodiscard]] Reconfiguration check_reconfig(const wire::Command& command, std::uint32_t level) const;
 
   // The tree keeps its address for the life of this object.
   [[nodiscard]] tree::Tree& tree() { return tree_; }

@@ -44,7 +44,7 @@ class Reader {
     read_dynamic_file();
     cap_findings(0);
     const std::size_t of_lines = reading_.findings.size();
-    read_servers(servers_, values_, input_, reading_);
+    read_servers(servers_, groups_, values_, input_, reading_);
     cap_findings(of_lines);
     read_jaas(values_, input_, reading_);
     fill_config();
@@ -127,17 +127,9 @@ class Reader {
     }
   }
 
-  // Weights and groups that change the quorum are errors. Ignoring them would silently change which server failures the
-  // cluster survives (operations 8.5).
   void take_share(const std::string& key, const std::string& value, const std::string& origin) {
-    const bool is_weight = is_numbered(key, "weight");
-    if (is_weight ? value == "1" : !std::exchange(has_group_, true)) {
-      reading_.warn(origin, key + " has no effect: every voter has one vote");
-    } else {
-      reading_.error(origin, key + "=" + value + ": weighted and hierarchical quorums are not supported; " +
-                                 (is_weight ? "remove the line, and make servers of weight 0 observers"
-                                            : "remove the group lines"));
-    }
+    groups_.origin = groups_.lines.empty() ? origin : groups_.origin;
+    groups_.lines.add(key, value);
   }
 
   void take_setting(const Setting& setting, const std::string& value, const std::string& origin, bool is_flag) {
@@ -534,7 +526,7 @@ class Reader {
   GivenValues values_;
   std::set<std::string_view> malformed_;  // Given, but unusable.
   std::size_t unknown_keys_ = 0;
-  bool has_group_ = false;
+  GivenGroups groups_;
   GivenServers servers_;
   AuthLines auth_lines_;
   ProtectionCheck protections_;

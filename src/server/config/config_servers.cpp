@@ -23,8 +23,9 @@ Result<std::string> first_line(const Result<std::string>& file) {
 
 class ServersReader {
  public:
-  ServersReader(const GivenServers& servers, GivenValues& values, const ConfigInput& input, ConfigReading& into)
-      : servers_(servers), values_(values), input_(input), reading_(into) {}
+  ServersReader(const GivenServers& servers, const GivenGroups& groups, GivenValues& values, const ConfigInput& input,
+                ConfigReading& into)
+      : servers_(servers), groups_(groups), values_(values), input_(input), reading_(into) {}
 
   void read() {
     for (const auto& [id, server] : servers_) {
@@ -39,6 +40,7 @@ class ServersReader {
       reading_.error(values_.origin_of("peerType"), "peerType: \"" + type + "\" is neither participant nor observer");
     }
     const auto voters = std::ranges::count(lines_, false, &formats::ServerLine::observer);
+    read_groups();
     if (voters == 0) {
       judge_no_voters();
     } else if (voters == 1 && values_.is_true("standaloneEnabled")) {
@@ -64,6 +66,25 @@ class ServersReader {
     }
   }
 
+  void read_groups() {
+    const std::vector<NodeId> voters = formats::quorums_of(lines_, {}).voters;
+    const Result<QuorumGroups> groups = voters.empty() ? QuorumGroups() : groups_.lines.resolve(voters);
+    if (!groups) {
+      return reading_.error(groups_.origin, groups.error().message);
+    }
+    if (groups->empty() && !groups_.lines.empty()) {
+      reading_.warn(groups_.origin, "the group and weight lines have no effect: it is as if every voter has one vote");
+    }
+    for (const GroupMember& member : *groups) {
+      if (member.weight > 0 && std::ranges::count(voters, member.server) == 0) {
+        reading_.warn(groups_.origin, "server " + std::to_string(raw(member.server)) +
+                                          " has a weight but no vote, so it counts as a voter that is always down, as "
+                                          "in ZooKeeper; remove its weight line");
+      }
+    }
+    reading_.config.cluster.groups = *groups;
+  }
+
   void choose_watched_file() {
     if (!values_.is_true("reloadServerLines") || !reading_.is_usable()) {
       return;
@@ -77,7 +98,8 @@ class ServersReader {
       reading_.warn(origin,
                     "reloadServerLines has no effect on a standalone server; add its server line and "
                     "standaloneEnabled=false to let it grow");
-    } else if (std::ranges::any_of(servers_, is_flag)) {
+    } else if (std::ranges::any_of(servers_, is_flag) ||
+               (!reading_.config.cluster.groups.empty() && groups_.origin.starts_with("--"))) {
       reading_.error(origin, "reloadServerLines needs all server lines in a file, but some are given by flags");
     } else {
       reading_.config.cluster.watched_file = has_dynamic_file ? values_.text("dynamicConfigFile") : input_.file_name;
@@ -138,7 +160,7 @@ class ServersReader {
                                      std::to_string(*id));
       return;
     }
-    if (voters % 2 == 0) {
+    if (voters % 2 == 0 && reading_.config.cluster.groups.empty()) {
       reading_.warn(
           servers_.begin()->second.origin,
           std::to_string(voters) + " voters tolerate no more failures than one fewer would; use an odd number");
@@ -201,6 +223,7 @@ class ServersReader {
     cluster.heartbeat_ms = values_.number("heartbeatInterval");
     cluster.election_ms = values_.number("electionTimeout");
     cluster.priority = static_cast<unsigned>(values_.number("electionPriority"));
+    cluster.leader_return_ms = values_.number("leaderReturnDelay");
     cluster.catch_up_ms = values_.number("initLimit") * tick;
     cluster.leader_silence_ms = values_.number("syncLimit") * tick;
     // One or two lost heartbeats must not trigger an election.
@@ -290,6 +313,7 @@ class ServersReader {
   }
 
   const GivenServers& servers_;
+  const GivenGroups& groups_;
   GivenValues& values_;
   const ConfigInput& input_;
   ConfigReading& reading_;
@@ -304,8 +328,9 @@ std::string secure_part_of(std::string_view server_line) {
   return has_one ? std::string(trimmed(server_line.substr(server_line.rfind(';') + 1))) : std::string();
 }
 
-void read_servers(const GivenServers& servers, GivenValues& values, const ConfigInput& input, ConfigReading& into) {
-  ServersReader(servers, values, input, into).read();
+void read_servers(const GivenServers& servers, const GivenGroups& groups, GivenValues& values, const ConfigInput& input,
+                  ConfigReading& into) {
+  ServersReader(servers, groups, values, input, into).read();
 }
 
 }  // namespace quorate::server

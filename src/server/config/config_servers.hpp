@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "formats/quorum_groups.hpp"
 #include "formats/server_line.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"
@@ -20,9 +21,15 @@ struct GivenServer {
 };
 using GivenServers = std::map<std::uint64_t, GivenServer>;
 
+struct GivenGroups {
+  formats::GroupLines lines;
+  std::string origin;  // That of the first line.
+};
+
 // Decides between standalone and cluster mode, and finds this server's own line. Sets Config::node, Config::cluster,
 // and the client port and address from that line.
-void read_servers(const GivenServers& servers, GivenValues& values, const ConfigInput& input, ConfigReading& into);
+void read_servers(const GivenServers& servers, const GivenGroups& groups, GivenValues& values, const ConfigInput& input,
+                  ConfigReading& into);
 
 // Returns the [host:]port for TLS clients that follows a server line's second semicolon, or "". It is not part of
 // formats::ServerLine, which the cluster stores, because only that server itself needs it.

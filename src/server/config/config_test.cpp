@@ -624,9 +624,9 @@ TEST(config, a_cluster_that_is_not_quite_what_was_meant_gets_a_warning) {
             std::string::npos);
   EXPECT_TRUE(read_more("group.1=1:2\nweight.1=1").is_usable());
   EXPECT_NE(join(complaints(read_more("group.1=1:2"))).find("every voter has one vote"), std::string::npos);
-  for (const char* const shares : {"weight.2=0", "group.1=1:2\ngroup.2=3:4"}) {
-    EXPECT_FALSE(read_more(shares).is_usable()) << "other majorities than ZooKeeper's";
-  }
+  const std::string three = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";
+  EXPECT_EQ(read_more(three + "group.1=1:2:3\nweight.1=10").config.cluster.groups.at(0).weight, 10U);
+  EXPECT_FALSE(read_more(three + "weight.2=0").is_usable()) << "ZooKeeper refuses a voter that is in no group";
   std::string eight;
   for (char id = '1'; id <= '8'; ++id) {
     eight += std::string("server.") + id + "=h" + id + ":1:2\n";

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.hpp"
+#include "formats/quorum_groups.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"
 #include "server/config/peer_security_config.hpp"
@@ -65,6 +66,11 @@ std::vector<std::string> list_differences(const ConfigReading& theirs, const Con
       lines.push_back(fmt::format("{} is {} in {}, and {} here", setting.name, there.empty() ? "not set" : there, path,
                                   here.empty() ? "not set" : here));
     }
+  }
+  if (theirs.config.cluster.groups != own.config.cluster.groups) {
+    lines.push_back(fmt::format("the quorums are {} in {}, and {} here",
+                                formats::describe_groups(theirs.config.cluster.groups), path,
+                                formats::describe_groups(own.config.cluster.groups)));
   }
   if (!theirs.config.super_digest.empty() && theirs.config.super_digest != own.config.super_digest) {
     lines.emplace_back("the super user has another password here");

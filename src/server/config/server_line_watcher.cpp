@@ -10,6 +10,7 @@
 #include <ranges>
 #include <utility>
 
+#include "formats/quorum_groups.hpp"
 #include "node/members/listings.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"
@@ -17,6 +18,20 @@
 #include "server/process/logging.hpp"
 
 namespace quorate::server {
+
+namespace {
+
+Result<QuorumGroups> reload_groups(std::string_view text, const std::vector<formats::ServerLine>& lines) {
+  formats::GroupLines groups;
+  for (const Property& property : parse_properties(text).value_or(std::vector<Property>())) {
+    if (is_numbered(property.key, "group") || is_numbered(property.key, "weight")) {
+      groups.add(property.key, property.value);
+    }
+  }
+  return groups.resolve(formats::quorums_of(lines, {}).voters);
+}
+
+}  // namespace
 
 Result<std::vector<formats::ServerLine>> reload_server_lines(std::string_view text,
                                                              const std::vector<formats::ServerLine>& before,
@@ -57,6 +72,7 @@ ServerLineWatcher::ServerLineWatcher(const ClusterConfig& cluster, NodeId self)
       allows_single_voter_(cluster.allows_single_voter),
       own_(*cluster.find(self)),
       lines_(cluster.servers),
+      groups_(cluster.groups),
       thread_(&ServerLineWatcher::watch, this) {}
 
 ServerLineWatcher::~ServerLineWatcher() {
@@ -80,6 +96,11 @@ std::vector<formats::ServerLine> ServerLineWatcher::lines_for_start() const {
   return all;
 }
 
+QuorumGroups ServerLineWatcher::groups() const {
+  const std::scoped_lock lock(mutex_);
+  return groups_;
+}
+
 void ServerLineWatcher::watch() {
   (void)::pthread_setname_np(::pthread_self(), "server-lines");
   const auto waits_on = [this] {
@@ -101,12 +122,13 @@ void ServerLineWatcher::reload(const Result<std::string>& text) {
   const std::vector<formats::ServerLine> before = lines();
   Result<std::vector<formats::ServerLine>> after =
       text ? reload_server_lines(*text, before, allows_single_voter_) : std::unexpected(text.error());
-  if (!after) {
+  Result<QuorumGroups> new_groups = after ? reload_groups(*text, *after) : std::unexpected(after.error());
+  if (!new_groups) {
     log_warning(fmt::format("cannot reload the server lines, so the previous ones stay in force: {}: {}", path_,
-                            after.error().message));
+                            new_groups.error().message));
     return;
   }
-  if (node::listed_ids(*after) == node::listed_ids(before)) {
+  if (node::listed_ids(*after) == node::listed_ids(before) && *new_groups == groups()) {
     return;
   }
   const bool is_leaving = std::ranges::count(*after, own_.id, &formats::ServerLine::id) == 0;
@@ -115,6 +137,7 @@ void ServerLineWatcher::reload(const Result<std::string>& text) {
                        is_leaving ? "; this server leaves the cluster once no member lists it" : ""));
   const std::scoped_lock lock(mutex_);
   lines_ = *std::move(after);
+  groups_ = *std::move(new_groups);
 }
 
 }  // namespace quorate::server

@@ -35,6 +35,7 @@ class ServerLineWatcher final : public host::ServerLineSource {
 
   [[nodiscard]] std::vector<formats::ServerLine> lines() const override;
   [[nodiscard]] std::vector<formats::ServerLine> lines_for_start() const override;
+  [[nodiscard]] QuorumGroups groups() const override;
 
  private:
   void watch();
@@ -46,6 +47,7 @@ class ServerLineWatcher final : public host::ServerLineSource {
   mutable std::mutex mutex_;
   std::condition_variable stop_;
   std::vector<formats::ServerLine> lines_;
+  QuorumGroups groups_;
   bool is_stopping_ = false;
   std::thread thread_;
 };

@@ -241,8 +241,7 @@ std::string settings_as_markdown() {
       "servers connect to the first port, and the second is unused. The ports after the semicolons are its "
       "`clientPort` and `secureClientPort`. With only one such line the server runs standalone, unless "
       "`standaloneEnabled=false`.\n"
-      "- `group.N` and `weight.N`: every voter has one vote. A weight other than 1, or more than one group, prevents "
-      "startup.\n"
+      "- `group.N=ID:ID:...` and `weight.ID=NUMBER` define [groups and weights](quorums.md) of voters.\n"
       "- `authProvider.N`: ZooKeeper's own providers are recognized. An unknown provider prevents startup.\n"
       "- `superUser.N` names a further SASL identity with all rights.\n";
   return out + protections_as_markdown() + inert_settings_as_markdown();

@@ -308,6 +308,8 @@ constexpr std::array cluster_rows = std::to_array<Setting>({
      "A follower starts an election when the leader is silent for one to two times this long. A leader whose process has exited is replaced immediately. Quorate only."},
     {"electionPriority", "", Kind::integer, "100", 1, 100, "", Effect::active,
      "A server with a higher priority is [preferred as the leader](three-sites.md#keep-the-leader-in-one-site). The lowest waits three times as long before it starts an election. Quorate only."},
+    {"leaderReturnDelay", "", Kind::integer, "0", 0, 86'400'000, "ms", Effect::active,
+     "A leader [hands over](three-sites.md#keep-the-leader-in-one-site) to a voter with a higher electionPriority once that has been healthy and caught up for this long. 0: the leader stays. Quorate only."},
     {"leaseReads", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: turn on [leases](reads.md#turn-on-leases). The leader's value applies to the cluster. Quorate only."},
     {"initLimit", "", Kind::integer, "10", 1, 1'000'000, "ticks", Effect::active,

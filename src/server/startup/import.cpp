@@ -260,7 +260,7 @@ class Importer {
   // Whether a new import would give the same result as `former`.
   [[nodiscard]] bool is_current(const migrate::ImportRecord& former) const {
     return former.source == source_.fingerprint && former.copy.voters == voter_ids(config_) &&
-           former.copy.server == config_.node &&
+           former.copy.groups == config_.cluster.groups && former.copy.server == config_.node &&
            (!options_.trusts_server_lines || former.copy.recorded_voters.empty()) &&
            (!options_.trusts_logs || (!former.copy.has_loss && !former.copy.is_partial)) &&
            (!options_.trusts_ensemble || former.copy.marks.empty()) && !refuse_import_state(config_, disk_);
@@ -291,12 +291,14 @@ class Importer {
                     .recorded_voters = {},
                     .marks = {},
                     .has_loss = loaded_.has_loss,
-                    .is_partial = loaded_.is_partial};
+                    .is_partial = loaded_.is_partial,
+                    .groups = config_.cluster.groups};
     if (!options_.trusts_ensemble) {
       record_.copy.marks = migrate::sample_history(loaded_);
     }
     if (!options_.trusts_server_lines) {
       record_.copy.recorded_voters = migrate::recorded_voters(*loaded_.tree);
+      record_.copy.recorded_groups = migrate::recorded_groups(*loaded_.tree);
     }
     record_.incarnation = {.high = host::true_random(), .low = host::true_random()};
     record_.source = source_.fingerprint;

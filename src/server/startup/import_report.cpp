@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "formats/quorum_groups.hpp"
 #include "migrate/conversion.hpp"
 #include "tree/state.hpp"
 
@@ -90,6 +91,11 @@ void warn_of_voters(const migrate::Source& source, const migrate::Copy& copy, st
     warnings.emplace_back(
         "/zookeeper/config names other voters than the server lines, so a majority of both may be needed to start; if "
         "the znode is out of date, import with --trust-server-lines");
+  } else if (!copy.recorded_voters.empty() && copy.recorded_groups != copy.groups) {
+    warnings.push_back(
+        fmt::format("ZooKeeper ran with {}, and the cluster will run with {}; to keep ZooKeeper's quorums, correct the "
+                    "group and weight lines and import again",
+                    formats::describe_groups(copy.recorded_groups), formats::describe_groups(copy.groups)));
   }
 }
 
@@ -124,7 +130,7 @@ std::string describe_next_step(const migrate::Copy& copy) {
   return fmt::format(
       "next: import on the other servers and run quorate serve on each; the cluster starts once {} of "
       "the {} voters have compared their data{}\n",
-      copy.voters.size() / 2 + 1, copy.voters.size(),
+      copy.quorums().quorum_text(), copy.voters.size(),
       migrate::counts(copy) ? "" : ", and this server's does not count");
 }
 

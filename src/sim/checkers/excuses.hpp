@@ -79,6 +79,7 @@ inline constexpr auto excuse_table = std::to_array<Excuse>({
     {"quick-change", "R-406"},
     {"second-leader", "F-506"},
     {"unguarded-empty", "R-430, R-431, R-432"},
+    {"empty-lone-quorum", "R-431"},
     {"restored-majority", "R-430"},
     {"outdated-majority", "R-430, R-432, R-433"},
     {"most-voters", "R-425"},

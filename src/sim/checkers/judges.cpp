@@ -249,7 +249,11 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   }
   if (const auto* flushed = std::get_if<raft::LeaderFlushed>(&message)) {
     judge_announcement(id, *flushed);
+  } else if (const auto* own = std::get_if<raft::VoterFlushed>(&message);
+             own != nullptr && reign(own->term).leader == id) {
+    judge_announcement(id, {.term = own->term, .index = own->index});
   }
+  shortcuts_.sent(id, to, message, server.durable.last());
   const auto* reply = std::get_if<raft::AppendReply>(&message);
   if (reply != nullptr) {
     judge_search(id, to, *reply);
@@ -390,6 +394,7 @@ void Judges::turned(const raft::Core& core) {
     server.counted_id = core.configuration_id();
     server.counted = core.configuration();
   }
+  shortcuts_.turned(core);
   server.is_candidate = core.role() == raft::Role::candidate;
 }
 
@@ -478,9 +483,7 @@ void Judges::judge_progress(const raft::Core& core) {
       return server != nullptr && server->durable.at(last) == own;
     };
     split_decisions_ +=
-        holds_for_most(core.configuration().members, holds) != holds_for_most(core.configuration().outgoing, holds)
-            ? 1U
-            : 0U;
+        holds_for_incoming(core.configuration(), holds) != holds_for_outgoing(core.configuration(), holds) ? 1U : 0U;
   }
 
   // Compare the entries and not only their indexes, because the follower must hold this leader's entry at `match`.

@@ -26,6 +26,7 @@
 #include "raft/core.hpp"
 #include "sim/checkers/check_counter.hpp"
 #include "sim/checkers/log_model.hpp"
+#include "sim/checkers/shortcut_checker.hpp"
 
 namespace quorate::sim {
 
@@ -227,6 +228,7 @@ class Judges : public CheckCounter {
   std::vector<std::optional<std::uint64_t>> digests_;          // The state's digest at each index.
   boost::unordered_flat_map<std::uint64_t, Mark> marks_;
   std::vector<NodeId> quiet_;
+  ShortcutChecker shortcuts_{*this};
   bool has_loss_ = false;
   bool is_retired_ = false;
   std::size_t successions_ = 0;

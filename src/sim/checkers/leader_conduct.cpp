@@ -305,8 +305,9 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
   }
   const Rule before = std::exchange(rule_, Rule{.id = core.configuration_id(), .configuration = core.configuration()});
   promises_.clear();
-  std::size_t sound = 0;
-  bool is_switch = voters_of(before.configuration) != voters_of(rule_.configuration);
+  std::vector<NodeId> sound;
+  bool is_switch = voters_of(before.configuration) != voters_of(rule_.configuration) ||
+                   (before.configuration.groups != rule_.configuration.groups && before.id != raft::LogId{});
   // the only voter of a cluster promotes all other configured voters in one step. Only a majority of the new
   // voters has to be reachable.
   const bool is_first = core.change() && core.change()->is_forced && voters_of(before.configuration) == 1;
@@ -317,7 +318,9 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
       continue;
     }
     is_switch = is_switch || is_new;
-    sound += (is_new && !is_first) || member.id == core.self() || answers(core, member.id, decided_) ? 1U : 0U;
+    if ((is_new && !is_first) || member.id == core.self() || answers(core, member.id, decided_)) {
+      sound.push_back(member.id);
+    }
     if (const raft::Progress* progress =
             is_new && !judges_->excuses("R-406", unless("first-voters", is_first)) ? find(core, member.id) : nullptr) {
       judge_promotion(core, *progress);
@@ -325,8 +328,8 @@ void LeaderConduct::judge_rule(const raft::Core& core) {
   }
   if (is_switch && core.change() &&
       judges_->checks("R-414", unless("leaving-joint", raft::is_joint(before.configuration) && !is_first)) &&
-      sound <= voters_of(rule_.configuration) / 2) {
-    violate(core, "R-414", "changes to a set of voters that has no reachable majority");
+      !holds_for_incoming(rule_.configuration, [&sound](NodeId id) { return std::ranges::count(sound, id) > 0; })) {
+    violate(core, "R-414", "changes to a set of voters that has no reachable quorum");
   }
   for (const raft::Member& member : before.configuration.members) {
     if (raft::find_member(rule_.configuration, member.id) == nullptr && member.id != core.self()) {
@@ -363,10 +366,10 @@ void LeaderConduct::judge_departure(const raft::Core& core) {
     return;
   }
   const Index removal = core.configuration_id().index;
-  const bool is_removed = !raft::is_joint(core.configuration()) && !has_vote(core.configuration(), core.self()) &&
+  const bool is_removed = !raft::is_joint(core.configuration()) && !has_weight_in(core.configuration(), core.self()) &&
                           removal > commit_ && removal <= core.commit_index();
   const bool has_heir = std::ranges::any_of(core.configuration().members, [&](const raft::Member& member) {
-    return member.role == raft::MemberRole::voter && answers(core, member.id, tick_);
+    return has_weight_in(core.configuration(), member.id) && answers(core, member.id, tick_);
   });
   if (term_ == core.term() && is_removed && judges_->checks("R-409", unless("no-successor", !has_heir)) &&
       !has_named_successor_) {

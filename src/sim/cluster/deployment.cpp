@@ -2,7 +2,9 @@
 
 #include <bit>
 
+#include "node/common/server_list.hpp"
 #include "raft/common/quorum.hpp"
+#include "sim/cluster/place.hpp"
 
 namespace quorate::sim {
 
@@ -32,6 +34,23 @@ std::optional<MachineSet> draw_listing(const MachineSet& listed, unsigned machin
     }
   }
   return next == listed ? std::nullopt : std::optional(next);
+}
+
+std::vector<formats::ServerLine> lines_in_file(const std::optional<Deployment>& deployment, const Knobs& knobs,
+                                               std::size_t machines) {
+  std::vector<formats::ServerLine> lines;
+  for (std::uint32_t id = 1; id <= machines; ++id) {
+    if (deployment ? !deployment->listed.contains(NodeId{id}) : knobs.spares > 0 && id > knobs.servers) {
+      continue;
+    }
+    const bool votes = deployment ? !deployment->observers.contains(NodeId{id}) : id <= knobs.servers;
+    const auto role = votes ? raft::MemberRole::voter : raft::MemberRole::learner;
+    const auto line =
+        node::parse_line(NodeId{id}, place_of(NodeId{id}, role, deployment && deployment->moved.contains(NodeId{id})));
+    ensure(line.has_value(), "place_of() returns a valid server line");
+    lines.push_back(*line);
+  }
+  return lines;
 }
 
 }  // namespace quorate::sim

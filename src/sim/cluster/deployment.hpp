@@ -3,11 +3,16 @@
 // The desired state of a cluster that a Helm chart or supervisor manages by configuration files (F-507). draw_listing()
 // chooses the next edit, and the Supervisor writes the files and restarts the servers.
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "base/ids.hpp"
 #include "base/prng.hpp"
+#include "base/quorum_system.hpp"
+#include "formats/server_line.hpp"
+#include "sim/plan/knobs.hpp"
 
 namespace quorate::sim {
 
@@ -39,9 +44,15 @@ struct Deployment {
   bool is_old_release = false;  // The binary is too old to report its server list to the leader.
   // A running process picks up changes to `listed` without a restart, even its own removal.
   bool is_reloaded = false;
+  std::optional<QuorumGroups> groups = {};  // If it is unset, the file keeps those of Knobs::groups.
 
   friend bool operator==(const Deployment&, const Deployment&) = default;
 };
+
+// All machines have the same configuration file until a supervisor edits it. The initial file does not list the spare
+// machines, which join only on request.
+[[nodiscard]] std::vector<formats::ServerLine> lines_in_file(const std::optional<Deployment>& deployment,
+                                                             const Knobs& knobs, std::size_t machines);
 
 // Returns `listed` with up to `removals_max` machines removed and up to two added. Returns nothing if the draw changes
 // nothing.

@@ -26,7 +26,11 @@ void count_messages(const Counters& counters, std::map<std::string, std::uint64_
                              "a request for a repair",
                              "entries for a repair",
                              "a snapshot for a repair",
-                             "the announcement of a leader's flush"};
+                             "the announcement of a leader's flush",
+                             "a voter's acknowledgement",
+                             "a mark",
+                             "a term query",
+                             "a term query's answer"};
   static_assert(kinds.size() == std::variant_size_v<raft::Message>);
   constexpr std::size_t part = 6;
   constexpr std::size_t parts_answer = 7;

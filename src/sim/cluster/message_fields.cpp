@@ -11,7 +11,8 @@ namespace {
 constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> plain_raft_types = {
     "vote",           "vote-reply",     "append",          "append-reply", "heartbeat",        "heartbeat-reply",
     "snapshot",       "snapshot-reply", "timeout-now",     "read-index",   "read-index-reply", "log-report",
-    "repair-request", "repair-entries", "repair-snapshot", "flushed"};
+    "repair-request", "repair-entries", "repair-snapshot", "flushed",      "voter-flushed",    "mark",
+    "term-query",     "term-answer"};
 
 // Returns the message's JSON fields, except for the term.
 std::string raft_message_fields(const raft::Message& message) {
@@ -59,6 +60,15 @@ std::string raft_message_fields(const raft::Message& message) {
   if (const auto* flushed = std::get_if<raft::LeaderFlushed>(&message)) {
     return fmt::format(R"(,"index":{})", raw(flushed->index));
   }
+  if (const auto* flushed = std::get_if<raft::VoterFlushed>(&message)) {
+    return fmt::format(R"(,"index":{})", raw(flushed->index));
+  }
+  if (const auto* mark = std::get_if<raft::CommitMark>(&message)) {
+    return fmt::format(R"(,"index":{})", raw(mark->index));
+  }
+  if (const auto* answer = std::get_if<raft::TermAnswer>(&message)) {
+    return fmt::format(R"(,"index":{})", raw(answer->index));
+  }
   const auto* chunk = std::get_if<raft::RepairChunk>(&message);
   return chunk != nullptr ? raft_message_fields(chunk->part) : "";
 }
@@ -67,7 +77,7 @@ std::string raft_message_fields(const raft::Message& message) {
 
 std::vector<std::string_view> raft_message_types() {
   std::vector<std::string_view> types = {"pre-vote", "pre-vote-reply", "commit"};
-  // Leave out "log-report" and all later types, which are the repair messages and "flushed".
+  // Leave out "log-report" and all later types, which are those of repairs and shortcuts.
   types.insert(types.end(), plain_raft_types.begin(), std::ranges::find(plain_raft_types, "log-report"));
   return types;
 }

@@ -19,8 +19,12 @@ class ReloadedFile final : public host::ServerLineSource {
   // Returns the file's lines, or nothing if the process should not reload them.
   using Read = std::function<std::optional<Lines>()>;
 
-  ReloadedFile(NodeId self, Lines at_start, Read read)
-      : self_(self), at_start_(std::move(at_start)), lines_(at_start_), read_(std::move(read)) {}
+  ReloadedFile(NodeId self, Lines at_start, Read read, std::function<QuorumGroups()> read_groups)
+      : self_(self),
+        at_start_(std::move(at_start)),
+        lines_(at_start_),
+        read_(std::move(read)),
+        read_groups_(std::move(read_groups)) {}
 
   [[nodiscard]] Lines lines() const override {
     if (const std::optional<Lines> file = read_()) {
@@ -36,12 +40,14 @@ class ReloadedFile final : public host::ServerLineSource {
     }
     return all;
   }
+  [[nodiscard]] QuorumGroups groups() const override { return read_groups_(); }
 
  private:
   NodeId self_;
   Lines at_start_;
   mutable Lines lines_;
   Read read_;
+  std::function<QuorumGroups()> read_groups_;
 };
 
 }  // namespace quorate::sim

@@ -211,19 +211,22 @@ void Server::become(std::uint64_t incarnation) {
 }
 
 void Server::set_version(std::uint32_t feature_level) {
-  version_ = std::min(feature_level, formats::known_feature_level());
+  // An older release does not start with group lines. Where the files are edited, the upgrade comes with those lines.
+  const bool needs_groups = around_.knobs.has_groups && (around_.knobs.scenario != Scenario::files || deployment_);
+  version_ = needs_groups ? formats::groups_level : std::min(feature_level, formats::known_feature_level());
 }
 
 // ---- Requests of operators.
 
-Result<void> Server::change_members(std::vector<raft::Member> target, const MachineSet& moved) {
+Result<void> Server::change_members(std::vector<raft::Member> target, const MachineSet& moved,
+                                    const std::optional<QuorumGroups>& groups) {
   if (!is_serving() || is_paused()) {
     return failure(ErrorCode::refused, "it is down");
   }
   for (raft::Member& member : target) {
     member.address = place_of(member.id, member.role, moved.contains(member.id));
   }
-  Result<void> begun = process_->member->change_members(std::move(target));
+  Result<void> begun = process_->member->change_members(std::move(target), groups);
   turn();
   return begun;
 }

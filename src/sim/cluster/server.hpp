@@ -96,7 +96,8 @@ class Server : private host::DiskEnvironment,
   void turn() { run_turn(host::Member::Wakeup::other); }
   void count_refused_stranger() { ++counters_.refused_strangers; }
   // Requests a membership change, as an operator would. The members in `moved` get their alternative host name.
-  Result<void> change_members(std::vector<raft::Member> target, const MachineSet& moved = {});
+  Result<void> change_members(std::vector<raft::Member> target, const MachineSet& moved = {},
+                              const std::optional<QuorumGroups>& groups = {});
   Result<void> transfer(NodeId target);
   void take_snapshot();
   void accept_loss();

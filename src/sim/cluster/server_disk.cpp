@@ -77,23 +77,8 @@ raft::Config Server::config() {
                       .codec = formats::configuration_codec()};
 }
 
-// All machines have the same configuration file until a supervisor edits it. The initial file does not list the spare
-// machines, which join only on request.
 std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deployment>& deployment) const {
-  const Knobs& knobs = around_.knobs;
-  std::vector<formats::ServerLine> lines;
-  for (std::uint32_t id = 1; id <= machines_->size(); ++id) {
-    if (deployment ? !deployment->listed.contains(NodeId{id}) : knobs.spares > 0 && id > knobs.servers) {
-      continue;
-    }
-    const bool votes = deployment ? !deployment->observers.contains(NodeId{id}) : id <= knobs.servers;
-    const auto role = votes ? raft::MemberRole::voter : raft::MemberRole::learner;
-    const auto line =
-        node::parse_line(NodeId{id}, place_of(NodeId{id}, role, deployment && deployment->moved.contains(NodeId{id})));
-    ensure(line.has_value(), "place_of() returns a valid server line");
-    lines.push_back(*line);
-  }
-  return lines;
+  return lines_in_file(deployment, around_.knobs, machines_->size());
 }
 
 std::vector<formats::ServerLine> Server::all_server_lines() const {
@@ -236,13 +221,22 @@ host::PeerOptions Server::peer_options() {
     installed->listed.insert(id_);
   }
   options.cluster.servers = server_lines(installed);
+  const auto listed_groups = [this] {
+    return deployment_.value_or(Deployment{}).groups.value_or(around_.knobs.groups);
+  };
+  options.cluster.groups = listed_groups();
+  options.slow_round_trip_us = around_.knobs.has_slow_links ? 0 : options.slow_round_trip_us;
+  options.versions.highest = around_.knobs.protocol_version(lives_ + raw(id_), version_);
   options.cluster.heartbeat_ms = around_.knobs.timing.heartbeat_us / 1000;
   options.cluster.election_ms = around_.knobs.timing.election_us / 1000;
   options.cluster.allows_single_voter = around_.knobs.allows_single_voter;
   if (around_.knobs.scenario == Scenario::files) {
-    options.cluster.watcher = std::make_shared<ReloadedFile>(id_, options.cluster.servers, [this] {
-      return deployment_ && deployment_->is_reloaded ? std::optional(server_lines(deployment_)) : std::nullopt;
-    });
+    options.cluster.watcher = std::make_shared<ReloadedFile>(
+        id_, options.cluster.servers,
+        [this] {
+          return deployment_ && deployment_->is_reloaded ? std::optional(server_lines(deployment_)) : std::nullopt;
+        },
+        listed_groups);
   }
   return options;
 }
@@ -401,7 +395,7 @@ void Server::begin_member(const paxos::Cluster& cluster) {
   process.checker.emplace(around_,
                           MemberChecker::Subject{*process.node, transport, clock_, paused_until_, conduct_, counters_});
   host::PeerOptions options = peer_options();
-  options.supported_level = formats::first_feature_level;
+  options.supported_level = around_.knobs.has_groups ? version_ : formats::first_feature_level;
   configure(options);
   process.member.emplace(host::Member::Parts{*process.node, *process.storage, *this, *this, *this, &transport}, options,
                          cluster);

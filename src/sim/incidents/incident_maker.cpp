@@ -75,12 +75,10 @@ bool IncidentMaker::live() {
   for (Machine& machine : site_.machines) {
     is_well = is_well && (fate_of(machine) != Fate::mounted_over || resync_onto_mount_point(machine));
   }
-  // Only a minority can miss acknowledged writes. Any further member with that fate is as good as intact.
-  std::size_t voters_left = incident_.voters;
+  // A quorum has to stay for the writes. Any further member with that fate is as good as intact.
   for (Machine& machine : site_.machines) {
-    const bool is_voter = raw(machine.id()) <= incident_.voters;
-    if (fate_of(machine) == Fate::behind && (!is_voter || 2 * (voters_left - 1) > incident_.voters)) {
-      voters_left -= is_voter ? 1U : 0U;
+    const auto stays = [&](NodeId id) { return id != machine.id() && !members_[raw(id) - 1].is_behind; };
+    if (fate_of(machine) == Fate::behind && incident_.quorums().is_quorum(stays)) {
       site_.run(100);
       machine.stop();
       member_of(machine).is_behind = true;
@@ -91,12 +89,12 @@ bool IncidentMaker::live() {
   return is_well && oracle_.write(2) && oracle_.take_lock() && oracle_.write(4) && settle();
 }
 
-// A sole voter has nobody to resync from, so it goes on with a copy of its directory.
+// A voter that every quorum needs has no leader to resync from, so it goes on with a copy of its directory.
 bool IncidentMaker::resync_onto_mount_point(Machine& machine) {
   site_.run(100);
   machine.stop();
   member_of(machine).old = {.disk = machine.disk, .writes = oracle_.written()};
-  if (incident_.voters > 1 || machine.id() != NodeId{1}) {
+  if (incident_.quorums().is_quorum([&machine](NodeId id) { return id != machine.id(); })) {
     machine.disk.replace();
   }
   machine.start();

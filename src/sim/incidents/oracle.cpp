@@ -112,24 +112,30 @@ void Oracle::judge_service(const Machine& machine) {
   }
   has_lost_unasked_ = true;
   std::map<Fate, std::size_t> voters;
-  std::size_t outdated = 0;
   for (std::size_t at = 0; at < incident_.voters; ++at) {
     ++voters[incident_.fates[at]];
-    outdated += shown_[at] != 0 && shown_[at] < before_incident_ ? 1U : 0U;
   }
   const std::size_t restored = voters[Fate::restored];
   const std::size_t empty = voters[Fate::unmounted] + voters[Fate::restore_interrupted];
-  is_outdated_ = 2 * outdated > incident_.voters;
+  const QuorumSystem quorums = incident_.quorums();
+  const auto are_quorum = [&](std::initializer_list<Fate> fates) {
+    return quorums.is_quorum([&](NodeId id) { return std::ranges::count(fates, incident_.fates[raw(id) - 1]) > 0; });
+  };
+  is_outdated_ = quorums.is_quorum(
+      [this](NodeId id) { return shown_[raw(id) - 1] != 0 && shown_[raw(id) - 1] < before_incident_; });
   is_restored_ =
-      !has_intervened_ && restored > 0 && (2 * restored > incident_.voters || restored + empty == incident_.voters);
-  is_unguarded_ =
-      !has_intervened_ && !incident_.is_guarded && 2 * (restored + voters[Fate::unmounted]) > incident_.voters;
+      !has_intervened_ && restored > 0 && (are_quorum({Fate::restored}) || restored + empty == incident_.voters);
+  is_unguarded_ = !has_intervened_ && !incident_.is_guarded && are_quorum({Fate::restored, Fate::unmounted});
   const bool shows_data = std::ranges::any_of(site_.machines, [this](const Machine& each) {
     return each.is_running() && incident_.fates[raw(each.id()) - 1] != Fate::unmounted &&
            (!each.member() || shown_[raw(each.id()) - 1] != 0);
   });
-  if (site_.judges.checks("R-431", unless("unguarded-empty", is_unguarded_ && !shows_data &&
-                                                                 voters[Fate::unmounted] == incident_.voters)) &&
+  const bool has_lone_quorum =
+      std::ranges::any_of(quorums.voters, [&](NodeId id) { return quorums.is_quorum_alone(id); });
+  if (site_.judges.checks(
+          "R-431",
+          unless("unguarded-empty", is_unguarded_ && !shows_data && voters[Fate::unmounted] == incident_.voters),
+          unless("empty-lone-quorum", is_unguarded_ && !shows_data && has_lone_quorum)) &&
       kept == 0) {
     site_.judges.violate("R-431", "an empty cluster serves");
   }

@@ -3,8 +3,10 @@
 #include <array>
 
 #include "base/text.hpp"
+#include "formats/quorum_groups.hpp"
 #include "sim/incidents/incident_maker.hpp"
 #include "sim/incidents/obedient_operator.hpp"
+#include "sim/plan/quorum_scenarios.hpp"
 
 namespace quorate::sim {
 
@@ -36,6 +38,12 @@ Incident incident_of(std::uint64_t seed) {
     observers = prng.below(2);
     incident.voters = observers == 0 ? 5 : 3;
     code = prng.next_u64();
+    if (prng.chance(1, 2)) {
+      incident.voters = 3 + prng.below(4 - observers);
+      while (incident.groups.empty()) {
+        incident.groups = draw_groups(incident.quorums().voters, prng);
+      }
+    }
   }
   for (; incident.fates.size() < incident.voters + observers; code /= fates) {
     incident.fates.push_back(static_cast<Fate>(code % fates));
@@ -49,7 +57,8 @@ std::string describe_incident(const Incident& incident) {
     append_item(text, fate_names.at(std::to_underlying(fate)));
   }
   return text + (incident.fates.size() > incident.voters ? " (observer)" : "") +
-         (incident.is_guarded ? "; db.autocreate=false" : "");
+         (incident.is_guarded ? "; db.autocreate=false" : "") +
+         (incident.groups.empty() ? "" : "; " + formats::describe_groups(incident.groups));
 }
 
 }  // namespace

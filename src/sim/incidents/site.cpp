@@ -9,11 +9,20 @@
 
 namespace quorate::sim::incidents {
 
+QuorumSystem Incident::quorums() const {
+  QuorumSystem system{.groups = groups};
+  for (std::uint64_t id = 1; id <= voters; ++id) {
+    system.voters.push_back(NodeId{id});
+  }
+  return system;
+}
+
 Site::Site(const Incident& incident, std::uint64_t seed, const Trace::Sink& sink)
     : prng(fork(seed, 1)), trace_(scheduler, sink), network_(scheduler, trace_, fork(seed, 2)) {
   host::ClusterOptions cluster;
   cluster.trusts_empty = !incident.is_guarded;
   cluster.allows_single_voter = incident.voters == 1;
+  cluster.groups = incident.groups;
   cluster.heartbeat_ms = 250;
   for (std::uint64_t id = 1; id <= incident.fates.size() && !incident.is_standalone; ++id) {
     const auto role = id <= incident.voters ? raft::MemberRole::voter : raft::MemberRole::learner;

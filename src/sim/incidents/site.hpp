@@ -35,6 +35,9 @@ struct Incident {
   bool is_standalone = false;
   bool is_guarded = false;  // db.autocreate=false
   bool has_log_directory = false;
+  QuorumGroups groups = {};
+
+  [[nodiscard]] QuorumSystem quorums() const;
 };
 
 class Site {

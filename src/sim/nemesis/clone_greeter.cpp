@@ -55,9 +55,9 @@ bool CloneGreeter::hears_original() const {
 
 bool CloneGreeter::is_original_dispensable() const {
   const host::PeerPort& port = member_->peers().port();
-  return port.has_had_leader() && node::has_majority(member_->core().configuration(), [&](NodeId id) {
-           return id != original_->id() && (id == member_->id() || port.is_connected(id));
-         });
+  return port.has_had_leader() && member_->core().electorate().has_quorum([&](NodeId id) {
+    return id != original_->id() && (id == member_->id() || port.is_connected(id));
+  });
 }
 
 void CloneGreeter::repeat() {

@@ -173,15 +173,15 @@ bool DamageGuard::has_majority() const {
 // No disk may be lost during a membership change, because the new majority might depend on that disk.
 bool DamageGuard::may_lose(const Server& server) const {
   const std::vector<const raft::Configuration*> open = configurations();
+  const bool awaits_first_groups = !around_.knobs.groups.empty() && open.front() == &servers_.front()->founding();
   const bool is_changing =
+      awaits_first_groups || supervisor_.is_regrouping(*open.front()) ||
       std::ranges::any_of(servers_, [](const auto& each) { return each->is_serving() && each->core().change(); });
   if (around_.judges.spares("loss-during-change", open.size() > 1 || raft::is_joint(*open.front()) || is_changing ||
                                                       workload_.changes_members()) ||
       around_.judges.spares("overlapping-disk-faults", has_passing_fault())) {
     return false;
   }
-  std::size_t voters = 0;
-  std::size_t lost = 0;
   for (const raft::Member& member : open.front()->members) {
     if (member.role == raft::MemberRole::learner && around_.knobs.spares == 0 &&
         raw(member.id) > around_.knobs.servers) {
@@ -190,11 +190,12 @@ bool DamageGuard::may_lose(const Server& server) const {
     if (around_.judges.spares("loss-during-change", member.role != raft::MemberRole::voter)) {
       return false;
     }
-    ++voters;
-    lost += member.id == server.id() || is_lost(member) || !servers_[raw(member.id) - 1]->has_joined() ? 1U : 0U;
   }
-  const bool is_dispensable = raw(around_.judges.committed()) > 0 && lost <= (voters - 1) / 2 && has_copies(&server) &&
-                              has_sure_majority(&server);
+  const auto is_left = [&](NodeId id) {
+    return id != server.id() && !is_lost(*raft::find_member(*open.front(), id)) && servers_[raw(id) - 1]->has_joined();
+  };
+  const bool is_dispensable = raw(around_.judges.committed()) > 0 && holds_for_quorum(*open.front(), is_left) &&
+                              has_copies(&server) && has_sure_majority(&server);
   return !around_.judges.spares("needed-disk", !is_dispensable);
 }
 

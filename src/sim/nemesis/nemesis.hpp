@@ -68,6 +68,7 @@ class Nemesis {
   void insist(std::uint64_t seed, MonoTime end);
   [[nodiscard]] Server* who_changes_members() const;
   [[nodiscard]] std::vector<raft::Member> draw_change(const Server& leading, std::uint64_t seed) const;
+  bool request_change(Server& leading, std::vector<raft::Member> target, std::uint64_t seed);
   [[nodiscard]] std::vector<raft::Member> draw_exchange(const Server& leading, std::uint64_t seed) const;
   [[nodiscard]] std::vector<raft::Member> draw_members(const Server& leading, std::uint64_t seed) const;
   bool edit_files(const Fault& fault);

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/checkers/majority.hpp"
 #include "sim/nemesis/nemesis.hpp"
+#include "sim/plan/quorum_scenarios.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -66,6 +68,20 @@ std::vector<raft::Member> Nemesis::draw_change(const Server& leading, std::uint6
   return seed % 2 == 0 ? draw_exchange(leading, seed) : draw_members(leading, seed);
 }
 
+// Returns whether the leader takes the change. In a run with groups, the new voters also get new groups and weights.
+bool Nemesis::request_change(Server& leading, std::vector<raft::Member> target, std::uint64_t seed) {
+  if (!around_.knobs.has_groups) {
+    return leading.change_members(std::move(target)).has_value();
+  }
+  Prng choice(seed);
+  raft::Configuration wanted{.members = std::move(target)};
+  wanted.groups = draw_groups(raft::incoming_quorums(wanted).voters, choice);
+  const auto keeps_its_data = [this](NodeId id) { return !find(id)->is_in_doubt(); };
+  return !leading.node().is_forming() &&
+         !around_.judges.spares("change-after-loss", !holds_for_quorum(wanted, keeps_its_data)) &&
+         leading.change_members(wanted.members, relocated_, wanted.groups).has_value();
+}
+
 bool Nemesis::strike_amid_change(const Fault& fault) {
   Server* from = who_changes_members();
   if (from == nullptr) {
@@ -73,7 +89,7 @@ bool Nemesis::strike_amid_change(const Fault& fault) {
   }
   const auto seed = static_cast<std::uint64_t>(fault.amount);
   ambush_ = Ambush{.fault = fault, .steps = seed % 3, .until = after_us(around_.scheduler.now(), patience_us)};
-  return from->change_members(draw_change(*from, seed)).has_value() || workload_.changes_members();
+  return request_change(*from, draw_change(*from, seed), seed) || workload_.changes_members();
 }
 
 // Called when a leader has appended a configuration that no other server has received yet. Triggers a pending Ambush.
@@ -119,7 +135,7 @@ void Nemesis::spring(const Fault& fault, Server& leading) {
 // Repeats a request for a membership change until a leader accepts it, as an impatient operator would.
 void Nemesis::insist(std::uint64_t seed, MonoTime end) {
   Server* from = who_changes_members();
-  const bool is_taken = from != nullptr && from->change_members(draw_change(*from, seed)).has_value();
+  const bool is_taken = from != nullptr && request_change(*from, draw_change(*from, seed), seed);
   if (!is_taken && around_.scheduler.now() < end) {
     until(insist_us, [this, seed, end] { insist(seed, end); });
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/checkers/majority.hpp"
 #include "sim/nemesis/nemesis.hpp"
 
 namespace quorate::sim {
@@ -15,15 +16,13 @@ constexpr std::uint64_t spread = 40;
 
 }  // namespace
 
-// Returns whether a majority of the voters is running and follows this leader in its term.
+// Returns whether a quorum is running and follows this leader in its term.
 bool Nemesis::is_followed(const Server& leading) const {
-  const raft::Configuration& configuration = leading.core().configuration();
-  const auto is_voter = [&configuration](const auto& server) { return raft::is_voter(configuration, server->id()); };
-  const auto follows = [&](const auto& server) {
-    return is_voter(server) && server->is_serving() && server->core().leader() == leading.id() &&
-           server->core().term() == leading.core().term();
-  };
-  return std::ranges::count_if(servers_, follows) > std::ranges::count_if(servers_, is_voter) / 2;
+  return holds_for_quorum(leading.core().configuration(), [&](NodeId id) {
+    const Server& server = *find(id);
+    return server.is_serving() && server.core().leader() == leading.id() &&
+           server.core().term() == leading.core().term();
+  });
 }
 
 // Ends the process at random by a clean stop, a kill or a power loss.
@@ -40,8 +39,9 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
   disk_lost_ = around_.scheduler.now();
   // Peers cannot see damage to a running server's files, so a membership change might make that server the only voter.
   // If that could lose data, stop the server before damaging it.
+  const bool may_change = around_.knobs.spares > 0 || around_.knobs.has_groups;
   const bool may_run_on = damage && may_strike_open_file(*damage) &&
-                          !around_.judges.spares("hidden-damage", around_.knobs.spares > 0 && !guard_.may_lose(server));
+                          !around_.judges.spares("hidden-damage", may_change && !guard_.may_lose(server));
   if (!may_run_on || prng_.chance(1, 2)) {
     halt(server, fault.for_us);
   }
@@ -49,9 +49,9 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
     return guard_.damage(server, *damage, false, prng_);
   }
   server.wipe();
-  // Sometimes restore a backup onto the empty disk, but not in runs with spare machines. There, empty servers may be a
-  // majority, and would bootstrap a second cluster from the backup.
-  if (prng_.chance(1, 3) && !around_.judges.spares("backup-among-empty-servers", around_.knobs.spares > 0)) {
+  // Sometimes restore a backup onto the empty disk, but not in runs whose quorums change. There, empty servers may be a
+  // quorum by their files, and would bootstrap a second cluster from the backup.
+  if (prng_.chance(1, 3) && !around_.judges.spares("backup-among-empty-servers", may_change)) {
     server.restore_backup();
   }
   return true;

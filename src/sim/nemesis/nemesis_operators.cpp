@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "sim/checkers/majority.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/nemesis/clone_greeter.hpp"
 #include "sim/nemesis/nemesis.hpp"
@@ -21,6 +22,11 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
   switch (fault.kind) {
     case Fault::Kind::members:
       return strike_members(fault);
+    case Fault::Kind::regroup: {
+      Server* from = who_changes_members();
+      return from != nullptr && is_settled(from->core()) &&
+             request_change(*from, from->core().configuration().members, static_cast<std::uint64_t>(fault.amount));
+    }
     case Fault::Kind::rivals:
       return strike_rivals(fault);
     case Fault::Kind::amid_change:
@@ -105,20 +111,19 @@ void Nemesis::relocate(Server& server) {
   around_.scheduler.after(supervision_us, [this, &server] { relocate(server); });
 }
 
-// Returns whether the new voters would keep a healthy majority after losing one more server. That is needed because the
+// Returns whether the new voters would keep a healthy quorum after losing one more server. That is needed because the
 // leader may still promote a joining server that has just lost its disk.
 bool Nemesis::may_join_lost(const raft::Core& leading) const {
   const auto& change = leading.change();
-  std::ptrdiff_t voters = 0;
-  std::ptrdiff_t sound = 0;
-  for (const raft::Member& member : change ? change->target : leading.configuration().members) {
-    const Server* server = find(member.id);
-    const bool is_sound = server != nullptr && server->is_serving() && !server->is_in_doubt() &&
-                          server->incarnation() == member.incarnation_high;
-    voters += member.role == raft::MemberRole::voter ? 1 : 0;
-    sound += member.role == raft::MemberRole::voter && is_sound ? 1 : 0;
-  }
-  return sound - 1 > voters / 2;
+  const raft::Configuration wanted =
+      change ? raft::Configuration{.members = change->target, .groups = change->groups} : leading.configuration();
+  return std::ranges::all_of(wanted.members, [&](const raft::Member& lost) {
+    return holds_for_incoming(wanted, [&](NodeId id) {
+      const Server* server = find(id);
+      return id != lost.id && server != nullptr && server->is_serving() && !server->is_in_doubt() &&
+             server->incarnation() == raft::find_member(wanted, id)->incarnation_high;
+    });
+  });
 }
 
 // Wipes the disk of a member that does not vote yet. That is safe, because no quorum has counted on it.
@@ -182,8 +187,8 @@ Server* Nemesis::who_changes_members() const {
 
 bool Nemesis::strike_members(const Fault& fault) {
   Server* from = who_changes_members();
-  return from != nullptr &&
-         from->change_members(draw_members(*from, static_cast<std::uint64_t>(fault.amount))).has_value();
+  const auto seed = static_cast<std::uint64_t>(fault.amount);
+  return from != nullptr && request_change(*from, draw_members(*from, seed), seed);
 }
 
 // F-506: requests a second membership change while one is in progress. Every server must refuse it.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/plan/quorum_scenarios.hpp"
+
 namespace quorate::sim {
 
 Supervisor::Supervisor(const Surroundings& around, Servers& servers, std::function<void(Server&)> stop)
@@ -14,10 +16,16 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
     return listed_.contains(member.id) && (member.role != raft::MemberRole::voter) == observers_.contains(member.id) &&
            member.incarnation_high == server.incarnation() && !server.is_out() && !server.is_in_doubt();
   };
-  if (is_rolling() || current.members.size() != listed_.size() || !std::ranges::all_of(current.members, is_as_listed)) {
+  if (is_rolling() || is_regrouping(current) || current.members.size() != listed_.size() ||
+      !std::ranges::all_of(current.members, is_as_listed)) {
     return false;
   }
   Prng prng(seed);
+  if (around_.knobs.has_groups) {
+    regroup(current, prng);
+    roll(pace_us);
+    return true;
+  }
   const bool edits_roles = observers_.size() > 0 || (seed % 4 == 1 && listed_.size() > 2);
   is_reloading_ = seed % 3 == 0 && !edits_roles;
   // Normally only a minority may be removed, because those servers are switched off. With a reload they keep voting
@@ -56,6 +64,15 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   return true;
 }
 
+// the first edit also upgrades each server, so it needs restarts.
+void Supervisor::regroup(const raft::Configuration& current, Prng& prng) {
+  is_reloading_ = groups_ && prng.chance(1, 3);
+  groups_ = draw_groups(raft::incoming_quorums(current).voters, prng);
+  for (const raft::Member& member : current.members) {
+    steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(prng.below(steps_.size() + 1)), {.server = member.id});
+  }
+}
+
 // Draws a new set of observers that leaves at least two voters. If there are observers now, the new set is empty at
 // least half of the time, because the other kinds of edit need a cluster without observers.
 MachineSet Supervisor::draw_observers(Prng& prng) const {
@@ -90,7 +107,7 @@ void Supervisor::take_step() {
     // A changed address cannot be reloaded, so it needs a restart. This happens if a server moved while this machine
     // was outside the cluster.
     const bool has_edited_line = server.deployment().value_or(Deployment{}).moved != moved_;
-    server.deploy({.listed = listed_, .moved = moved_, .is_reloaded = true});
+    server.deploy({.listed = listed_, .moved = moved_, .is_reloaded = true, .groups = groups_});
     if (has_edited_line) {
       stop_(server);
     }
@@ -99,7 +116,12 @@ void Supervisor::take_step() {
   if (listed_.contains(step.server)) {
     around_.trace.event(step.server, "files", step.is_old_release ? "edited, old release" : "edited");
     off_.erase(step.server);
-    server.deploy({.listed = listed_, .moved = moved_, .observers = observers_, .is_old_release = step.is_old_release});
+    server.deploy({.listed = listed_,
+                   .moved = moved_,
+                   .observers = observers_,
+                   .is_old_release = step.is_old_release,
+                   .groups = groups_});
+    server.set_version(groups_ ? formats::groups_level : server.version());
   } else {
     around_.trace.event(step.server, "files", "switched off");
     off_.insert(step.server);

@@ -35,6 +35,10 @@ class Supervisor {
   void finish();
 
   [[nodiscard]] bool is_rolling() const { return !steps_.empty(); }
+  // Returns whether the files have, or are getting, other groups than `current`.
+  [[nodiscard]] bool is_regrouping(const raft::Configuration& current) const {
+    return groups_ && (is_rolling() || *groups_ != current.groups);
+  }
   [[nodiscard]] bool is_listed(NodeId id) const { return listed_.contains(id); }
   [[nodiscard]] bool is_observer(NodeId id) const { return observers_.contains(id); }
   [[nodiscard]] bool is_switched_off(NodeId id) const { return off_.contains(id); }
@@ -45,6 +49,7 @@ class Supervisor {
     bool is_old_release = false;
   };
   [[nodiscard]] MachineSet draw_observers(Prng& prng) const;
+  void regroup(const raft::Configuration& current, Prng& prng);
   void roll(std::int64_t pace_us);
   void take_step();
 
@@ -55,8 +60,9 @@ class Supervisor {
   MachineSet moved_;
   MachineSet observers_;
   MachineSet off_;
-  bool is_reloading_ = false;  // The servers reload the current edit without a restart.
-  std::vector<Step> steps_;    // The remaining steps in reverse order, so the next one is at the back.
+  std::optional<QuorumGroups> groups_;  // It is unset until the first edit of the groups.
+  bool is_reloading_ = false;           // The servers reload the current edit without a restart.
+  std::vector<Step> steps_;             // The remaining steps in reverse order, so the next one is at the back.
 };
 
 }  // namespace quorate::sim

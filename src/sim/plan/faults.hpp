@@ -98,6 +98,7 @@ struct Fault {
     edit_files,   // F-507: the server lines are edited, with `amount` as the seed. One server restarts every `for_us`.
     roll_empty,   // F-507: one server after the other comes back with an empty disk, every `for_us`.
     relocate,     // A reconfig changes the server's address, and the server moves there.
+    regroup,      // the voters get other groups and weights, with `amount` as the seed.
     // leadership is transferred to the server. If that server already leads and `amount` is 0, the server with
     // the next id is the target instead.
     transfer,
@@ -154,6 +155,7 @@ struct PlanOptions {
   std::uint64_t steps_max = 0;  // Limits the steps of the fault phase. 0 means no limit.
   // If set, only the drawn faults with these indexes are kept. Indexes out of range are ignored.
   std::optional<std::vector<std::size_t>> only_faults = {};
+  bool may_have_groups = true;  // The library has no groups and weights.
 };
 
 // The name and description of a fault profile.

@@ -3,12 +3,21 @@
 #include <algorithm>
 #include <array>
 
+#include "formats/feature_level.hpp"
+#include "formats/peer/peer_frame.hpp"
+
 namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t millisecond = 1000;
 
 }  // namespace
+
+std::uint16_t Knobs::protocol_version(std::uint64_t start, std::uint32_t feature_level) const {
+  const bool must_report_groups = scenario == Scenario::files && feature_level >= formats::groups_level;
+  const bool is_old = mixes_protocols && start % 3 == 0 && !must_report_groups;
+  return is_old ? formats::row_note_version : formats::known_versions.highest;
+}
 
 void draw_odd_knobs(Prng& prng, Knobs& knobs) {
   const auto sometimes = [&prng] { return prng.chance(1, 4); };

@@ -60,6 +60,11 @@ struct Knobs {
   bool has_keeper_extensions = false;
   bool has_old_server = false;  // Server 1 starts with a binary that is too old to support keeperExtensions.
 
+  bool has_groups = false;       // the voters get groups and weights, which change during the run.
+  QuorumGroups groups = {};      // Those of the first configuration files.
+  bool has_slow_links = false;   // Every link counts as slow, so the shortcuts of are always taken.
+  bool mixes_protocols = false;  // Some processes speak a peer protocol that lacks those shortcuts.
+
   raft::Timing timing;
   Term first_term{};  // F-405: the initial members start in this term, as if the cluster were very old.
   raft::Limits limits;
@@ -101,6 +106,8 @@ struct Knobs {
     snapshot_entries = 10;
     limits.tail_entries_max = 10;
   }
+  // Returns the peer protocol version of a process. `start` differs between servers, and from one start to the next.
+  [[nodiscard]] std::uint16_t protocol_version(std::uint64_t start, std::uint32_t feature_level) const;
   [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }
   [[nodiscard]] bool is_outcast(NodeId id) const { return ((outcasts >> (raw(id) - 1)) & 1U) != 0; }
   // Returns how long a healthy cluster may take to answer: ten round trips and flushes, plus a heartbeat interval

@@ -15,6 +15,10 @@ struct BodyWriter {
   void operator()(const raft::Heartbeat& m) const { code.put(m.commit, m.round); }
   void operator()(const raft::HeartbeatReply& m) const { code.put(m.round); }
   void operator()(const raft::LeaderFlushed& m) const { code.put(m.index); }
+  void operator()(const raft::VoterFlushed& m) const { code.put(m.index); }
+  void operator()(const raft::CommitMark& m) const { code.put(m.waiter, m.index); }
+  void operator()(const raft::TermQuery& m) const { code.put(m.attempt, m.configuration); }
+  void operator()(const raft::TermAnswer& m) const { code.put(m.attempt, m.index, m.commit); }
   void operator()(const raft::TimeoutNow& /*m*/) const {}
   void operator()(const raft::LogReport& m) const {
     code.put(m.attempt, m.last, m.commit, m.ceiling, m.configuration, m.is_inquiry);
@@ -23,7 +27,7 @@ struct BodyWriter {
   void operator()(const raft::RepairEntries& m) const {
     code.put(m.part.previous, m.part.commit, m.part.entries, m.last);
   }
-  void operator()(const auto& /*m*/) const { fail("no scope of the search has snapshots or reads"); }
+  void operator()(const auto& /*m*/) const { fail("no scope of the search has snapshots"); }
 
   Code& code;
 };

@@ -109,6 +109,14 @@ TEST(explore, early_commits_keep_every_invariant_in_every_state) {
   EXPECT_EQ(search(scope_named("early-doubt"), 50'000).committed, 2U);
 }
 
+// I-105, I-203.
+TEST(explore, the_shortcuts_across_sites_keep_every_invariant) {
+  for (const std::string_view name :
+       {"voter-commit", "voter-elections", "voter-doubt", "reads-five", "reads-deposed", "reads-three"}) {
+    EXPECT_GE(search(scope_named(name), 30'000).committed, 2U) << name;
+  }
+}
+
 TEST(explore, a_run_is_the_same_each_time) {
   const SearchReport first = search(scope_named("pre-votes"), 5000);
   const SearchReport second = search(scope_named("pre-votes"), 5000);

@@ -164,6 +164,12 @@ const char* judge_logs(const Memory& memory, const View& view, std::span<const V
     if (view.read_point && raw(*view.read_point) < static_cast<std::uint64_t>(later - memory.committed.begin())) {
       return "R-702: a leader would read below an entry that was committed in its term";
     }
+    const auto counts_more = [&view](const View* other) {
+      return other->term == view.term && other->voters_flushed > view.doubt_point;
+    };
+    if (view.doubt_point && std::ranges::any_of(views, counts_more)) {
+      return "R-123: a leader would end a voter's doubt below an entry that it has acknowledged to a follower";
+    }
   }
   std::size_t uncommitted = 0;
   for (const auto& [index, voters] : view.configurations) {

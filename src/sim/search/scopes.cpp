@@ -154,7 +154,7 @@ std::vector<Scope> early_commits() {
   Scope elections = variant("early-elections", "early commits; one proposal, one more election");
   elections.term_max = Term{2};
   elections.time_outs = 1;
-  Scope five = variant("early-five", "no early commits among five voters");
+  Scope five = variant("early-five", "no early commits among five voters on fast links");
   five.founders = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}};
   Scope observer = variant("early-observer", "early commits; server 3 is an observer");
   observer.founders = {NodeId{1}, NodeId{2}, NodeId{4}};
@@ -183,12 +183,54 @@ std::vector<Scope> early_commits() {
   return {early, elections, five, observer, change, leases, doubt, doubt_election};
 }
 
+// In these scopes the leader and one follower are no quorum, except in `reads-three`.
+std::vector<Scope> shortcuts() {
+  const Scope commit = {.name = "voter-commit",
+                        .words = "three of five voters acknowledge to each other; one proposal, one crash",
+                        .founders = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}},
+                        .has_leader = true,
+                        .proposals = 1,
+                        .crashes = 1,
+                        .has_pre_vote = false,
+                        .has_step_down = false,
+                        .has_heartbeats = false,
+                        .has_early_commit = true,
+                        .has_shortcuts = true};
+  const auto variant = [](Scope scope, std::string_view name, std::string_view words) {
+    scope.name = name;
+    scope.words = words;
+    scope.crashes = 0;
+    return scope;
+  };
+  Scope elections = variant(commit, "voter-elections", "server 3 is a quorum alone; one proposal, one more election");
+  elections.founders.resize(3);
+  elections.heavy = NodeId{3};
+  elections.term_max = Term{2};
+  elections.time_outs = 1;
+  Scope doubt = variant(commit, "voter-doubt", "four voters; one proposal, one log loses its end");
+  doubt.founders.resize(4);
+  doubt.term_max = Term{2};
+  doubt.damages = 1;
+  doubt.refusals = 2;
+  doubt.disk_is_instant = true;
+  Scope five = variant(commit, "reads-five", "three of five voters; one proposal, two reads at a follower");
+  five.reads = 2;
+  five.disk_is_instant = true;
+  Scope deposed = variant(elections, "reads-deposed", "voter-elections, with two reads at a follower");
+  deposed.reads = 2;
+  deposed.disk_is_instant = true;
+  Scope three = variant(deposed, "reads-three", "three voters; one proposal, one more election, two reads");
+  three.heavy = NodeId{};
+  return {commit, elections, doubt, five, deposed, three};
+}
+
 std::vector<Scope> all() {
   std::vector<Scope> known = elections();
   std::ranges::move(replication(), std::back_inserter(known));
   std::ranges::move(changes(), std::back_inserter(known));
   std::ranges::move(damage(), std::back_inserter(known));
   std::ranges::move(early_commits(), std::back_inserter(known));
+  std::ranges::move(shortcuts(), std::back_inserter(known));
   return known;
 }
 

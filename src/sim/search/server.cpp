@@ -49,6 +49,9 @@ std::vector<raft::Member> members_of(const std::vector<NodeId>& voters, const st
 }
 
 Voters voters_of(const raft::Configuration& configuration) {
+  if (!configuration.groups.empty()) {
+    return {.incoming = bit_of(std::ranges::max(configuration.groups, {}, &GroupMember::weight).server)};
+  }
   Voters voters;
   for (const raft::Member& member : configuration.members) {
     voters.incoming |= member.role == raft::MemberRole::voter ? bit_of(member.id) : 0U;
@@ -109,10 +112,17 @@ raft::Core Server::start() {
   recovered.may_lack_last = disk_.may_lack_last;
   if (raft::Configuration first{.members = members_of(settings_.founders, settings_.observers)};
       raft::find_member(first, self_) != nullptr) {
+    for (const NodeId id : settings_.heavy == NodeId{} ? std::vector<NodeId>() : settings_.founders) {
+      first.groups.push_back({.server = id, .weight = id == settings_.heavy ? 10U : 1U});
+    }
     recovered.configuration = std::move(first);
   }
-  return raft::Core(config_of(self_, settings_), std::move(recovered), Blob(),
-                    Prng((std::uint64_t{raw(self_)} << 32U) + lives_));
+  raft::Core core(config_of(self_, settings_), std::move(recovered), Blob(),
+                  Prng((std::uint64_t{raw(self_)} << 32U) + lives_));
+  for (const NodeId id : settings_.has_shortcuts ? settings_.founders : std::vector<NodeId>()) {
+    core.set_link(id, {.has_shortcuts = true, .is_slow = true});
+  }
+  return core;
 }
 
 // ---- Inputs.
@@ -157,6 +167,12 @@ bool Server::change(const std::vector<NodeId>& voters) {
   const bool is_taken = core_.change_members(members_of(voters), true).has_value();
   collect();
   return is_taken;
+}
+
+void Server::read(std::uint64_t committed) {
+  ++reads_;
+  core_.read_index(committed, clock_);
+  collect();
 }
 
 void Server::finish_write() {
@@ -234,7 +250,9 @@ void Server::collect() {
   // Turn leases on only in the leader. A follower with leases on would delay its votes.
   core_.set_leases(settings_.has_leases && core_.role() == raft::Role::leader);
   for (const raft::Progress& peer : settings_.has_early_commit ? core_.peers() : std::span<const raft::Progress>()) {
-    core_.await_commit(peer.id());
+    if (peer.awaited < core_.log().last().index) {
+      core_.await_commit(peer.id());
+    }
   }
   raft::Output output;
   while (core_.has_output()) {
@@ -276,6 +294,9 @@ void Server::obey(raft::Output& output) {
     queue(std::move(write));
   }
   Index last = core_.applied_index();
+  for (const std::uint64_t committed : output.reads) {
+    find(raw(last) >= committed, "I-203: a read misses an entry that was committed before it arrived");
+  }
   for (const raft::Entry& entry : output.apply | std::views::join) {
     last = next(last);
     find(entry.index == last, "I-110: an index is left out or applied twice");
@@ -358,7 +379,11 @@ const Server::Course* Server::find_course(NodeId peer) const {
 
 // Appends an outgoing message to `into`, after replacing its counters by canonical values (see server.hpp).
 void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
-  if (std::holds_alternative<raft::ReadRequest>(envelope.message) || raw(envelope.to) > servers_count) {
+  // A leader's own rounds for reads are not part of the state, so they must have no effect.
+  const bool is_of_round = std::holds_alternative<raft::ReadRequest>(envelope.message) ||
+                           std::holds_alternative<raft::ReadReply>(envelope.message) ||
+                           (settings_.has_shortcuts && std::holds_alternative<raft::Heartbeat>(envelope.message));
+  if (is_of_round || raw(envelope.to) > servers_count) {
     return;
   }
   Packet packet{.from = self_, .to = envelope.to, .message = std::move(envelope.message)};
@@ -465,7 +490,9 @@ View Server::view() const {
             .voters = voters_of(core_.configuration()),
             .refusals = 0,
             .matches = {},
-            .campaign = {}};
+            .campaign = {},
+            .doubt_point = core_.reads().doubt_point(),
+            .reads = reads_};
   for (Index index{1}; index <= core_.log().last().index; index = next(index)) {
     if (core_.log().at(index).kind == raft::EntryKind::configuration) {
       view.configurations.emplace_back(index, voters_of(core_.configuration_at(index).configuration));
@@ -487,6 +514,9 @@ View Server::view() const {
   }
   if (const auto* follower = std::get_if<raft::Follower>(&core_.role_state())) {
     view.leader_flushed = follower->leader_flushed;
+    for (const raft::FlushExchange& exchange : follower->exchanges) {
+      view.voters_flushed = std::max(view.voters_flushed, exchange.flushed);
+    }
   }
   return view;
 }

@@ -14,8 +14,8 @@
 // - CheckQuorum is a separate input, which makes a leader step down.
 //
 // Ever-growing counters in messages would make equivalent states differ, so messages are stored in a canonical form. A
-// heartbeat's round becomes 0, because only reads need it and the search has none. An append's sequence number becomes
-// Course::changes plus one. The sequence number 0 means that no reply is wanted, and is left unchanged.
+// heartbeat's round becomes 0, because the search has only reads that followers confirm. An append's sequence number
+// becomes Course::changes plus one. The sequence number 0 means that no reply is wanted, and is left unchanged.
 
 #include <cstdint>
 #include <deque>
@@ -40,6 +40,8 @@ struct ServerSettings {
   bool trusts_timeout = false;   // Damage is treated as a torn write.
   bool has_early_commit = false;
   bool has_leases = false;
+  bool has_shortcuts = false;
+  NodeId heavy{};
 };
 
 // Summarizes one log entry by its term and a hash of all entries up to and including it.
@@ -84,6 +86,9 @@ struct View {
   std::uint64_t refusals = 0;  // On a leader, the most times that it has restarted replication to any one follower.
   std::vector<std::pair<NodeId, Index>> matches = {};  // On a leader, each follower's match index.
   std::optional<std::uint64_t> campaign = {};          // On a candidate, the id of its campaign.
+  std::optional<Index> doubt_point = {};               // On a leader, the index at which it would end a doubt now.
+  Index voters_flushed{};   // On a follower, the highest index that another voter has acknowledged to it.
+  std::uint32_t reads = 0;  // How many reads it has started.
 };
 
 class Server {
@@ -96,8 +101,9 @@ class Server {
   void beat();                 // Triggers a leader's heartbeat, or the next step of a log repair.
   bool propose(char command);  // Returns false if the core refuses the proposal.
   bool change(const std::vector<NodeId>& voters);
-  void finish_write();  // The oldest pending write becomes durable.
-  void crash();         // The server loses all that is not durable, and restarts at once.
+  void read(std::uint64_t committed);  // Starts a read, which has to see this many entries.
+  void finish_write();                 // The oldest pending write becomes durable.
+  void crash();                        // The server loses all that is not durable, and restarts at once.
   // Like crash(), but the log also loses its last `entries` durable entries. With `knows_end`, the server knows where
   // its log had ended, as after a clean stop.
   void damage(std::size_t entries, bool knows_end);
@@ -167,6 +173,7 @@ class Server {
   std::deque<Write> writes_;
   std::vector<Course> courses_;
   unsigned time_outs_in_doubt_ = 0;
+  std::uint32_t reads_ = 0;
   // The id of the latest election that this server has started since its last restart.
   std::uint64_t last_campaign_ = 0;
   std::vector<Packet> sent_;

@@ -15,7 +15,11 @@ namespace quorate::sim::search {
 namespace {
 
 void put_role(Code& code, const raft::Follower& follower) {
-  code.put(follower.leader, follower.verified, follower.acknowledged, follower.leader_flushed);
+  code.put(follower.leader, follower.verified, follower.acknowledged, follower.leader_flushed,
+           follower.exchanges.size());
+  for (const raft::FlushExchange& exchange : follower.exchanges) {
+    code.put(exchange.peer, exchange.flushed, exchange.marked, exchange.told);
+  }
 }
 
 void put_role(Code& code, const raft::Candidate& candidate) {
@@ -26,7 +30,18 @@ void put_role(Code& code, const raft::Candidate& candidate) {
 }
 
 void put_role(Code& code, const raft::Leader& leader) {
-  code.put(leader.term_start, leader.announced);
+  code.put(leader.term_start, leader.announced, leader.marked);
+}
+
+void put_reads(Code& code, const raft::ReadIndex& reads) {
+  code.put(reads.forwarded().size(), reads.indexed().size());
+  for (const raft::ReadIndex::Forwarded& read : reads.forwarded()) {
+    const raft::TermAnswer answer = read.tally.of_leader.value_or(raft::TermAnswer{});
+    code.put(read.id, read.attempt, read.tally.configuration, read.tally.voters, answer.index, answer.commit);
+  }
+  for (const raft::ReadIndex::Indexed& read : reads.indexed()) {
+    code.put(read.id, read.index);
+  }
 }
 
 void put_change(Code& code, const std::optional<raft::MemberChange>& change) {
@@ -78,7 +93,8 @@ std::string Server::code() const {
   code.put(core_.log().range(Index{1}, core_.log().last().index));
   code.put(core_.role_state().index());
   std::visit([&code](const auto& role) { put_role(code, role); }, core_.role_state());
-  ensure(core_.reads().forwarded().empty(), "no scope of the search reads");
+  code.put(reads_);
+  put_reads(code, core_.reads());
   ensure(!core_.transfer(), "no scope of the search transfers leadership");
   put_change(code, core_.change());
   for (const raft::Progress& peer : core_.peers()) {

@@ -39,7 +39,9 @@ World::World(const Scope& scope)
                 .disk_lies = scope.disk_lies,
                 .trusts_timeout = scope.trusts_timeout,
                 .has_early_commit = scope.has_early_commit,
-                .has_leases = scope.has_leases} {
+                .has_leases = scope.has_leases,
+                .has_shortcuts = scope.has_shortcuts,
+                .heavy = scope.heavy} {
   for (std::uint32_t i = 0; i < servers_count; ++i) {
     start_.servers[i] = number_server(Server(NodeId{i + 1}, settings_));
   }
@@ -106,6 +108,8 @@ void World::perform(Server& server, const Action& action) const {
       return;
     case Act::finish_write:
       return server.finish_write();
+    case Act::read:
+      return server.read(action.detail);
     case Act::crash:
       return server.crash();
     case Act::damage:
@@ -153,6 +157,11 @@ void World::list_actions(const State& state, std::vector<Action>& into) const {
     }
     if (servers_[state.servers[i]].core().repair().is_active()) {
       into.push_back({.act = Act::beat, .server = i});
+    }
+    if (i == 1 && view.role == raft::Role::follower && view.reads < scope_.reads) {
+      into.push_back({.act = Act::read,
+                      .server = i,
+                      .detail = static_cast<std::uint32_t>(memories_[state.memory].committed.size())});
     }
     if (view.role != raft::Role::leader) {
       const bool is_first = state.budget.time_outs == 0 && scope_.is_symmetric;
@@ -240,6 +249,8 @@ bool World::is_dead(const Facts& message, const State& state) const {
     case 2:   // AppendRequest
     case 4:   // Heartbeat
     case 15:  // LeaderFlushed
+    case 16:  // VoterFlushed
+    case 17:  // CommitMark
       return message.term < to.disk_term && !sender_learns;
     case 3:  // AppendReply
     case 5:  // HeartbeatReply
@@ -335,6 +346,8 @@ std::string World::announce(const Action& action) const {
     }
     case Act::finish_write:
       return name + " finishes its oldest write";
+    case Act::read:
+      return name + " starts a read that has to see " + std::to_string(action.detail) + " entries";
     case Act::crash:
       return name + " crashes, forgets what is not on its disk, and starts again";
     case Act::damage:

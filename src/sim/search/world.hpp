@@ -20,14 +20,25 @@
 
 namespace quorate::sim::search {
 
-enum class Act : std::uint8_t { time_out, lose_quorum, beat, propose, change, finish_write, crash, deliver, damage };
+enum class Act : std::uint8_t {
+  time_out,
+  lose_quorum,
+  beat,
+  propose,
+  change,
+  finish_write,
+  crash,
+  deliver,
+  damage,
+  read
+};
 
 struct Action {
   Act act = Act::beat;
   std::uint32_t server = 0;  // The index of the acting server, from 0. For `deliver`, it is the receiver.
   // The action's argument: the message id for `deliver`, the proposal's number for `propose`, and an index into
   // Scope::targets for `change`. For `damage` it is twice the number of lost entries, plus one if the server knows
-  // where its log had ended.
+  // where its log had ended. For `read` it is the number of committed entries.
   std::uint32_t detail = 0;
 
   [[nodiscard]] std::uint32_t packed() const;

@@ -265,7 +265,7 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
     return;
   }
   if (const auto* wanted = std::get_if<wire::ReconfigRequest>(&request_)) {
-    written.status = members_.ask(command, *wanted, Index{static_cast<std::uint64_t>(raw(context_.zxid))});
+    written.status = members_.ask(command, *wanted, Index{static_cast<std::uint64_t>(raw(context_.zxid))}, level_);
     written.is_void = written.status == Status::ok;  // An accepted reconfig is answered when the change ends.
     return;
   }

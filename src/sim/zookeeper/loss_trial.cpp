@@ -103,11 +103,14 @@ void LossTrial::run(bool is_needed, const std::function<void(std::int64_t)>& run
 void LossTrial::list_members() {
   const Knobs& knobs = around_.knobs;
   const raft::Configuration& members = *around_.judges.open_configurations(servers_.front()->founding()).front();
+  quorums_.groups = members.groups;
   Deployment files;
-  bool are_files_original = knobs.spares == 0;
+  files.groups = members.groups;
+  bool are_files_original = knobs.spares == 0 && !knobs.has_groups;
   for (Server* server : servers_) {
     if (raft::is_voter(members, server->id())) {
       voters_.push_back(server);
+      quorums_.voters.push_back(server->id());
       files.listed.insert(server->id());
     }
     if (server->deployment() && server->deployment()->moved.contains(server->id())) {
@@ -129,7 +132,7 @@ void LossTrial::stage_loss() {
   for (std::size_t at = 1; at < voters_.size(); ++at) {
     std::swap(voters_[at], voters_[prng_.below(at + 1)]);
   }
-  const std::size_t minority = (voters_.size() - 1) / 2;
+  const std::size_t minority = quorums_.failures_tolerated(quorums_.voters);
   const std::size_t behind = prng_.below(minority + 1);
   const std::size_t absent = prng_.below(minority + 1);
   // In half of the runs the clients start only further below, so that the entry that grants the lock is among those
@@ -202,9 +205,9 @@ bool LossTrial::accept() {
   }
   // The new cluster needs a majority with usable or empty data directories. So wipe unusable ones, as the server's log
   // message advises the operator to do.
-  const auto unusable = std::ranges::count_if(voters_, &Server::is_out);
+  const bool has_quorum = quorums_.is_quorum([this](NodeId id) { return !servers_[raw(id) - 1]->is_out(); });
   for (Server* server : listed_) {
-    if (server->needs_operator() || (server->is_out() && 2 * unusable >= std::ssize(voters_))) {
+    if (server->needs_operator() || (server->is_out() && !has_quorum)) {
       server->wipe();
     }
   }
@@ -310,9 +313,9 @@ void LossTrial::check_successor(const Server& server) {
   if (around_.judges.checks("R-424") && (std::exchange(successor_, server.cluster().id) || !server.is_of_successor())) {
     fail("a second cluster starts");
   }
-  const auto remaining = std::ranges::count_if(voters_, [](const Server* each) { return is_in_first_cluster(*each); });
-  if (around_.judges.checks("R-424") && 2 * remaining >= std::ssize(voters_)) {
-    fail("the successor starts before a majority has left");
+  const auto has_left = [this](NodeId id) { return !is_in_first_cluster(*servers_[raw(id) - 1]); };
+  if (around_.judges.checks("R-424") && !quorums_.is_quorum(has_left)) {
+    fail("the successor starts before a quorum has left");
   }
   const Server& founder = *servers_[raw(server.cluster().founders.front().seat.id) - 1];
   const std::optional<host::Departure> kept = departure_of(founder);

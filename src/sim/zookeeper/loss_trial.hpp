@@ -55,6 +55,7 @@ class LossTrial {
   std::function<void(std::int64_t)> run_for_;
   std::vector<Server*> listed_;
   std::vector<Server*> voters_;
+  QuorumSystem quorums_;                // That of `voters_`.
   std::vector<Server*> early_leavers_;  // The voters that left the old cluster before the new cluster was decided.
   bool is_successor_chosen_ = false;
   MachineSet away_;

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "formats/feature_level.hpp"
+#include "formats/quorum_groups.hpp"
 #include "raft/common/membership.hpp"
 #include "raft/common/quorum.hpp"
 
@@ -16,6 +18,7 @@ using tree::Status;
 
 constexpr std::string_view observer_mark = ":observer;";
 constexpr std::string_view line_begin = "server.";
+constexpr std::uint64_t groups_key = UINT64_MAX;  // All group and weight lines are kept as one, after the servers.
 
 // Splits `text` at commas, and calls `take` with each piece.
 template <class Take>
@@ -39,11 +42,18 @@ MembersModel::Lines MembersModel::lines_of(const raft::Configuration& configurat
       lines[raw(member.id)] = fmt::format("{}{}={}", line_begin, raw(member.id), member.address);
     }
   }
+  if (!configuration.groups.empty()) {
+    lines[groups_key] = formats::group_lines(configuration.groups).substr(1);
+  }
   return lines;
 }
 
 MembersModel::Lines MembersModel::lines_in(std::string_view text) {
   Lines lines;
+  if (const std::size_t end = text.find('\n'); end != std::string_view::npos) {
+    lines[groups_key] = text.substr(end + 1);
+    text = text.substr(0, end);
+  }
   for_each_part(text, [&lines](std::string_view line) {
     lines[std::stoull(std::string(line.substr(line_begin.size())))] = std::string(line);
   });
@@ -64,7 +74,8 @@ MembersModel::Lines MembersModel::wanted_by(const wire::ReconfigRequest& request
 
 // Validates a reconfig request, with the same checks in the same order as ZooKeeper (protocol 12.2). The request's
 // syntax is assumed to be valid.
-Status MembersModel::ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index) {
+Status MembersModel::ask(const wire::Command& command, const wire::ReconfigRequest& request, Index index,
+                         std::uint32_t level) {
   if (change_ || raft::is_joint(configuration_)) {
     return Status::reconfig_in_progress;
   }
@@ -75,8 +86,12 @@ Status MembersModel::ask(const wire::Command& command, const wire::ReconfigReque
     return Status::marshalling_error;
   }
   Lines wanted = wanted_by(request);
-  const auto voters = static_cast<std::size_t>(
-      std::ranges::count_if(wanted, [](const auto& each) { return !each.second.contains(observer_mark); }));
+  const bool has_groups = !configuration_.groups.empty();
+  if (has_groups ? is_null(request.new_members) : wanted.contains(groups_key) && level < formats::groups_level) {
+    return Status::bad_arguments;
+  }
+  const auto voters = static_cast<std::size_t>(std::ranges::count_if(
+      wanted, [](const auto& each) { return each.first != groups_key && !each.second.contains(observer_mark); }));
   const bool has_permit =
       std::ranges::find(command.credentials, "single-voter", &tree::Identity::id) != command.credentials.end();
   if (voters < (has_permit ? 1U : 2U) || voters > raft::voters_max) {
@@ -108,7 +123,7 @@ MembersModel::Step MembersModel::configure(const raft::Configuration& configurat
   // A server may join while a reconfig is pending. If the requested members do not include that server, carrying out
   // the reconfig would remove it permanently. So the reconfig fails instead.
   const bool brings_stranger = change_ && std::ranges::any_of(std::views::keys(next), [&](std::uint64_t id) {
-                                 return !known.contains(id) && !change_->wanted.contains(id);
+                                 return id != groups_key && !known.contains(id) && !change_->wanted.contains(id);
                                });
   if (is_wanted || brings_stranger) {
     step.end = end(is_wanted ? Status::ok : Status::new_config_no_quorum);

@@ -63,7 +63,7 @@ void MembershipChecker::after_round(const node::MembershipManager::Round& round)
     check_change(change);
     check_role_change(change);
     if (change.is_accepted) {
-      constexpr std::array events{"admits", "retires", "members", "members", "members"};
+      constexpr std::array events{"admits", "retires", "members", "members", "members", "members"};
       ++counters_.membership_changes[std::to_underlying(change.kind)];
       around_.trace.event(self_.id(), events[std::to_underlying(change.kind)],
                           raft::describe(raft::Configuration{.members = change.target, .outgoing = {}, .removed = {}}));
@@ -99,8 +99,15 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
   }
 }
 
-// a role change must agree with the configuration file of every reachable member.
+// a change of roles or groups must agree with the configuration file of every reachable member.
 void MembershipChecker::check_role_change(const MembershipChange& change) const {
+  const auto has_other_groups = [this](const raft::Member& other) {
+    return is_linked(other.id) && server(other.id).peers().listed_groups() != self_.peers().listed_groups();
+  };
+  if (change.kind == MembershipChange::Kind::groups && around_.judges.checks("R-425") &&
+      std::ranges::any_of(members_before_round_, has_other_groups)) {
+    around_.judges.violate("R-425", "the cluster gets groups that the file of a reachable member does not have");
+  }
   if (change.kind != MembershipChange::Kind::role) {
     return;
   }
@@ -176,7 +183,8 @@ void MembershipChecker::check_feature_level() const {
   const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
                                level == formats::imported_stats_level) &&
                               self_.keeps_history();
-  if (around_.judges.checks("R-121") && level > level_due(formats::known_feature_level()) && !is_for_history) {
+  if (around_.judges.checks("R-121") && level > level_due(formats::known_feature_level()) && !is_for_history &&
+      !(level == formats::groups_level && around_.knobs.has_groups)) {
     around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));
   }
   counters_.held_level_rounds +=
@@ -204,6 +212,9 @@ std::string MembershipChecker::unfinished_work() const {
         (member == nullptr || (member->role == raft::MemberRole::voter) == line.observer)) {
       return fmt::format("server {} lists server {}, which is not a member in that role", self, line.id);
     }
+  }
+  if (around_.knobs.scenario == Scenario::files && self_.peers().listed_groups() != current().groups) {
+    return fmt::format("server {} lists other groups than the cluster has", self);
   }
   return self_.node().state().feature_level() < level_due(supported) ? "the feature level is not raised" : "";
 }

@@ -5,7 +5,10 @@
 #include <string>
 #include <utility>
 
+#include "formats/quorum_groups.hpp"
+#include "node/common/server_list.hpp"
 #include "sim/cluster/place.hpp"
+#include "sim/plan/quorum_scenarios.hpp"
 #include "sim/zookeeper/user.hpp"
 
 namespace quorate::sim {
@@ -32,7 +35,11 @@ void User::change_members() {
   for (const ReplicaServer* server : society_.servers) {
     all += prng_.chance(1, 4) ? "" : (all.empty() ? "" : ",") + line_of(server->id());
   }
-  const std::uint64_t form = prng_.below(4);
+  const bool has_groups = society_.around.knobs.has_groups;
+  if (has_groups) {
+    all += formats::group_lines(draw_groups(formats::quorums_of(node::parse_servers(all), {}).voters, prng_));
+  }
+  const std::uint64_t form = has_groups && prng_.chance(1, 2) ? 3 : prng_.below(4);
   const ZnodeVersion* known = society_.chronicle.find(members, witness_.seen());
   const std::int64_t version = prng_.chance(1, 2) || known == nullptr ? -1 : raw(known->stat.mzxid);
   const Request& request = ask(Opcode::reconfig, "",

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
-#include "base/siphash.hpp"
+#include "formats/siphash.hpp"
 #include "wire/packing.hpp"
 
 namespace quorate::wire {
@@ -53,7 +53,7 @@ char* put_journal_acl(char* at, tree::AclView acl) {
 
 // Writes a keyed hash of a digest id, because the id itself would allow offline password guessing.
 char* put_journal_fingerprint(char* at, std::string_view digest_id, std::uint64_t cluster_secret) {
-  std::uint64_t hash = siphash(digest_id, cluster_secret, ~cluster_secret);
+  std::uint64_t hash = formats::siphash(digest_id, cluster_secret, ~cluster_secret);
   at = put_varint(put_journal_text(at, journal_fingerprint_key), journal_fingerprint_digits);
   for (std::size_t digit = 0; digit < journal_fingerprint_digits; ++digit, hash >>= 4U) {
     *at++ = "0123456789abcdef"[hash & 15U];

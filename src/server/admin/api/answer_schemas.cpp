@@ -333,6 +333,7 @@ Findings +Surveyed
   rows                ServerRow[]    One for each listed server.
   step                Step
   members             integer
+  survives            string         Which losses the cluster survives. Its wording may change.
   findings            Finding[]      Worst first.
 LeaderChange
   term                decimal

@@ -39,6 +39,7 @@ ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& so
     : config_(config),
       replica_(sources.replica),
       log_(sources.log),
+      degradation_(sources.degradation),
       member_(member),
       peers_(member.peers()),
       leaders_(config.node, config.cluster.election_ms),
@@ -68,7 +69,7 @@ void ClusterDesk::survey(const admin::Inquiry& inquiry, Receiver receiver) {
   }
   const std::uint64_t number = ++last_number_;
   Pending& pending = surveys_[number];
-  pending = {.survey = {.self = config_.node, .members = members()},
+  pending = {.survey = {.self = config_.node, .members = members(), .groups = replica_.core().configuration().groups},
              .missing = {config_.node},
              .deadline = after_ms(net::monotonic_now(), answer_ms_max),
              .receiver = std::move(receiver)};
@@ -121,7 +122,7 @@ void ClusterDesk::take_message(NodeId from, ByteView payload, MonoTime now) {
     leaders_.note_abdication(*message.abdication, now);
   }
   if (message.priority > 0 && message.priority <= raft::priority_default) {
-    member_.note_priority(from, static_cast<unsigned>(message.priority));
+    member_.note_priority(from, static_cast<unsigned>(message.priority), message.is_ready_to_lead);
   }
   if (message.report && message.number == clock_inquiry) {
     take_old_clock(from, message.report->time_ms);
@@ -179,6 +180,8 @@ void ClusterDesk::explain_handover(NodeId successor, host::HandoverCause cause) 
       return abdicate(admin::LeaderCause::requested, successor);
     case host::HandoverCause::drained:
       return abdicate(admin::LeaderCause::drained, successor);
+    case host::HandoverCause::preferred:
+      return abdicate(admin::LeaderCause::preferred, successor);
   }
 }
 
@@ -215,13 +218,24 @@ void ClusterDesk::watch_leader(MonoTime now) {
   }
 }
 
+// A server that does not reach a quorum itself would depose the leader, and then lose the election.
+bool ClusterDesk::is_ready_to_lead() const {
+  const auto is_reached = [this](NodeId id) { return id == config_.node || peers_->port().is_connected(id); };
+  return replica_.node().is_serving() && !replica_.core().is_in_doubt() && !peers_->is_leaving() &&
+         !degradation_.is_forced() && log_.space() == node::DiskSpace::enough &&
+         replica_.core().electorate().has_quorum(is_reached);
+}
+
 // The announcement is repeated, because a status frame can be lost with its connection.
 void ClusterDesk::announce_priority(MonoTime now) {
   constexpr std::int64_t interval_ms = 5000;
   const raft::Core& core = replica_.core();
-  const bool is_due = core.term() != announced_term_ || now >= announce_again_;
+  const bool is_ready = core.role() == raft::Role::follower && is_ready_to_lead();
+  const bool is_due = is_ready != was_ready_to_lead_ || core.term() != announced_term_ || now >= announce_again_;
   if (is_due && core.leader() != NodeId{} && core.leader() != config_.node &&
-      peers_->send_status(core.leader(), admin::encode_status({.priority = config_.cluster.priority}))) {
+      peers_->send_status(core.leader(),
+                          admin::encode_status({.priority = config_.cluster.priority, .is_ready_to_lead = is_ready}))) {
+    was_ready_to_lead_ = is_ready;
     announced_term_ = core.term();
     announce_again_ = after_ms(now, interval_ms);
   }

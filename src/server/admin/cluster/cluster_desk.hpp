@@ -64,6 +64,7 @@ class ClusterDesk {
   void take_report(std::uint64_t number, NodeId from, admin::Report report);
   void finish_surveys(MonoTime now);
   void watch_leader(MonoTime now);
+  [[nodiscard]] bool is_ready_to_lead() const;
   void announce_priority(MonoTime now);
   void ask_old_clocks(MonoTime now);
   void take_old_clock(NodeId from, std::uint64_t time_ms);
@@ -72,6 +73,7 @@ class ClusterDesk {
   const Config& config_;
   replica::Replica& replica_;
   const host::LogWriter& log_;
+  const DegradationControl& degradation_;
   host::Member& member_;
   host::PeerService* const peers_;  // Null on a standalone server.
   admin::LeaderHistory leaders_;
@@ -86,6 +88,7 @@ class ClusterDesk {
   MonoTime explained_until_{};  // Until this time, the cause of the current handover is not announced again.
   Term announced_term_{};       // The last term whose leader was told this server's priority.
   MonoTime announce_again_{};   // When to repeat that announcement.
+  bool was_ready_to_lead_ = false;
   MonoTime ask_clocks_again_{};
 };
 

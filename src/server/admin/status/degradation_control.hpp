@@ -29,6 +29,7 @@ class DegradationControl {
   void tick(MonoTime now);
 
   [[nodiscard]] admin::DegradationStatus status(MonoTime now) const;
+  [[nodiscard]] bool is_forced() const { return forced_ != replica::Degradation::normal; }
 
  private:
   struct Cause {

@@ -127,7 +127,7 @@ admin::ConfigurationStatus::Ensemble ensemble_configuration(const replica::Repli
     ensemble.observer = own->observer;
   }
   const raft::Core& core = replica.core();
-  ensemble.membership = replica::with_version(node::describe(node::servers_of(core.configuration())),
+  ensemble.membership = replica::with_version(node::describe_members(core.configuration()),
                                               replica.zxid_of(core.configuration_id().index));
   return ensemble;
 }

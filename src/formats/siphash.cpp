@@ -1,9 +1,9 @@
-#include "base/siphash.hpp"
+#include "formats/siphash.hpp"
 
 #include <bit>
 #include <cstddef>
 
-namespace quorate {
+namespace quorate::formats {
 namespace {
 
 struct SipState {
@@ -53,4 +53,4 @@ std::uint64_t siphash(ByteView text, std::uint64_t key_low, std::uint64_t key_hi
   return state.v0 ^ state.v1 ^ state.v2 ^ state.v3;
 }
 
-}  // namespace quorate
+}  // namespace quorate::formats

@@ -1,9 +1,9 @@
-#include "base/siphash.hpp"
+#include "formats/siphash.hpp"
 
 #include <gtest/gtest.h>
 #include <string>
 
-namespace quorate {
+namespace quorate::formats {
 namespace {
 
 // The key and the texts of the reference vectors are the bytes 0, 1, 2 and so on.
@@ -18,4 +18,4 @@ TEST(SipHash, gives_the_reference_values) {
 }
 
 }  // namespace
-}  // namespace quorate
+}  // namespace quorate::formats
