@@ -12,16 +12,18 @@
 namespace quorate::storage {
 namespace {
 
-constexpr std::array<char, 64U << 10> zeros{};
 // Zeros are synced after this many bytes, because a large backlog of dirty pages would stall other syncs.
 constexpr std::size_t zeros_unsynced_max = 1U << 20;
 
+// The zeros bypass the page cache, because filling and dropping its pages costs more CPU time than the write itself.
 Result<void> write_zeros(File& file, std::uint64_t from, std::uint64_t bytes) {
+  // This is not const, so that it takes no space in the binary.
+  alignas(formats::log_block_bytes) static std::array<char, 512U << 10> zeros{};
   const std::uint64_t end = from + bytes;
   std::uint64_t unsynced = 0;
   for (std::uint64_t offset = from; offset < end; offset += zeros.size()) {
     const std::uint64_t length = std::min<std::uint64_t>(zeros.size(), end - offset);
-    if (auto written = file.write(offset, ByteView(zeros.data(), length)); !written) {
+    if (auto written = file.write_uncached(offset, ByteView(zeros.data(), length)); !written) {
       return written;
     }
     unsynced += length;
@@ -30,8 +32,8 @@ Result<void> write_zeros(File& file, std::uint64_t from, std::uint64_t bytes) {
       if (auto synced = file.sync(); !synced) {
         return synced;
       }
-      // This lets the kernel reuse these pages for the next zeros. Fresh pages cost much more, especially in a virtual
-      // machine.
+      // On a file system without direct I/O, this lets the kernel reuse these pages for the next zeros. Fresh pages
+      // cost much more, especially in a virtual machine.
       file.forget_contents();
     }
   }
