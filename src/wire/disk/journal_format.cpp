@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <utility>
 
 #include "base/checksum.hpp"
@@ -38,11 +39,21 @@ char* put_journal_text(char* at, ByteView text) {
   return put_bytes(put_varint(at, text.size()), text);
 }
 
+// Writes an id, cut to its limit. GCC turns a memcpy of bounded length into `rep movs`, which is slow for a few bytes.
+char* put_journal_id(char* at, std::string_view id) {
+  const std::size_t bytes = std::min(id.size(), journal_id_bytes_max);
+  at = put_varint(at, bytes);
+  if (bytes > 0) {
+    std::memmove(at, id.data(), bytes);
+  }
+  return at + bytes;
+}
+
 char* put_journal_data(char* at, ByteView data) {
   return put_bytes(put_varint(at, is_null(data) ? 0 : data.size() + 1), data);
 }
 
-char* put_journal_acl(char* at, tree::AclView acl) {
+[[gnu::noinline]] char* put_journal_acl(char* at, tree::AclView acl) {
   at = put_varint(at, acl.size());
   for (const tree::AclEntry& entry : acl) {
     at = put_varint(at, zigzag(entry.permissions));
@@ -52,7 +63,7 @@ char* put_journal_acl(char* at, tree::AclView acl) {
 }
 
 // Writes a keyed hash of a digest id, because the id itself would allow offline password guessing.
-char* put_journal_fingerprint(char* at, std::string_view digest_id, std::uint64_t cluster_secret) {
+[[gnu::noinline]] char* put_journal_fingerprint(char* at, std::string_view digest_id, std::uint64_t cluster_secret) {
   std::uint64_t hash = formats::siphash(digest_id, cluster_secret, ~cluster_secret);
   at = put_varint(put_journal_text(at, journal_fingerprint_key), journal_fingerprint_digits);
   for (std::size_t digit = 0; digit < journal_fingerprint_digits; ++digit, hash >>= 4U) {
@@ -66,12 +77,12 @@ char* put_journal_logins(char* at, const tree::ChangeAuthor& author) {
   std::size_t logins = 0;
   for (const auto& [scheme, id] : author.credentials) {
     if ((scheme == "sasl" || scheme == "x509") && logins++ < journal_logins_max) {
-      at = put_journal_text(put_journal_text(at, scheme), id.substr(0, journal_id_bytes_max));
+      at = put_journal_id(put_journal_text(at, scheme), id);
     }
   }
   for (const auto& [scheme, id] : author.credentials) {
     if (scheme == "digest" && logins++ < journal_logins_max) {
-      at = put_journal_text(put_journal_text(at, scheme), id.substr(0, std::min(id.find(':'), journal_id_bytes_max)));
+      at = put_journal_id(put_journal_text(at, scheme), id.substr(0, id.find(':')));
       at = put_journal_fingerprint(at, id, author.cluster_secret);
     }
   }
@@ -252,14 +263,15 @@ void encode_journal_exclusions(std::string& body, std::span<const std::string> s
   }
 }
 
-void begin_journal_entry(std::string& body, std::int64_t zxid, std::int64_t time, const tree::ChangeAuthor& author) {
+[[gnu::flatten]] void begin_journal_entry(std::string& body, std::int64_t zxid, std::int64_t time,
+                                          const tree::ChangeAuthor& author) {
   constexpr std::size_t bytes_max = 64 + (journal_logins_max + 1) * (journal_id_bytes_max + 48);
   append_at_most(body, bytes_max, [&](char* const start) {
     char* at = put_little(put_little(start + sizeof(std::uint32_t), zxid), time) + sizeof(std::uint16_t);
     *at++ = static_cast<char>(author.cause);
     at = put_varint(put_little(at, raw(author.session)), raw(author.server));
     const auto address = std::ranges::find(author.credentials, std::string_view("ip"), &tree::Identity::scheme);
-    at = put_journal_text(at, address == author.credentials.end() ? "" : address->id.substr(0, journal_id_bytes_max));
+    at = put_journal_id(at, address == author.credentials.end() ? "" : address->id);
     at = put_journal_logins(at, author);
     char* const author_start = start + journal_entry_head_bytes;
     put_little(author_start - sizeof(std::uint16_t), static_cast<std::uint16_t>(at - author_start));
@@ -267,7 +279,7 @@ void begin_journal_entry(std::string& body, std::int64_t zxid, std::int64_t time
   });
 }
 
-void encode_journal_change(std::string& body, std::int32_t ordinal, const tree::ZnodeChange& change) {
+[[gnu::flatten]] void encode_journal_change(std::string& body, std::int32_t ordinal, const tree::ZnodeChange& change) {
   constexpr std::size_t fixed_bytes_max = 16 * varint_bytes_max;
   const std::size_t bytes_max = fixed_bytes_max + change.path.size() + change.znode.data.size() + change.data.size() +
                                 journal_acl_bytes_max(change.znode.acl) + journal_acl_bytes_max(change.acl);
