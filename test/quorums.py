@@ -174,7 +174,9 @@ def standby_takes_over(options):
         for server in sites.b:
             server.stop()
         lost = write(sites.a[0], "/only-in-a")
-        check("No such write was acknowledged" not in sites.forced(), "the doctor denies the loss")
+        said = sites.forced()
+        check("No such write was acknowledged" not in said, "the doctor denies the loss")
+        check("servers 1, 2, 3 can never start" in said, "the doctor does not warn of a second cluster")
         check(kept <= sites.operator.announced < lost, "the doctor states another loss")
         sites.back()
         check(not has(sites.a[0], "/only-in-a") and (sites.a[0].data / "damaged").is_dir(), "the old data is not set aside")

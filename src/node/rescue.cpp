@@ -20,6 +20,8 @@ raft::Member sole_voter(const paxos::Seat& seat) {
 
 raft::Configuration led_by_rescuer(raft::Configuration configuration) {
   configuration.outgoing.clear();
+  configuration.groups.clear();
+  configuration.outgoing_groups.clear();
   configuration.leaves_automatically = false;
   for (raft::Member& member : configuration.members) {
     member.role = raft::MemberRole::learner;

@@ -238,6 +238,12 @@ void Adviser::restart_with_new_data() {
   advice_.reason = step_.source
                        ? describe_source()
                        : fmt::format("The cluster serves, and {} cannot join it with the present data.", servers_);
+  if (!step_.fenced.empty()) {
+    say(
+        fmt::format("Make sure that {} can never start with the old data again. That is a quorum, and would serve as a "
+                    "second cluster.",
+                    servers_named(step_.fenced)));
+  }
   say(fmt::format("Stop {}.", servers_));
   if (step_.source) {
     write_source(row_at(rows_, step_.target));

@@ -47,7 +47,9 @@ class Diagnosis {
   }
   // Whether the server can run as the member that the newest log names.
   [[nodiscard]] bool is_member(const ServerRow& row) const;
-  [[nodiscard]] bool has_listed_quorum() const;
+  [[nodiscard]] bool has_listed_quorum() const { return is_listed_quorum(where(&ServerRow::is_voter)); }
+  [[nodiscard]] bool is_listed_quorum(const std::vector<NodeId>& servers) const;
+  [[nodiscard]] std::vector<NodeId> find_gone_quorum() const;
   [[nodiscard]] std::vector<NodeId> find_witnesses() const;
 
   const ServerRows& listed_;
@@ -223,6 +225,7 @@ Step Diagnosis::go_on() const {
   }
   step.target = has_id(voters, source_->server) ? source_->server : voters.front();
   step.witnesses = find_witnesses();
+  step.fenced = find_gone_quorum();
   // Members that run together can do all of it by themselves.
   const bool is_own_log =
       source_->kind == Source::Kind::directory && !source_->has_journal && step.target == source_->server;
@@ -259,8 +262,8 @@ bool Diagnosis::is_member(const ServerRow& row) const {
          (voter_sets_.empty() || std::ranges::none_of(voter_sets_.front().members, is_replacement));
 }
 
-// Whether the servers that are left can start a cluster, whichever of their files decides.
-bool Diagnosis::has_listed_quorum() const {
+// Whether these servers can start a cluster, whichever file decides.
+bool Diagnosis::is_listed_quorum(const std::vector<NodeId>& servers) const {
   QuorumSystem listed;
   for (const ServerRow& row : listed_) {
     if (row.is_voter) {
@@ -269,8 +272,15 @@ bool Diagnosis::has_listed_quorum() const {
   }
   return !rows_.empty() && std::ranges::all_of(rows_, [&](const ServerRow& row) {
     listed.groups = row.listed_groups;
-    return listed.is_quorum(where(&ServerRow::is_voter));
+    return listed.is_quorum(servers);
   });
+}
+
+std::vector<NodeId> Diagnosis::find_gone_quorum() const {
+  std::vector<NodeId> gone = said_.gone;
+  std::erase_if(gone, [this](NodeId id) { return std::ranges::count(rows_, id, &ServerRow::server) > 0; });
+  const auto is_quorum = [&gone](const formats::LoggedVoters& voters) { return voters.quorums().is_quorum(gone); };
+  return is_listed_quorum(gone) || std::ranges::any_of(voter_sets_, is_quorum) ? gone : std::vector<NodeId>();
 }
 
 // Returns the intact members whose logs the source covers, if every quorum has included one of them.

@@ -50,6 +50,8 @@ struct Step {
   bool needs_found = false;  // Too few voters are left, so `target` has to start with --found.
   // If set, every acknowledged write has reached one of these servers, and `source` has all that they hold.
   std::vector<NodeId> witnesses{};
+  // The servers that are said to be gone, if they are a quorum. They must never start with their data again.
+  std::vector<NodeId> fenced{};
 };
 
 [[nodiscard]] Step next_step(const ServerRows& rows, const Statements& said);

@@ -40,7 +40,7 @@ class Operator:
             heading, *paragraphs = text.split("\n\n")
             heading = " ".join(heading.split())
             self.steps.append(heading.split()[0])
-            if "first ask again with --backup FILE" in heading:
+            if self.backup and "first ask again with --backup FILE" in heading:
                 command += f" --backup {self.backup}"
                 continue
             if loss := re.search(r"any write after entry \d+ \(zxid (\w+)", heading):

@@ -135,6 +135,12 @@ void ObedientOperator::follow(const Step& step, const host::ServerRows& rows) {
     }
     case Step::Kind::set_aside:
     case Step::Kind::go_on:
+      // Only one server returns later. If it cannot serve alone, it keeps its data, which is the harder case.
+      for (const NodeId id : step.fenced) {
+        if (site_.quorums.is_quorum_alone(id)) {
+          site_.at(id).disk.replace();
+        }
+      }
       replace_data(step, rows);
       break;
     default:  // No incident has a cause that the other steps could remove, so only time can help.

@@ -23,6 +23,7 @@ Site::Site(const Incident& incident, std::uint64_t seed, const Trace::Sink& sink
   cluster.trusts_empty = !incident.is_guarded;
   cluster.allows_single_voter = incident.voters == 1;
   cluster.groups = incident.groups;
+  quorums = incident.quorums();
   cluster.heartbeat_ms = 250;
   for (std::uint64_t id = 1; id <= incident.fates.size() && !incident.is_standalone; ++id) {
     const auto role = id <= incident.voters ? raft::MemberRole::voter : raft::MemberRole::learner;

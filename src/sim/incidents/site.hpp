@@ -60,6 +60,7 @@ class Site {
   void keep_backup(const Machine& machine) { backup_ = machine.disk; }
   [[nodiscard]] Result<recovery::SavedState> read_backup();
 
+  QuorumSystem quorums;
   Prng prng;
   Scheduler scheduler;
   Judges judges;

@@ -54,7 +54,9 @@ Result<void> check_command(ByteView bytes, formats::EntryFacts& facts) {
   const bool is_write = facts.command.kind == formats::opaque_kind;
   facts.is_essential = !is_write;
   facts.may_be_forwarded = true;
-  const bool is_valid = is_write ? body->size() >= write_bytes : facts.command.kind == formats::abandoned_kind;
+  const bool is_of_node =
+      facts.command.kind == formats::abandoned_kind || facts.command.kind == formats::raise_level_kind;
+  const bool is_valid = is_write ? body->size() >= write_bytes : is_of_node;
   return is_valid ? Result<void>() : corrupt("a command is not a register write");
 }
 
