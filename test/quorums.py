@@ -81,7 +81,8 @@ def stay_down(group):
 
 def set_weights(group, weights):
     for server in group:
-        server.settings = {key: value for key, value in server.settings.items() if not key.startswith("weight.")} | weights
+        server.settings = {key: value for key, value in server.settings.items() if not key.startswith("weight.")}
+        server.settings |= weights
         kept = [line for line in server.config_path.read_text().splitlines() if not line.startswith("weight.")]
         server.config_path.write_text("\n".join([*kept, *map("=".join, weights.items()), ""]))
 
@@ -96,8 +97,8 @@ class TwoSites:
 
     @staticmethod
     def command(title, server):
-        text = blocks_in(title, "sh")[0].strip()
-        return text.replace("/etc/quorate/zoo.cfg", str(server.config_path)).replace("/var/lib/quorate", str(server.data))
+        text = blocks_in(title, "sh")[0].strip().replace("/etc/quorate/zoo.cfg", str(server.config_path))
+        return text.replace("/var/lib/quorate", str(server.data))
 
     def switch(self, weights, target, words):
         set_weights(self.cluster, weights)
@@ -107,7 +108,7 @@ class TwoSites:
     def planned(self):
         load = ClusterLoad(self.cluster, "planned")
         load.go_on(100)
-        self.switch(self.b_is_active, self.b, "all of group 1")
+        self.switch(self.b_is_active, self.b, "all of group 1 (servers 1, 2, 3)")
         load.go_on(100)
         load.end()
         load.judge(self.options.quorate)
@@ -124,7 +125,8 @@ class TwoSites:
         self.operator.start(self.b, founds=False)
         stay_down(self.b)
         self.operator.gone = {1, 2, 3}
-        self.operator.work(self.b[0], self.command("Force a switch", self.b[0]).partition(str(self.b[0].config_path))[2])
+        flags = self.command("Force a switch", self.b[0]).partition(str(self.b[0].config_path))[2]
+        self.operator.work(self.b[0], flags)
         write(self.b[1], "/forced")
         return " ".join(self.operator.transcript.split())
 
@@ -179,7 +181,8 @@ def standby_takes_over(options):
         check("servers 1, 2, 3 can never start" in said, "the doctor does not warn of a second cluster")
         check(kept <= sites.operator.announced < lost, "the doctor states another loss")
         sites.back()
-        check(not has(sites.a[0], "/only-in-a") and (sites.a[0].data / "damaged").is_dir(), "the old data is not set aside")
+        check(not has(sites.a[0], "/only-in-a"), "A serves its old data")
+        check((sites.a[0].data / "damaged").is_dir(), "the old data is not set aside")
 
 
 def reconfig_changes_groups(options):
@@ -189,14 +192,15 @@ def reconfig_changes_groups(options):
         client.start(30)
         listed = [line for line in client.get("/zookeeper/config")[0].decode().split() if line.startswith("server.")]
         client.reconfig(None, None, ",".join([*listed, "group.1=1:2:3:4", "weight.1=10"]))
-        same(group_lines(first), ["group.1=1:2:3:4", "weight.1=10", "weight.2=1", "weight.3=1", "weight.4=1"], "the groups")
+        weights = ["weight.1=10", "weight.2=1", "weight.3=1", "weight.4=1"]
+        same(group_lines(first), ["group.1=1:2:3:4", *weights], "the groups")
         for request in ((None, "4", None), (None, None, ",".join([*listed, "group.1=1:2", "group.2=3"]))):
             with contextlib.suppress(BadArgumentsError):
                 client.reconfig(*request)
                 check(False, f"{request} is accepted")
         done = run(options, "members", "--servers", f"127.0.0.1:{first.port}", "--auth", SUPER, "remove", "4")
         same(done.returncode, 0, f"members remove: {done.stderr}")
-        same(group_lines(first), ["group.1=1:2:3", "weight.1=10", "weight.2=1", "weight.3=1"], "the groups")
+        same(group_lines(first), ["group.1=1:2:3", *weights[:3]], "the groups")
         client.reconfig(None, None, ",".join(listed[:3]))
         client.stop()
         client.close()

@@ -90,7 +90,7 @@ class Sites:
         same(sorted(synced(self.members[OBSERVER]).children("/sites").body[0]), sorted(self.written), "the writes")
 
     def latency(self):
-        """A write travels to the leader, and from the quickest majority to a voter, or through the leader to an observer."""
+        """A write travels to the leader, and from the quickest majority to a voter. An observer asks the leader."""
         said = []
         for number, least in ((NEIGHBOUR, 40), (3, 40), (1, 80), (OBSERVER, 120)):
             took = min(self.write(self.members[number]) for _ in range(3))

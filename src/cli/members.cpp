@@ -409,7 +409,9 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
           ? fmt::format("cannot confirm that server {} is the leader: its server line has no client port, and conf is "
                         "not in 4lw.commands.whitelist",
                         id)
-          : fmt::format("server {} did not become the leader: check that it is a voting member and is running", id));
+          : fmt::format("server {} did not become the leader: check that it is a voting member and is running, and "
+                        "that its weight is not 0",
+                        id));
 }
 
 }  // namespace

@@ -88,10 +88,11 @@ GroupLines GroupLines::in(std::string_view text) {
 }
 
 Result<QuorumGroups> GroupLines::resolve(const std::vector<NodeId>& voters) const {
-  // Every release has taken one group and weights of 1 for plain majorities, whichever servers they name.
   const auto is_group = [](const auto& line) { return line.first.starts_with("group."); };
-  if (std::ranges::count_if(lines_, is_group) <= 1 &&
-      std::ranges::all_of(lines_, [&](const auto& line) { return is_group(line) || line.second == "1"; })) {
+  const auto group_count = std::ranges::count_if(lines_, is_group);
+  const bool has_equal_weights =
+      std::ranges::all_of(lines_, [&](const auto& line) { return is_group(line) || line.second == "1"; });
+  if (group_count == 0 && has_equal_weights) {
     return QuorumGroups();
   }
   Assignments given;
@@ -106,6 +107,10 @@ Result<QuorumGroups> GroupLines::resolve(const std::vector<NodeId>& voters) cons
                                              " is a voter but is in no group; name it in a line such as group.1=1:2:3");
     }
     given.weights.try_emplace(voter, 1);
+  }
+  // Every release has taken this for plain majorities, even if the group also names servers that do not vote.
+  if (group_count == 1 && has_equal_weights) {
+    return QuorumGroups();
   }
   QuorumSystem system{.voters = voters};
   for (const auto& [server, group] : given.groups) {

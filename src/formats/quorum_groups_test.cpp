@@ -50,6 +50,7 @@ TEST(GroupLines, that_amount_to_majorities_are_no_change) {  // R-441
 }
 
 TEST(GroupLines, refuse_malformed_lines) {
+  EXPECT_EQ(quorum_table(4, "group.1=1:2,group.1=3:4"), "refused") << "a typo must not turn the groups off";
   for (const std::string line : {"weight.1=-1", "weight.1=x", "weight.1", "weight.x=2", "weight.1=9007199254740993",
                                  "group.2=3;4", "group.=3"}) {
     EXPECT_EQ(quorum_table(2, "group.1=1:2," + line), "refused") << line;

@@ -35,11 +35,12 @@ std::string list_ids(std::span<const NodeId> ids) {
 
 Verdict wait_for(const QuorumSystem& system, std::span<const NodeId> present, std::string_view named_by,
                  std::string_view remarks) {
+  const std::string groups = system.groups.empty() ? "" : " with " + formats::describe_groups(system.groups);
   return {.kind = Verdict::Kind::wait,
           .origin = nullptr,
           .reason = fmt::format(
               "waiting for the imported data of {} of ZooKeeper's voters ({}, by {}); compared so far: {}{}",
-              system.quorum_text(), list_ids(system.voters), named_by, list_ids(present), remarks)};
+              system.quorum_text(), list_ids(system.voters) + groups, named_by, list_ids(present), remarks)};
 }
 
 const Stamp* find_mark(const Copy& copy, std::int64_t zxid) {

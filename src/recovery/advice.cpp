@@ -118,7 +118,7 @@ void Adviser::explain() {
     case Step::Kind::wait:
       advice_.reason = fmt::format(
           "Something has changed in the last seconds, so {} may still come up without help. If a server keeps "
-          "restarting, read its log.",
+          "restarting, or stays in the state loading as it does while an import waits, read its log.",
           servers_);
       say("Wait 10 seconds.");
       break;

@@ -138,11 +138,15 @@ TEST_F(Rows, a_row_survives_its_encoding_and_no_part_of_it_decodes) {
   EXPECT_EQ(bytes_to_hex(bytes),
             "010165000000000000000000052f64617461052f6461746100033c0004010b00000000000000000700000000000000023232000000"
             "0103010b000000000000006500000000000000020c000000000000006600000000000000030d000000000000006700000000000000"
-            "00000000000000");
+            "000000000000000000");
   EXPECT_EQ(formats::decode_row(Blob::copy(bytes + "a later field")).value(), rows[0]);
   for (std::size_t length = 0; length < bytes.size(); ++length) {
-    EXPECT_FALSE(formats::decode_row(Blob::copy(bytes.substr(0, length))));
+    const bool is_of_version_8 = length == bytes.size() - 2;
+    EXPECT_EQ(formats::decode_row(Blob::copy(bytes.substr(0, length))).has_value(), is_of_version_8);
   }
+  rows[0].listed_groups = {{NodeId{1}, 1, 5}};
+  rows[0].voter_sets[0].groups = {{NodeId{2}, 3, 4}};
+  EXPECT_EQ(formats::decode_row(Blob::copy(formats::encode_row(rows[0]))).value(), rows[0]);
 }
 
 }  // namespace

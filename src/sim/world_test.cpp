@@ -85,7 +85,7 @@ TEST(World, capped_clients_keep_their_order_and_finish) {  // S-216, S-217
 
 TEST(World, membership_scenarios_reach_their_goals) {  // F-706
   const auto expect_goal = [](auto is_drawn, const std::string& goal, const std::string& profile = "crashes") {
-    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
       const Plan plan = short_plan(seed, profile, ProgramKind::replica);
       if (!is_drawn(plan)) {
         continue;

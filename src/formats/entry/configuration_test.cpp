@@ -117,7 +117,7 @@ TEST(configuration, what_a_newer_version_writes_is_unsupported) {  // R-121
   field[3] = '\x17';
   field.insert(4 + 0x16, 1, 'x');
   EXPECT_EQ(error_of(field), ErrorCode::unsupported) << "a member's field";
-  EXPECT_EQ(error_of(bytes + std::string("\x01\x02xy", 4)), ErrorCode::unsupported) << "extension";
+  EXPECT_EQ(error_of(bytes + std::string("\x02\x02xy", 4)), ErrorCode::unsupported) << "extension";
   EXPECT_EQ(error_of(bytes + std::string("\x01\x03xy", 4)), ErrorCode::corrupt) << "half an extension";
 }
 

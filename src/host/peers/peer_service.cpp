@@ -346,7 +346,9 @@ void PeerService::tell_difference(MonoTime now) {
 std::string PeerService::difference_remedy() const {
   const raft::Configuration& logged = node_.core().configuration();
   return node::remedy_for_difference(logged, options_.reconfig_enabled) +
-         (logged.groups == groups_ ? "" : " docs/quorums.md shows how groups and weights are changed.");
+         (logged.groups == groups_ ? ""
+                                   : " Groups and weights in the files count only once all members have loaded the "
+                                     "same ones, so check the other servers' files and logs too; see docs/quorums.md.");
 }
 
 std::vector<NodeId> PeerService::foreign_servers() const {

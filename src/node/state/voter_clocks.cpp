@@ -19,6 +19,7 @@ void VoterClocks::keep_members(const raft::Configuration& configuration, NodeId 
 std::optional<VoterClocks::Majority> VoterClocks::majority(const raft::Configuration& configuration, MonoTime now,
                                                            std::int64_t age_ms_max) const {
   std::vector<std::int64_t> times;
+  std::vector<NodeId> heard;
   std::size_t voters = 0;
   for (const raft::Member& member : configuration.members) {
     const auto found = readings_.find(member.id);
@@ -30,9 +31,13 @@ std::optional<VoterClocks::Majority> VoterClocks::majority(const raft::Configura
     ++voters;
     if (reading != nullptr && elapsed_us(reading->at, now) <= age_ms_max * 1000) {
       times.push_back(raw(*reading->wall) + elapsed_us(reading->at, now) / 1000);
+      heard.push_back(member.id);
     }
   }
-  const std::size_t needed = voters / 2 + 1;
+  // A quorum that is no majority needs the time too. Its own clocks then decide, but never a single one.
+  const bool is_small_quorum =
+      heard.size() > 1 && heard.size() <= voters / 2 && raft::incoming_quorums(configuration).is_quorum(heard);
+  const std::size_t needed = (is_small_quorum ? heard.size() : voters) / 2 + 1;
   if (times.size() < needed) {
     return std::nullopt;
   }

@@ -44,6 +44,14 @@ std::string text_of(const Configuration& configuration) {
     text += static_cast<char>('a' + raw(removed.id));
     text += static_cast<char>('0' + removed.incarnation_low);
   }
+  for (const QuorumGroups* groups : {&configuration.groups, &configuration.outgoing_groups}) {
+    for (const GroupMember& each : *groups) {
+      text += groups == &configuration.groups ? '+' : '-';
+      text += static_cast<char>('a' + raw(each.server));
+      text += static_cast<char>('0' + each.group);
+      text += static_cast<char>('0' + each.weight);
+    }
+  }
   return text;
 }
 
@@ -63,9 +71,15 @@ Configuration configuration_of(ByteView text) {
   for (++at; text[at] != '|'; ++at) {
     configuration.outgoing.push_back(id_of(text[at]));
   }
-  for (++at; at < text.size(); at += 2) {
+  for (++at; at < text.size() && text[at] != '+' && text[at] != '-'; at += 2) {
     configuration.removed.push_back(
         RemovedMember{.id = id_of(text[at]), .incarnation_low = static_cast<std::uint64_t>(text[at + 1] - '0')});
+  }
+  for (; at < text.size(); at += 4) {
+    (text[at] == '+' ? configuration.groups : configuration.outgoing_groups)
+        .push_back({.server = id_of(text[at + 1]),
+                    .group = static_cast<std::uint64_t>(text[at + 2] - '0'),
+                    .weight = static_cast<std::uint64_t>(text[at + 3] - '0')});
   }
   return configuration;
 }

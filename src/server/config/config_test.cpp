@@ -632,9 +632,8 @@ TEST(config, a_cluster_that_is_not_quite_what_was_meant_gets_a_warning) {
     eight += std::string("server.") + id + "=h" + id + ":1:2\n";
   }
   EXPECT_NE(join(complaints(read_more(eight))).find("more than 7 servers would vote"), std::string::npos);
-  const std::string three = "\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2";
   for (const char* const times : {"heartbeatInterval=4000\nelectionTimeout=16000", "minSessionTimeout=500"}) {
-    EXPECT_NE(join(complaints(read_more(times + three))).find("clients are disconnected"), std::string::npos);
+    EXPECT_NE(join(complaints(read_more(three + times))).find("clients are disconnected"), std::string::npos);
   }
 }
 

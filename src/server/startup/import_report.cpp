@@ -130,7 +130,7 @@ std::string describe_next_step(const migrate::Copy& copy) {
   return fmt::format(
       "next: import on the other servers and run quorate serve on each; the cluster starts once {} of "
       "the {} voters have compared their data{}\n",
-      copy.quorums().quorum_text(), copy.voters.size(),
+      (copy.recorded_groups.empty() ? copy.quorums() : copy.recorded_quorums()).quorum_text(), copy.voters.size(),
       migrate::counts(copy) ? "" : ", and this server's does not count");
 }
 

@@ -84,11 +84,13 @@ std::optional<std::string> judge_commit(Memory& memory, const View& before, cons
   while (memory.committed.size() < raw(after.commit)) {
     const std::size_t place = memory.committed.size();
     const Mark& mark = after.log[place];
-    const bool is_early = before.role != raft::Role::leader;
+    // A server that is a quorum by itself is elected and commits in one step.
+    const View& committer = after.role == raft::Role::leader ? after : before;
+    const bool is_early = committer.role != raft::Role::leader;
     if (is_early && after.commit > after.leader_flushed) {
       return "I-105: a server that does not lead commits what no leader has committed or announced";
     }
-    if (after.log[raw(after.commit) - 1].term != before.term) {
+    if (after.log[raw(after.commit) - 1].term != committer.term) {
       return "I-104: an entry of an older term is committed by counting (R-310)";
     }
     // A configuration takes effect when it is appended. If this step appended one, the commit may rest on

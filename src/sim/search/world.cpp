@@ -158,7 +158,8 @@ void World::list_actions(const State& state, std::vector<Action>& into) const {
     if (servers_[state.servers[i]].core().repair().is_active()) {
       into.push_back({.act = Act::beat, .server = i});
     }
-    if (i == 1 && view.role == raft::Role::follower && view.reads < scope_.reads) {
+    const bool is_led = view.role == raft::Role::follower && servers_[state.servers[i]].core().leader() != NodeId{};
+    if (i == 1 && is_led && view.reads < scope_.reads) {
       into.push_back({.act = Act::read,
                       .server = i,
                       .detail = static_cast<std::uint32_t>(memories_[state.memory].committed.size())});
