@@ -65,7 +65,8 @@ RECOVERY_RULES = re.compile(r"R-43[0-4]")
 # Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
 DAMAGE_OPTIONS = ["--profile", "rot"]
 # These mutants need a situation that only some runs of one profile have.
-PROFILES = {"peer_counts_a_non_member": "scenes", "sole_voter_ignores_another_cluster": "disks"}
+PROFILES = {"peer_counts_a_non_member": "scenes", "sole_voter_ignores_another_cluster": "disks",
+            "doubt_gets_a_read_index": "rot"}
 # A mutant whose tests take so many times the processor time that they take without it, and so many seconds at least, does
 # not end. Processor time: a machine that is busy with something else kills nobody.
 TIMES_SOUND = 20

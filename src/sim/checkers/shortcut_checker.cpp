@@ -7,6 +7,14 @@
 #include "sim/checkers/judges.hpp"
 
 namespace quorate::sim {
+namespace {
+
+std::string describe_early_end(NodeId voter, Index end, Index acknowledged) {
+  return fmt::format("a doubt of server {} would end at {}, and it has acknowledged {} to a follower", raw(voter),
+                     raw(end), raw(acknowledged));
+}
+
+}  // namespace
 
 void ShortcutChecker::sent(NodeId from, NodeId to, const raft::Message& message, Index durable) {
   if (const auto* flushed = std::get_if<raft::VoterFlushed>(&message)) {
@@ -24,14 +32,21 @@ void ShortcutChecker::sent(NodeId from, NodeId to, const raft::Message& message,
     const Acknowledged& known = voters_[{to, reply->term}];
     if (known.request == reply->attempt && judges_.checks("R-123", judges_.unless_rolled_back()) &&
         reply->index < known.before_request) {
-      judges_.violate("R-123",
-                      fmt::format("a doubt of server {} would end at {}, and it has acknowledged {} to a follower",
-                                  raw(to), raw(reply->index), raw(known.before_request)));
+      judges_.violate("R-123", describe_early_end(to, reply->index, known.before_request));
     }
   }
 }
 
 void ShortcutChecker::turned(const raft::Core& core) {
+  // Any voter may restart in doubt at any moment, so the leader's answer must be right even while nobody asks.
+  const std::optional<Index> doubt_point = core.reads().doubt_point();
+  for (const raft::Progress& peer : core.peers()) {
+    const auto known = voters_.find({peer.id(), core.term()});
+    if (doubt_point && known != voters_.end() && judges_.checks("R-123", judges_.unless_rolled_back()) &&
+        *doubt_point < known->second.highest) {
+      judges_.violate("R-123", describe_early_end(peer.id(), *doubt_point, known->second.highest));
+    }
+  }
   const auto* follower = std::get_if<raft::Follower>(&core.role_state());
   if (follower == nullptr) {
     return;

@@ -105,7 +105,7 @@ std::optional<std::string> judge_commit(Memory& memory, const View& before, cons
     if (!voters.has_quorum(holders & ~forgetful(views, place, mark.chain))) {
       return "I-105: an entry is committed with the help of a server that has lost it and is no longer in doubt";
     }
-    memory.committed.push_back(Committed{.mark = mark, .in = before.term, .voters = voters});
+    memory.committed.push_back(Committed{.mark = mark, .in = committer.term, .voters = voters});
     for (const auto& [index, configuration] : after.configurations) {
       if (raw(index) != place + 1) {
         continue;
