@@ -374,6 +374,15 @@ def a_damaged_member(options):
         check(all(each["id"] != "damaged_data" for each in findings_of(options, damaged)), "a loss counts as a repair")
 
 
+def groups_that_every_quorum_needs(options):
+    cluster = trio(options)
+    for member in cluster:
+        member.settings |= {"group.1": "1:2", "group.2": "3", "weight.2": "0"}
+    with running(cluster):
+        finds(options, cluster.leader(), "indispensable_server", "warning", "Every quorum needs", on=[1, 3])
+        finds(options, cluster.leader(), "indispensable_group", "warning", "group 1 .* or group 2")
+
+
 def every_finding_is_provoked():
     page = (servers.ROOT / "docs/doctor.md").read_text()
     sources = "".join(path.read_text() for path in (servers.ROOT / "src/admin/doctor").glob("*.cpp"))
@@ -389,7 +398,7 @@ def main():
     has_mounts, has_network = may_mount(), has_only_loopback()
     for case, can_run in ((a_healthy_cluster, True), (members_that_differ_and_fail, True),
                           (large_znodes_and_little_memory, True), (sessions_that_keep_expiring, True),
-                          (a_journal_that_is_too_small, True),
+                          (a_journal_that_is_too_small, True), (groups_that_every_quorum_needs, True),
                           (a_history_that_was_off, True), (sequence_counters_near_their_limit, True),
                           (a_cap_that_is_reached, True), (a_damaged_member, True),
                           (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),

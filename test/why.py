@@ -273,7 +273,7 @@ FAULTS = {
     its_servers_disk_stalls: "slow_disk hung_disk",
     its_servers_disk_is_full: "full_disk",
     its_server_is_crowded: "crowded",
-    its_server_is_removed: "members rivals amid_change insist",
+    its_server_is_removed: "members rivals amid_change regroup insist",
     wrong_clocks_change_no_answer: "wall_jump strobe drift",
     a_silent_client_is_to_blame: "transfer snapshot repeat reorder stray lose_joiner clone twin found",
 }

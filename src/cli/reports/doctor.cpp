@@ -99,11 +99,11 @@ void print_findings(const Json& answer) {
     }
   }
   const std::string members = text_at(answer, "members");
-  print_line(fmt::format("{} in a cluster of {} member{}", counts.empty() ? "OK: no findings" : counts, members,
-                         members == "1" ? "" : "s"));
   if (member_of(answer, "survives").is_string() && members != "1" && count_findings(answer, "critical") == 0) {
     print_line(text_at(answer, "survives"));
   }
+  print_line(fmt::format("{} in a cluster of {} member{}", counts.empty() ? "OK: no findings" : counts, members,
+                         members == "1" ? "" : "s"));
 }
 
 void print_advice(const recovery::Advice& advice) {

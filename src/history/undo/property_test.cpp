@@ -648,15 +648,34 @@ class ScriptStory {
     }
   }
 
+  // If two entries overlap, the undo of the newer one may delete a znode that is older than `scope`. If that had a
+  // value which `scope` has written at or below `path`, the history looks exactly like a move by two sessions (H-511).
+  bool resembles_undone(const std::string& path, const Command& scope, std::int64_t end) const {
+    return std::ranges::any_of(server_.journal, [&](const zk::Change& undone) {
+      const auto is_copy = [&](const zk::Change& each) {
+        return each.after && each.position.zxid > scope.to && Model::below(each.path, path) &&
+               each.after->data == undone.before->data;
+      };
+      return undone.position.zxid > end && !undone.after && undone.before->mzxid <= scope.to &&
+             std::ranges::any_of(server_.journal, is_copy);
+    });
+  }
+
   // Deletes that the listing does not show may rightly make an undo keep a copy, or lack an ancestor.
   void undo_newest_first(const std::vector<Line>& lines, const std::string& path) {
     const bool is_all_listed = std::ranges::none_of(server_.journal, [&](const zk::Change& each) {
       return each.position.zxid > start_ &&
              (server_.is_hidden(each.path) || (!each.after && !Model::below(each.path, path)));
     });
+    const std::int64_t end = server_.zxid;
     for (const Line& line : lines) {
       if (is_all_listed && line.offers.undo) {
-        UndoRun undo(server_, {.scope = *line.offers.undo});
+        const std::vector<std::string> kept = UndoRun(server_, {.scope = *line.offers.undo}).reported;
+        const bool may_force = !kept.empty() && std::ranges::all_of(kept, [&](const std::string& each) {
+          return resembles_undone(each, *line.offers.undo, end);
+        });
+        UndoRun undo(server_, may_force ? UndoRequest{.scope = *line.offers.undo, .on_conflict = OnConflict::force}
+                                        : UndoRequest{.scope = *line.offers.undo});
         ASSERT_TRUE(undo.reported.empty())
             << line.offers.undo->text() << " leaves " << undo.reported.front() << server_.text();
         apply(server_, undo);

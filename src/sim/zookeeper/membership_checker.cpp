@@ -158,7 +158,8 @@ void MembershipChecker::check_addresses() const {
 // step. It must not serve clients before that.
 void MembershipChecker::check_first_voters() const {
   counters_.forming_rounds += self_.node().is_forming() ? 1U : 0U;
-  const auto voters = std::ranges::count(current().members, raft::MemberRole::voter, &raft::Member::role);
+  const auto voters = std::ranges::count_if(
+      current().members, [this](const raft::Member& member) { return raft::is_voter(current(), member.id); });
   if ((around_.knobs.scenario == Scenario::imported || around_.knobs.scenario == Scenario::restored) &&
       around_.judges.checks("R-422", unless("replaced-member", !current().removed.empty())) &&
       voters < std::ssize(listed()) && (voters > 1 || self_.node().is_serving())) {
