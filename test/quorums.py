@@ -108,7 +108,7 @@ class TwoSites:
     def planned(self):
         load = ClusterLoad(self.cluster, "planned")
         load.go_on(100)
-        self.switch(self.b_is_active, self.b, "all of group 1 (servers 1, 2, 3)")
+        self.switch(self.b_is_active, self.b, "all of group 1 (servers 1, 2 and 3)")
         load.go_on(100)
         load.end()
         load.judge(self.options.quorate)
