@@ -648,16 +648,22 @@ class ScriptStory {
     }
   }
 
-  // If two entries overlap, the undo of the newer one may delete a znode that is older than `scope`. If that had a
-  // value which `scope` has written at or below `path`, the history looks exactly like a move by two sessions (H-511).
-  bool resembles_undone(const std::string& path, const Command& scope, std::int64_t end) const {
-    return std::ranges::any_of(server_.journal, [&](const zk::Change& undone) {
+  // An entry that overlaps `scope` may write a znode before it, which that entry or its undo deletes for good after it.
+  // If `scope` has written the same value at or below `path`, that is a move by two sessions, or looks like one
+  // (H-511).
+  [[nodiscard]] bool may_be_only_copy(const std::string& path, const Command& scope) const {
+    return std::ranges::any_of(server_.journal, [&](const zk::Change& gone) {
       const auto is_copy = [&](const zk::Change& each) {
         return each.after && each.position.zxid > scope.to && Model::below(each.path, path) &&
-               each.after->data == undone.before->data;
+               each.after->data == gone.before->data;
       };
-      return undone.position.zxid > end && !undone.after && undone.before->mzxid <= scope.to &&
-             std::ranges::any_of(server_.journal, is_copy);
+      const auto is_return = [&](const zk::Change& each) {
+        return each.after && each.position > gone.position && each.path == gone.path &&
+               each.after->data == gone.before->data;
+      };
+      return gone.position.zxid > scope.to && !gone.after && gone.before->mzxid > start_ &&
+             gone.before->mzxid <= scope.to && std::ranges::any_of(server_.journal, is_copy) &&
+             std::ranges::none_of(server_.journal, is_return);
     });
   }
 
@@ -667,12 +673,11 @@ class ScriptStory {
       return each.position.zxid > start_ &&
              (server_.is_hidden(each.path) || (!each.after && !Model::below(each.path, path)));
     });
-    const std::int64_t end = server_.zxid;
     for (const Line& line : lines) {
       if (is_all_listed && line.offers.undo) {
         const std::vector<std::string> kept = UndoRun(server_, {.scope = *line.offers.undo}).reported;
         const bool may_force = !kept.empty() && std::ranges::all_of(kept, [&](const std::string& each) {
-          return resembles_undone(each, *line.offers.undo, end);
+          return may_be_only_copy(each, *line.offers.undo);
         });
         UndoRun undo(server_, may_force ? UndoRequest{.scope = *line.offers.undo, .on_conflict = OnConflict::force}
                                         : UndoRequest{.scope = *line.offers.undo});
