@@ -44,4 +44,5 @@ configure_file(${CMAKE_SOURCE_DIR}/cmake/lab_built_in.cpp.in ${CMAKE_BINARY_DIR}
 target_sources(quorate_lab PRIVATE ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp)
 
 # `quorate lab run raft` plays the scripts of the Raft core's tests with the tests' own interpreter.
-target_sources(quorate_lab PRIVATE src/raft/testing/cluster.cpp src/raft/testing/notation.cpp src/raft/testing/scenario.cpp)
+target_sources(quorate_lab PRIVATE src/raft/testing/cluster.cpp src/raft/testing/notation.cpp src/raft/testing/scenario.cpp
+  src/raft/testing/text_codec.cpp)

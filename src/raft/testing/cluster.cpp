@@ -27,63 +27,6 @@ std::uint64_t incarnation_of(const Configuration& configuration, NodeId id) {
   return newest;
 }
 
-// One character a field; a test has few servers.
-std::string text_of(const Configuration& configuration) {
-  std::string text;
-  for (const Member& member : configuration.members) {
-    text += static_cast<char>('a' + raw(member.id));
-    text += static_cast<char>('0' + std::to_underlying(member.role));
-    text += static_cast<char>('0' + member.incarnation_low);
-  }
-  text += configuration.leaves_automatically ? '|' : '/';
-  for (const NodeId id : configuration.outgoing) {
-    text += static_cast<char>('a' + raw(id));
-  }
-  text += '|';
-  for (const RemovedMember& removed : configuration.removed) {
-    text += static_cast<char>('a' + raw(removed.id));
-    text += static_cast<char>('0' + removed.incarnation_low);
-  }
-  for (const QuorumGroups* groups : {&configuration.groups, &configuration.outgoing_groups}) {
-    for (const GroupMember& each : *groups) {
-      text += groups == &configuration.groups ? '+' : '-';
-      text += static_cast<char>('a' + raw(each.server));
-      text += static_cast<char>('0' + each.group);
-      text += static_cast<char>('0' + each.weight);
-    }
-  }
-  return text;
-}
-
-NodeId id_of(char letter) {
-  return NodeId{static_cast<std::uint32_t>(letter - 'a')};
-}
-
-Configuration configuration_of(ByteView text) {
-  Configuration configuration;
-  std::size_t at = 0;
-  for (; text[at] != '|' && text[at] != '/'; at += 3) {
-    configuration.members.push_back(Member{.id = id_of(text[at]),
-                                           .incarnation_low = static_cast<std::uint64_t>(text[at + 2] - '0'),
-                                           .role = static_cast<MemberRole>(text[at + 1] - '0')});
-  }
-  configuration.leaves_automatically = text[at] == '|';
-  for (++at; text[at] != '|'; ++at) {
-    configuration.outgoing.push_back(id_of(text[at]));
-  }
-  for (++at; at < text.size() && text[at] != '+' && text[at] != '-'; at += 2) {
-    configuration.removed.push_back(
-        RemovedMember{.id = id_of(text[at]), .incarnation_low = static_cast<std::uint64_t>(text[at + 1] - '0')});
-  }
-  for (; at < text.size(); at += 4) {
-    (text[at] == '+' ? configuration.groups : configuration.outgoing_groups)
-        .push_back({.server = id_of(text[at + 1]),
-                    .group = static_cast<std::uint64_t>(text[at + 2] - '0'),
-                    .weight = static_cast<std::uint64_t>(text[at + 3] - '0')});
-  }
-  return configuration;
-}
-
 std::uint64_t extended(std::uint64_t hash, const Entry& entry) {
   const std::string text = std::to_string(raw(entry.term)) + "/" + std::to_string(raw(entry.index)) + "/" +
                            std::to_string(static_cast<int>(entry.kind)) + "/" + std::string(entry.command.view());
@@ -97,13 +40,6 @@ void expect(bool holds, const char* what) {
 }
 
 }  // namespace
-
-ConfigurationCodec test_codec() {
-  return ConfigurationCodec{
-      .encode = [](const Configuration& configuration) { return Blob::adopt(text_of(configuration)); },
-      .decode = [](ByteView bytes) { return Result<Configuration>(configuration_of(bytes)); },
-  };
-}
 
 std::vector<Member> voters(const std::vector<unsigned>& ids) {
   std::vector<Member> members;
@@ -559,7 +495,7 @@ void Cluster::serve_snapshot(Server& server, const SnapshotRead& read) {
     return;
   }
   const std::string whole = std::to_string(snapshot.hash) + ";" + std::to_string(raw(snapshot.time)) + ";" +
-                            text_of(snapshot.configuration.configuration);
+                            std::string(test_codec().encode(snapshot.configuration.configuration).view());
   const SnapshotId id{.point = snapshot.point, .configuration = snapshot.configuration.id};
   const bool is_same = read.id && read.id->point == id.point;
   const std::uint64_t offset = is_same ? read.offset : 0;
@@ -590,8 +526,8 @@ void Cluster::install_snapshot(Server& server, const SnapshotId& id) {
   snapshot.point = id.point;
   snapshot.hash = std::stoull(whole.substr(0, first));
   snapshot.time = WallTime{std::stoll(whole.substr(first + 1, second - first - 1))};
-  snapshot.configuration = StoredConfiguration{.id = id.configuration,
-                                               .configuration = configuration_of(ByteView(whole).substr(second + 1))};
+  snapshot.configuration = StoredConfiguration{
+      .id = id.configuration, .configuration = *test_codec().decode(ByteView(whole).substr(second + 1))};
   server.disk.entries.clear();
   server.state = State{.index = id.point.index, .hash = snapshot.hash};
   const auto known = canon_.find(id.point.index);
