@@ -330,6 +330,22 @@ TEST(Roles, another_entry_where_something_is_committed_is_taken_from_nobody) {
   }
 }
 
+// The leader's log is a prefix of the follower's, as when a quorum that was set back wins the same term again.
+TEST(Roles, a_follower_that_has_committed_more_than_its_leader_holds_stops) {
+  Solo leader = begin(Start::leader);
+  const std::size_t length = raw(leader.core().log().last().index);
+  const std::string beyond = std::to_string(length + 1);
+  const std::string answer = leader.hear(2, "appended t5 match " + beyond);
+  ASSERT_TRUE(answer.starts_with("append t5 after 0." + beyond)) << answer;
+
+  Solo follower(Term{5}, std::vector(length + 1, Term{5}));
+  EXPECT_TRUE(follower.take(2, answer)) << "an entry that is not committed proves nothing";
+  follower.hear(2, "append t5 after 5." + beyond + " commit " + beyond);
+  const Result<void> taken = follower.take(2, answer);
+  ASSERT_FALSE(taken);
+  EXPECT_EQ(taken.error().code, ErrorCode::diverged);
+}
+
 TEST(Roles, a_follower_that_cannot_apply_takes_no_more_than_its_memory_allows) {
   Config config;
   config.limits.tail_entries_max = 0;

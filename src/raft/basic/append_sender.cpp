@@ -189,14 +189,15 @@ void AppendSender::on_rejected(Progress& peer, const AppendReply& reply) {
 }
 
 // Extension. The follower has committed entries that this leader lacks, so a majority of the disks must have
-// lost data. The leader sends the position of its own last entry. The follower usually detects the contradiction, and
-// stops with its data intact. If the follower is still ahead after an election timeout, the connection is closed.
+// lost data. The leader's log may be a prefix of the follower's, so no entry of it need show the contradiction. It
+// therefore sends the first index at which it has no entry, with the term 0, and the follower stops with its data
+// intact. If the follower is still ahead after an election timeout, the connection is closed.
 Result<void> AppendSender::on_follower_ahead(Progress& peer) {
   ensure(state_->role() == Role::leader, "only a leader takes acknowledgements");
   if (!peer.ahead_since) {
     peer.ahead_since = state_->now;
     outbox_->send(peer.id(), AppendRequest{.term = state_->term(),
-                                           .previous = state_->log.last(),
+                                           .previous = LogId{.term = Term{}, .index = next(state_->log.last().index)},
                                            .commit = state_->commit,
                                            .sequence = 0,
                                            .entries = {}});

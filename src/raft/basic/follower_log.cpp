@@ -47,6 +47,11 @@ std::optional<Index> FollowerLog::find_lost_commit(const AppendRequest& request)
   const auto has_other_term = [&](Index index, Term term) {
     return index <= state_->commit && log.known_term(index).value_or(term) != term;
   };
+  // The term 0 says that the leader has no such entry (see AppendSender::on_follower_ahead).
+  const bool is_missing = request.previous.term == Term{} && request.previous.index > request.commit;
+  if (is_missing && request.previous.index <= state_->commit) {
+    return request.previous.index;
+  }
   if (has_other_term(request.previous.index, request.previous.term)) {
     return request.previous.index;
   }
@@ -65,11 +70,11 @@ std::optional<Index> FollowerLog::find_lost_commit(const AppendRequest& request)
 
 std::unexpected<Error> FollowerLog::lost_commit_error(Index index) const {
   ensure(index <= state_->commit, "a lost commit is at or below the commit index");
-  return failure(ErrorCode::diverged, "entry " + std::to_string(raw(index)) +
-                                          " was committed here, and the leader of term " +
-                                          std::to_string(raw(state_->term())) +
-                                          " holds another one in its place: a majority of the others lost what it had "
-                                          "acknowledged");
+  return failure(ErrorCode::diverged,
+                 "entry " + std::to_string(raw(index)) + " was committed here, and the leader of term " +
+                     std::to_string(raw(state_->term())) +
+                     " lacks it or holds another one in its place: a majority of the others lost what it had "
+                     "acknowledged");
 }
 
 Result<void> FollowerLog::merge(const Entries& entries) {

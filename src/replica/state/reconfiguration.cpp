@@ -156,8 +156,9 @@ Reconfiguration reconfigure(const node::ServerList& current, const wire::Reconfi
     const Result<QuorumGroups> groups = node::parse_groups(request.new_members);
     result.groups = groups.value_or(QuorumGroups());
     // The pending change is stored as text, which has to give the same groups.
-    const bool is_valid =
-        groups && node::parse_groups(node::describe(result.servers) + formats::group_lines(*groups)) == *groups;
+    const Result<QuorumGroups> stored =
+        node::parse_groups(node::describe(result.servers) + formats::group_lines(groups.value_or(QuorumGroups())));
+    const bool is_valid = groups && stored && *stored == *groups;
     result.status = is_valid ? tree::Status::ok : tree::Status::bad_arguments;
   }
   return result;

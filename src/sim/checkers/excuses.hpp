@@ -128,6 +128,7 @@ inline constexpr auto excuse_table = std::to_array<Excuse>({
     {"before-first-copy", "M-602"},
     // Reasons for not injecting a fault.
     {"unmarked-writes", ""},
+    {"old-identity", ""},
     {"unbearable-damage", ""},
     {"needed-disk", ""},
     {"needed-attachment", ""},

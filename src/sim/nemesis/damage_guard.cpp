@@ -114,6 +114,11 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
       around_.judges.spares("needed-attachment", !may_lose(server))) {
     return false;
   }
+  // With an old state in both slots of the identity file, nothing shows that the log has ever been longer.
+  const bool sets_slot_back = done.path.ends_with("identity") && (how == Damage::stale || how == Damage::block);
+  if (around_.judges.spares("old-identity", sets_slot_back && wear.faults.has_damaged_identity)) {
+    return false;
+  }
   const Wear::Faults before = wear.faults;
   wear.faults.is_damaged = wear.faults.has_lost_bytes = true;
   wear.faults.has_blank = before.has_blank || done.leaves_blank;
