@@ -33,9 +33,13 @@ void pass_fields(auto& io, Is<raft::VoteReply> auto& message) {
 // The entries follow, as batches.
 void pass_fields(auto& io, Is<raft::AppendRequest> auto& message) {
   io.positive(message.term);
-  io.position(message.previous);
+  io.number(message.previous.term);
+  io.number(message.previous.index);
   io.number(message.commit);
   io.number(message.sequence);
+  // An index without a term says that the leader has no such entry.
+  const bool is_missing = message.previous.index > message.commit && message.sequence == 0;
+  io.require((message.previous.term == Term{}) == (message.previous.index == Index{}) || is_missing);
 }
 
 void pass_fields(auto& io, Is<raft::AppendReply> auto& message) {

@@ -189,18 +189,21 @@ void AppendSender::on_rejected(Progress& peer, const AppendReply& reply) {
 }
 
 // Extension. The follower has committed entries that this leader lacks, so a majority of the disks must have
-// lost data. The leader's log may be a prefix of the follower's, so no entry of it need show the contradiction. It
-// therefore sends the first index at which it has no entry, with the term 0, and the follower stops with its data
-// intact. If the follower is still ahead after an election timeout, the connection is closed.
+// lost data. The leader sends the position of its own last entry, which the follower compares with its log. That shows
+// nothing if the leader's log is a prefix of the follower's, so the leader also sends the first index at which it has
+// no entry, with the term 0. The follower then stops with its data intact. A follower of 0.4.0 or earlier understands
+// only the first message. If a follower is still ahead after an election timeout, the connection is closed.
 Result<void> AppendSender::on_follower_ahead(Progress& peer) {
   ensure(state_->role() == Role::leader, "only a leader takes acknowledgements");
   if (!peer.ahead_since) {
     peer.ahead_since = state_->now;
-    outbox_->send(peer.id(), AppendRequest{.term = state_->term(),
-                                           .previous = LogId{.term = Term{}, .index = next(state_->log.last().index)},
-                                           .commit = state_->commit,
-                                           .sequence = 0,
-                                           .entries = {}});
+    const LogId last = state_->log.last();
+    for (const LogId position : {last, LogId{.term = Term{}, .index = next(last.index)}}) {
+      outbox_->send(
+          peer.id(),
+          AppendRequest{
+              .term = state_->term(), .previous = position, .commit = state_->commit, .sequence = 0, .entries = {}});
+    }
   }
   if (elapsed_us(*peer.ahead_since, state_->now) < state_->timing().election_us) {
     return {};
