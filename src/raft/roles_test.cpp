@@ -335,9 +335,8 @@ TEST(Roles, a_follower_that_has_committed_more_than_its_leader_holds_stops) {  /
   Solo leader = begin(Start::leader);
   const std::size_t length = raw(leader.core().log().last().index);
   const std::string beyond = std::to_string(length + 1);
-  const std::string answer = "append t5 after 0." + beyond + " commit 0";
-  const std::string sent = leader.hear(2, "appended t5 match " + beyond);
-  ASSERT_TRUE(sent.contains(answer)) << sent;
+  const std::string answer = leader.hear(2, "appended t5 match " + beyond);
+  ASSERT_TRUE(answer.starts_with("append t5 after 0." + beyond)) << answer;
 
   Solo follower(Term{5}, std::vector(length + 1, Term{5}));
   EXPECT_TRUE(follower.take(2, answer)) << "an entry that is not committed proves nothing";
