@@ -87,18 +87,13 @@ void prepare_memory(void* start, std::size_t bytes) {
   }
 }
 
-// Returns the whole pages in the range to the kernel. Huge pages are turned off for the chunk first, or the kernel
+// Returns whole pages to the kernel. Huge pages are turned off for the chunk first, or the kernel
 // would fill the holes again to form one.
 void discard_memory(void* start, std::size_t bytes) {
   constexpr std::size_t chunk_bytes = tree::BlockStore::chunk_bytes;
-  static const auto page_bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
-  const std::size_t begin = reinterpret_cast<std::uintptr_t>(start) % chunk_bytes;
-  char* const chunk = static_cast<char*>(start) - begin;
-  const std::size_t first = (begin + page_bytes - 1) / page_bytes * page_bytes;
-  if (const std::size_t end = (begin + bytes) / page_bytes * page_bytes; first < end) {
-    (void)::madvise(chunk, chunk_bytes, MADV_NOHUGEPAGE);
-    (void)::madvise(chunk + first, end - first, MADV_DONTNEED);
-  }
+  char* const chunk = static_cast<char*>(start) - (reinterpret_cast<std::uintptr_t>(start) % chunk_bytes);
+  (void)::madvise(chunk, chunk_bytes, MADV_NOHUGEPAGE);
+  (void)::madvise(start, bytes, MADV_DONTNEED);
 }
 
 host::StartOptions start_options(const Config& config) {
@@ -160,7 +155,9 @@ class ServerStart final : public host::PeerStart {
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     began_ = snapshot_read_ = net::monotonic_now();
     // The static makes this run only once, even if several servers start on different threads of one process.
-    [[maybe_unused]] static const bool advised = (tree::set_memory_advice(prepare_memory, discard_memory), true);
+    [[maybe_unused]] static const bool advised =
+        (tree::set_memory_advice(prepare_memory, discard_memory, static_cast<std::size_t>(::sysconf(_SC_PAGESIZE))),
+         true);
     StopWatch stop(signals_);
     Result<storage::Recovery> recovery =
         read_state(directory, stop, tree_.emplace(tree::Tree::for_loading()), snapshot_read_);

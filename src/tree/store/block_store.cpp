@@ -191,8 +191,8 @@ void BlockStore::push_free(std::uint32_t chunk, std::uint32_t position) {
 // A block is at most half a page long, so it overlaps at most two pages.
 bool BlockStore::is_parked(std::uint32_t chunk, std::uint32_t position) const {
   const std::size_t begin = std::size_t{position} * chunks_[chunk].block_bytes;
-  return returned_[chunk][begin / page_bytes] ||
-         returned_[chunk][(begin + chunks_[chunk].block_bytes - 1) / page_bytes];
+  return returned_[chunk][begin / page_bytes_] ||
+         returned_[chunk][(begin + chunks_[chunk].block_bytes - 1) / page_bytes_];
 }
 
 // Takes one page back into use. At least one block lies wholly inside it.
@@ -203,10 +203,10 @@ bool BlockStore::is_parked(std::uint32_t chunk, std::uint32_t position) const {
   }
   returned_[chunk].reset(page);
   --upkeep_[chunk].returned_pages;
-  resident_bytes_ += page_bytes;
+  resident_bytes_ += page_bytes_;
   const std::size_t bytes = chunks_[chunk].block_bytes;
-  for (auto position = static_cast<std::uint32_t>(page * page_bytes / bytes);
-       position * bytes < (page + 1) * page_bytes; ++position) {
+  for (auto position = static_cast<std::uint32_t>(page * page_bytes_ / bytes);
+       position * bytes < (page + 1) * page_bytes_; ++position) {
     if (is_slot(chunk, position) && !is_parked(chunk, position)) {
       push_free(chunk, position);
     }
@@ -215,7 +215,7 @@ bool BlockStore::is_parked(std::uint32_t chunk, std::uint32_t position) const {
 
 std::uint32_t BlockStore::idle_bytes_of(std::uint32_t chunk) const {
   const Upkeep& upkeep = upkeep_[chunk];
-  return static_cast<std::uint32_t>(upkeep.touched - (upkeep.returned_pages * page_bytes) -
+  return static_cast<std::uint32_t>(upkeep.touched - (upkeep.returned_pages * page_bytes_) -
                                     (std::size_t{upkeep.live} * chunks_[chunk].block_bytes));
 }
 
@@ -238,12 +238,12 @@ void BlockStore::return_free_pages(std::uint32_t chunk) {
     std::memcpy(&slot, address(slot) + link_offset, sizeof(SlotNumber));
   }
   // Later pages hold never-used blocks.
-  const std::size_t pages = std::size_t{from.used} * from.block_bytes / page_bytes;
+  const std::size_t pages = std::size_t{from.used} * from.block_bytes / page_bytes_;
   Pages is_needed;
   for (std::uint32_t position = 0; position < from.used; ++position) {
     if (!is_free[position] && !is_parked(chunk, position)) {
-      is_needed.set(std::size_t{position} * from.block_bytes / page_bytes);
-      is_needed.set((((std::size_t{position} + 1) * from.block_bytes) - 1) / page_bytes);
+      is_needed.set(std::size_t{position} * from.block_bytes / page_bytes_);
+      is_needed.set((((std::size_t{position} + 1) * from.block_bytes) - 1) / page_bytes_);
     }
   }
   for (std::size_t page = 0; page < pages; ++page) {
@@ -251,10 +251,10 @@ void BlockStore::return_free_pages(std::uint32_t chunk) {
     for (; page < pages && !is_needed[page] && !returned_[chunk][page]; ++page) {
       returned_[chunk].set(page);
       ++upkeep.returned_pages;
-      resident_bytes_ -= page_bytes;
+      resident_bytes_ -= page_bytes_;
     }
     if (page > first) {
-      return_memory(from.base + (first * page_bytes), (page - first) * page_bytes);
+      return_memory(from.base + (first * page_bytes_), (page - first) * page_bytes_);
     }
   }
   for (std::uint32_t position = from.used; position-- > 0;) {

@@ -15,6 +15,8 @@
 #include <memory>
 #include <vector>
 
+#include "tree/store/memory_advice.hpp"
+
 namespace quorate::tree {
 
 // Identifies a block. 0 means no block.
@@ -66,7 +68,6 @@ class BlockStore {
  private:
   static constexpr SlotNumber position_mask = (SlotNumber{1} << position_bits) - 1;
   static constexpr std::size_t chunks_max = std::size_t{1} << (32 - position_bits);
-  static constexpr std::size_t page_bytes = 4096;
   static constexpr std::size_t small_step = 8;
   static constexpr std::size_t small_max = 1024;
   static constexpr std::size_t large_step = 64;
@@ -93,7 +94,7 @@ class BlockStore {
     // Free bytes that the last trim could not return, as their pages hold live blocks.
     std::uint32_t idle_after_trim = 0;
   };
-  using Pages = std::bitset<chunk_bytes / page_bytes>;
+  using Pages = std::bitset<chunk_bytes / memory_page_bytes_min>;
   struct Class {
     std::uint32_t open_chunk = no_chunk;   // The chunk that supplies never-used blocks.
     std::uint32_t first_spare = no_chunk;  // The head of the list of chunks with free blocks.
@@ -125,6 +126,7 @@ class BlockStore {
   std::size_t left_ = 0;   // The number of unused chunks in the last stretch.
   char* ready_ = nullptr;  // A chunk reserved in advance by take_ready_chunk().
   std::array<Class, class_count> classes_{};
+  std::size_t page_bytes_ = memory_page_bytes();
   std::size_t live_bytes_ = 0;
   std::size_t resident_bytes_ = 0;
   std::size_t idle_after_trim_ = 0;  // The minimum of idle_bytes() since the last trim pass ended.

@@ -81,6 +81,36 @@ TEST_F(BlockStoreWithSystem, a_few_survivors_do_not_keep_the_memory_of_a_cleanup
   EXPECT_LT(store.bytes(), full / 10);
 }
 
+TEST_F(BlockStoreWithSystem, counts_as_returned_only_what_a_system_with_large_pages_takes_back) {  // S-206
+  constexpr std::size_t page_bytes = 64U << 10;
+  static std::size_t returned = 0;
+  returned = 0;
+  set_memory_advice(
+      nullptr,
+      [](void* start, std::size_t bytes) {
+        EXPECT_EQ((reinterpret_cast<std::uintptr_t>(start) | bytes) % page_bytes, 0U);
+        returned += bytes;
+        std::memset(start, 0, bytes);
+      },
+      page_bytes);
+  store = BlockStore();
+  for (int count = 0; count < 40'000; ++count) {
+    add(1080);
+  }
+  const std::size_t full = store.bytes();
+  keep_one_in(50);
+  for (int call = 0; call < 10; ++call) {
+    store.trim();
+  }
+  EXPECT_GT(returned, full / 10);
+  EXPECT_EQ(store.bytes(), full - returned);
+  for (int count = 0; count < 39'000; ++count) {
+    add(1080);
+  }
+  EXPECT_LE(store.bytes(), full);
+  EXPECT_TRUE(is_intact());
+}
+
 TEST_F(BlockStoreWithSystem, returned_pages_hold_no_live_block_and_are_used_again) {
   for (int round = 0; round < 30; ++round) {
     const std::size_t bytes = std::array<std::size_t, 4>{64, 200, 1080, 2048}.at(prng.below(4));

@@ -12,9 +12,13 @@ namespace quorate::tree {
 // idle server.
 using MemoryAdvice = void (*)(void* start, std::size_t bytes);
 
+inline constexpr std::size_t memory_page_bytes_min = 4096;
+
 // Sets the process-wide hooks, which are null by default. Call it before creating the first tree. `unneeded` receives
-// whole 4 KiB pages within one BlockStore chunk, and may replace them with zeros.
-void set_memory_advice(MemoryAdvice advice, MemoryAdvice unneeded);
+// whole pages of `page_bytes` within one BlockStore chunk, and may replace them with zeros.
+void set_memory_advice(MemoryAdvice advice, MemoryAdvice unneeded, std::size_t page_bytes = memory_page_bytes_min);
+// The smallest piece of memory that the system can take back.
+[[nodiscard]] std::size_t memory_page_bytes();
 
 // These call the hooks, if set.
 void advise_memory(void* start, std::size_t bytes);
