@@ -235,6 +235,9 @@ class DumpParser : private std::streambuf {
   void check_header(std::string_view key, const nlohmann::json& value) {
     if (key == "format" && value != "quorate-dump") {
       stop("the input is not the output of quorate dump");
+    } else if (key == "version" && !value.is_number()) {
+      stop(fmt::format("the dump's version is {}, but must be the number 1, without quotes",
+                       value.is_null() ? "missing" : fmt::format("a JSON {}", value.type_name())));
     } else if (key == "version" && value != 1) {
       stop("this release reads only version 1 of the dump format");
     }

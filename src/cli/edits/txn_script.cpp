@@ -113,6 +113,9 @@ zk::Result<std::vector<TxnLine>> parse_txn(std::string_view script) {
   std::vector<TxnLine> lines;
   for (std::size_t number = 1; !script.empty(); ++number) {
     const std::string_view text = trimmed(take_field(script, '\n'));
+    if (const zk::Result<void> ends = shell::check_line_ends(text); !ends) {
+      return wrong_line(fmt::format("line {}: {}", number, ends.error().message));
+    }
     if (text.empty() || text.starts_with('#')) {
       continue;
     }

@@ -8,6 +8,7 @@
 #include "cli/connect/terminal.hpp"
 #include "cli/input/text_decoder.hpp"
 #include "cli/shell/input.hpp"
+#include "cli/shell/words.hpp"
 
 namespace quorate::cli::shell {
 
@@ -32,6 +33,9 @@ class ScriptInput final : public Input {
     }
     std::string line = buffer_.substr(0, buffer_.find('\n'));
     buffer_.erase(0, line.size() + 1);
+    if (const zk::Result<void> ends = check_line_ends(line); !ends) {
+      return std::unexpected(ends.error());
+    }
     return std::optional(std::move(line));
   }
 

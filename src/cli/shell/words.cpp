@@ -42,6 +42,21 @@ zk::Result<std::vector<Word>> split_words(std::string_view line) {
   return words;
 }
 
+zk::Result<void> check_line_ends(std::string_view line) {
+  line = trimmed(line);
+  std::ptrdiff_t unquoted = std::ranges::count(line, '\r');
+  if (unquoted > 0 && !line.starts_with('#')) {
+    for (const Word& word : split_words(line).value_or(std::vector<Word>())) {
+      unquoted -= std::ranges::count(word.text, '\r');
+    }
+  }
+  if (unquoted > 0) {
+    return zk::error(zk::Code::bad_arguments,
+                     "the lines end with a carriage return (CR) alone; save the file with LF or CRLF line ends");
+  }
+  return {};
+}
+
 std::string Call::value(std::string_view option, std::string_view otherwise) const {
   const auto found = options.find(option);
   return found == options.end() ? std::string(otherwise) : found->second;

@@ -24,6 +24,8 @@ struct Word {
 // Splits `line` at blanks. A word that starts with ' or " extends to the matching quote. There are no escape sequences.
 // Errors: bad_arguments if a quote is not closed.
 [[nodiscard]] zk::Result<std::vector<Word>> split_words(std::string_view line);
+// Fails with bad_arguments if `line` is really several lines that end with CR. A CR inside a quoted word is data.
+[[nodiscard]] zk::Result<void> check_line_ends(std::string_view line);
 
 // The words after a command's name.
 struct Call {
