@@ -39,6 +39,19 @@ enum class ChangeCause : std::uint8_t {
 
 enum class ZnodeKind : std::uint8_t { persistent = 0, ephemeral = 1, container = 2, ttl = 3 };
 
+namespace detail {
+
+// A counter of 64 bits is kept as the value that one of 32 bits would have, and the number of times that has wrapped.
+[[nodiscard]] constexpr std::int64_t joined_counter(std::int32_t narrow, std::int32_t wraps) {
+  return static_cast<std::int64_t>(static_cast<std::uint64_t>(narrow) + (static_cast<std::uint64_t>(wraps) << 32U));
+}
+constexpr void split_counter(std::int64_t wide, std::int32_t& narrow, std::int32_t& wraps) {
+  narrow = static_cast<std::int32_t>(wide);
+  wraps = static_cast<std::int32_t>((static_cast<std::uint64_t>(wide) - static_cast<std::uint64_t>(narrow)) >> 32U);
+}
+
+}  // namespace detail
+
 // A znode as it was just before or just after a change.
 struct ZnodeImage {
   std::string data{};
@@ -56,7 +69,12 @@ struct ZnodeImage {
   std::int64_t mtime = 0;
   std::int32_t version = 0;
   std::int32_t aversion = 0;
-  std::int32_t counter = 0;  // The number that its next sequential child gets.
+  std::int32_t counter = 0;        // The low 32 bits of wide_counter().
+  std::int32_t counter_wraps = 0;  // 0 unless the cluster has wideSequenceCounters.
+
+  // The number that its next sequential child gets.
+  [[nodiscard]] std::int64_t wide_counter() const { return detail::joined_counter(counter, counter_wraps); }
+  void set_counter(std::int64_t value) { detail::split_counter(value, counter, counter_wraps); }
 
   friend bool operator==(const ZnodeImage&, const ZnodeImage&) = default;
 };
@@ -84,10 +102,17 @@ struct Change {
   std::optional<Author> author{};      // Empty unless the caller has the admin permission.
   std::optional<ZnodeImage> before{};  // Empty for `created`.
   std::optional<ZnodeImage> after{};   // Empty for `deleted`.
-  std::int32_t parent_counter = 0;     // For `created`: the parent's counter afterwards.
+  std::int32_t parent_counter = 0;     // The low 32 bits of wide_parent_counter().
   // Equal for all changes of one session, on every server, and reveals nothing else about it. It needs no permission.
   // It is 0 without ChangeQuery::with_tokens, and from a server before 0.5.0.
   std::uint64_t session_token = 0;
+  std::int32_t parent_counter_wraps = 0;  // 0 unless the cluster has wideSequenceCounters.
+
+  // For `created`: the parent's counter afterwards.
+  [[nodiscard]] std::int64_t wide_parent_counter() const {
+    return detail::joined_counter(parent_counter, parent_counter_wraps);
+  }
+  void set_parent_counter(std::int64_t value) { detail::split_counter(value, parent_counter, parent_counter_wraps); }
 
   friend bool operator==(const Change&, const Change&) = default;
 };

@@ -154,7 +154,7 @@ class Client {
   Result<ChangePage> changes(std::string_view path, const ChangeQuery& query, CallOptions call = {});
   // Makes the next sequential child of `path` get at least the number `counter`. It needs the admin permission, and
   // raises the cluster to feature level 6. Errors: no_node, unimplemented (also if a member lacks that level).
-  Result<void> raise_counter(std::string_view path, std::int32_t counter, CallOptions call = {});
+  Result<void> raise_counter(std::string_view path, std::int64_t counter, CallOptions call = {});
 
   // Cancels every watch of this watcher for good. On return it is not running, unless it is the caller.
   void unwatch(const Watcher& watcher);
@@ -197,7 +197,7 @@ class Client {
   Result<void> remove_watches_async(std::string_view path, WatchType type, Callback<void> done, CallOptions call = {});
   Result<void> changes_async(std::string_view path, const ChangeQuery& query, Callback<ChangePage> done,
                              CallOptions call = {});
-  Result<void> raise_counter_async(std::string_view path, std::int32_t counter, Callback<void> done,
+  Result<void> raise_counter_async(std::string_view path, std::int64_t counter, Callback<void> done,
                                    CallOptions call = {});
 
   // Waits until the calls made so far have completed and their callbacks, and those of the events received so far,

@@ -122,8 +122,12 @@ struct Op {
     return {.kind = Kind::check, .path = std::move(path), .version = version};
   }
   // As Client::raise_counter().
-  static Op raise_counter(std::string path, std::int32_t counter) {
-    return {.kind = Kind::raise_counter, .path = std::move(path), .counter = counter};
+  static Op raise_counter(std::string path, std::int64_t counter) {
+    const auto narrow = static_cast<std::int32_t>(counter);
+    return {.kind = Kind::raise_counter,
+            .path = std::move(path),
+            .counter = narrow,
+            .wide_counter = narrow == counter ? 0 : counter};
   }
 
   Kind kind = Kind::check;
@@ -132,6 +136,7 @@ struct Op {
   std::int32_t version = any_version;
   CreateOptions options{};
   std::int32_t counter = 0;
+  std::int64_t wide_counter = 0;  // Unless this is 0, it takes the place of `counter`.
 };
 
 struct OpResult {

@@ -58,7 +58,8 @@ void add_why(CLI::App& app, int& exit_code) {
 }
 
 void add_sessions(CLI::App& app, int& exit_code) {
-  CLI::App* command = app.add_subcommand("sessions", "List the sessions of the whole cluster, or show or end one");
+  CLI::App* command =
+      app.add_subcommand("sessions", "List the sessions of the whole cluster, show or end one, or spread them");
   command->require_subcommand(0, 1);
   const auto options = std::make_shared<ReportOptions>();
   CLI::Option* ended =
@@ -76,7 +77,17 @@ void add_sessions(CLI::App& app, int& exit_code) {
   for (CLI::App* verb : {show, end}) {
     add_session_id(*verb->fallthrough(), *options);
   }
-  command->final_callback([options, show, end, &exit_code] {
+  CLI::App* spread = command->add_subcommand(
+      "spread", "Disconnect clients until the named servers have about equally many. It needs the super user");
+  spread->fallthrough()->add_flag("--yes", options->is_confirmed, "Do it. Without this flag, only the plan is shown");
+  spread->footer(
+      "Name the servers of the clients' connection string. No session ends, but ClickHouse opens a new one. See "
+      "docs/operations.md.");
+  command->final_callback([options, show, end, spread, &exit_code] {
+    if (spread->parsed()) {
+      exit_code = reports::run_spread_sessions(*options);
+      return;
+    }
     exit_code = end->parsed()
                     ? reports::run_end_session(*options)
                     : (show->parsed() ? reports::run_show_session(*options) : reports::run_sessions(*options));

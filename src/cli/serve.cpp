@@ -52,7 +52,9 @@ server::LogLevel level_named(const std::string& name) {
 void log_findings(const server::ConfigReading& reading) {
   constexpr std::array levels{server::LogLevel::info, server::LogLevel::warning, server::LogLevel::error};
   for (const server::Finding& finding : reading.findings) {
-    server::log_at(levels.at(std::to_underlying(finding.severity)), server::describe(finding));
+    const bool is_fatal = finding.severity == server::Finding::Severity::error;
+    server::log_at(levels.at(std::to_underlying(finding.severity)),
+                   server::describe(finding) + (is_fatal ? " [Invalid config, exiting abnormally]" : ""));
   }
 }
 
@@ -121,7 +123,9 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
       if (is_wanted) {
         server::log_info(server.error().message);
       } else {
-        server::log_error(server.error().message + pointer_to_doctor(config, server.error()));
+        server::log_error(
+            server.error().message + pointer_to_doctor(config, server.error()) +
+            (server.error().code == server::ExitCode::damaged_data ? " [Unable to load database on disk]" : ""));
       }
       return server.error().code;
     }

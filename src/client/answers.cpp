@@ -195,6 +195,8 @@ zk::Result<ServerFacts> server_facts(const Answer& answer) {
     for (const std::string_view name : offered.names) {
       if (name.starts_with(wire::feature_level_fact)) {
         facts.feature_level = parse_number<std::uint32_t>(name.substr(wire::feature_level_fact.size()));
+      } else if (name == wire::wide_counters_fact) {
+        facts.has_wide_counters = true;
       } else if (name.starts_with(wire::request_bytes_fact)) {
         facts.request_bytes_max = parse_number<std::size_t>(name.substr(wire::request_bytes_fact.size()));
       }
@@ -210,8 +212,11 @@ zk::Result<zk::NodeAcl> acl(const Answer& answer) {
 
 zk::Result<WholeZnode> whole_znode(const Answer& answer) {
   return decoded<WholeZnode>(answer, [](const Fields& fields) {
-    return WholeZnode{
-        .data = data_of(fields), .acl = acl_of(fields), .is_container = fields.is_container, .ttl_ms = fields.ttl_ms};
+    return WholeZnode{.data = data_of(fields),
+                      .acl = acl_of(fields),
+                      .is_container = fields.is_container,
+                      .ttl_ms = fields.ttl_ms,
+                      .wide_counter = fields.wide_counter};
   });
 }
 

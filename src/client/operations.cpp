@@ -165,7 +165,8 @@ Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>
       const ByteView data = operation.options.null_data ? null_bytes : ByteView(operation.data);
       encoder.add(Opcode::set_data, wire::encode_set_data(locate(request, operation.path), data, operation.version));
     } else if (operation.kind == zk::Op::Kind::raise_counter) {
-      encoder.add(Opcode::raise_counter, wire::encode_delete(locate(request, operation.path), operation.counter));
+      const std::int64_t counter = operation.wide_counter != 0 ? operation.wide_counter : operation.counter;
+      encoder.add(Opcode::raise_counter, wire::encode_raise_counter(locate(request, operation.path), counter));
       request.is_extension = true;
     } else {
       encoder.add(operation.kind == zk::Op::Kind::remove ? Opcode::remove : Opcode::check,
@@ -238,9 +239,9 @@ Operation<zk::ChangePage> Operations::changes(std::string_view path, const zk::C
   return {std::move(request), answers::changes};
 }
 
-Operation<void> Operations::raise_counter(std::string_view path, std::int32_t counter) const {
-  Request request =
-      on_path(Opcode::raise_counter, path, [&](std::string_view at) { return wire::encode_delete(at, counter); });
+Operation<void> Operations::raise_counter(std::string_view path, std::int64_t counter) const {
+  Request request = on_path(Opcode::raise_counter, path,
+                            [&](std::string_view at) { return wire::encode_raise_counter(at, counter); });
   request.is_extension = true;
   return {std::move(request), answers::nothing};
 }

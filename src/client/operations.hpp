@@ -49,7 +49,7 @@ class Operations {
   [[nodiscard]] Operation<bool> check_watches(std::string_view path, zk::WatchType type) const;
   [[nodiscard]] Operation<void> remove_watches(std::string_view path, zk::WatchType type) const;
   [[nodiscard]] Operation<zk::ChangePage> changes(std::string_view path, const zk::ChangeQuery& query) const;
-  [[nodiscard]] Operation<void> raise_counter(std::string_view path, std::int32_t counter) const;
+  [[nodiscard]] Operation<void> raise_counter(std::string_view path, std::int64_t counter) const;
   [[nodiscard]] Operation<WholeZnode> whole_znode(std::string_view path) const;
   [[nodiscard]] static Operation<ServerFacts> server_facts();
   [[nodiscard]] static Operation<std::vector<zk::Identity>> who_am_i();

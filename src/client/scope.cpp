@@ -193,7 +193,7 @@ void Scope::changes(std::string_view path, const zk::ChangeQuery& query, zk::Cal
   submit(session_->core().operations().changes(path, query), std::move(done), call);
 }
 
-void Scope::raise_counter(std::string_view path, std::int32_t counter, zk::Callback<void> done) {
+void Scope::raise_counter(std::string_view path, std::int64_t counter, zk::Callback<void> done) {
   submit(session_->core().operations().raise_counter(path, counter), std::move(done), {});
 }
 

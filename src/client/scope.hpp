@@ -54,6 +54,7 @@ struct ServerFacts {
   bool has_imports = false;   // The server supports importZnode.
   std::optional<std::uint32_t> feature_level{};
   std::optional<std::size_t> request_bytes_max{};  // The server's jute.maxbuffer.
+  bool has_wide_counters = false;                  // Sequence counters go on beyond 31 bits (S-250).
 };
 
 // A znode's data, ACL and kind, read atomically (U-202). Without the admin permission, the hash in a digest id is
@@ -63,6 +64,7 @@ struct WholeZnode {
   zk::Acl acl{};
   bool is_container = false;
   std::int64_t ttl_ms = 0;
+  std::int64_t wide_counter = 0;  // The sequence counter if it is beyond 31 bits, and otherwise 0.
 };
 
 // A precondition of a multi: the znode must exist with these stat fields, where -1 matches any value. Unlike a version
@@ -108,7 +110,7 @@ class Scope {
                zk::CallOptions call = {});
   void changes(std::string_view path, const zk::ChangeQuery& query, zk::Callback<zk::ChangePage> done,
                zk::CallOptions call = {});
-  void raise_counter(std::string_view path, std::int32_t counter, zk::Callback<void> done);
+  void raise_counter(std::string_view path, std::int64_t counter, zk::Callback<void> done);
   void count_descendants(std::string_view path, zk::Callback<std::int32_t> done);
   // The caller must pass the page to `cursor.accept()`.
   void children_page(const ChildCursor& cursor, zk::Callback<ReceivedPage> done);

@@ -6,6 +6,7 @@
 
 #include "base/excerpt.hpp"
 #include "dump/notation.hpp"
+#include "tree/common/types.hpp"
 
 namespace quorate::dump {
 
@@ -26,14 +27,13 @@ zk::Result<DumpImages> read_images(const TextSource& source, const ImageOptions&
       return zk::error(zk::Code::bad_arguments,
                        excerpt(path) + " has no version in the dump; dump it again with --keep-stats");
     }
-    if (options.with_counters && znode.counter > INT32_MAX) {
+    if (options.with_counters && znode.counter > tree::RaiseCounter::wide_max) {
       return zk::error(zk::Code::bad_arguments,
                        fmt::format("the sequence counter of {} may be {}, and Quorate's end at {}. {}", excerpt(path),
-                                   znode.counter, INT32_MAX, exact_counter_advice));
+                                   znode.counter, tree::RaiseCounter::wide_max, exact_counter_advice));
     }
     images.has_stats = images.has_stats || znode.stat;
     const DumpedStat stat = options.with_stats ? znode.stat.value_or(DumpedStat{}) : DumpedStat{};
-    const auto counter = static_cast<std::int32_t>(options.with_counters ? znode.counter : 0);
     if (!options.with_acls) {
       znode.acl.clear();
     }
@@ -44,17 +44,18 @@ zk::Result<DumpImages> read_images(const TextSource& source, const ImageOptions&
       }
     }
     const zk::ZnodeKind kind = znode.ttl_ms > 0 ? zk::ZnodeKind::ttl : zk::ZnodeKind::persistent;
-    images.znodes.emplace_hint(images.znodes.end(), std::move(path),
-                               zk::ZnodeImage{.data = std::move(znode.data),
-                                              .is_null = znode.is_null,
-                                              .acl = std::move(znode.acl),
-                                              .kind = znode.is_container ? zk::ZnodeKind::container : kind,
-                                              .ttl_ms = znode.ttl_ms,
-                                              .czxid = stat.czxid,
-                                              .ctime = stat.ctime,
-                                              .mtime = stat.mtime,
-                                              .version = stat.version,
-                                              .counter = counter});
+    const auto added =
+        images.znodes.emplace_hint(images.znodes.end(), std::move(path),
+                                   zk::ZnodeImage{.data = std::move(znode.data),
+                                                  .is_null = znode.is_null,
+                                                  .acl = std::move(znode.acl),
+                                                  .kind = znode.is_container ? zk::ZnodeKind::container : kind,
+                                                  .ttl_ms = znode.ttl_ms,
+                                                  .czxid = stat.czxid,
+                                                  .ctime = stat.ctime,
+                                                  .mtime = stat.mtime,
+                                                  .version = stat.version});
+    added->second.set_counter(options.with_counters ? znode.counter : 0);
   }
   return images;
 }

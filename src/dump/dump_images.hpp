@@ -26,7 +26,7 @@ struct DumpImages {
   std::string not_a_hash{};  // The error for the first digest ACL entry without a valid hash, or empty.
 };
 
-// Errors: those of parse_dump(), and bad_arguments for a missing stat or a counter beyond 31 bits.
+// Errors: those of parse_dump(), and bad_arguments for a missing stat or a counter beyond 10^18.
 [[nodiscard]] zk::Result<DumpImages> read_images(const TextSource& source, const ImageOptions& options);
 
 }  // namespace quorate::dump

@@ -33,7 +33,8 @@ void FinalAcls::add_block(ByteView body) {
   std::vector<std::string_view> excluded;
   (void)for_each_change(body, excluded, [this](const wire::JournalEntry& entry, const wire::JournalChange& record) {
     const std::optional<zk::Change> change = wire::decode_journal_change(entry, record, false);
-    if (change && !change->after && change->before && (change->before->aversion != 0 || change->before->counter != 0) &&
+    if (change && !change->after && change->before &&
+        (change->before->aversion != 0 || change->before->wide_counter() != 0) &&
         change->before->acl != zk::Acl{zk::AclEntry{}}) {
       add(change->path, change->before->czxid, entry.zxid, change->before->acl);
     }

@@ -101,8 +101,8 @@ void NetChanges::add(zk::Change change, Selected selected) {
   NetChange& net = found->second;
   bytes_ += is_new ? memory_of_node(*found) : 0;
   bytes_ -= memory_of_images(net);
-  net.highest_counter = std::max(
-      {net.highest_counter, change.before ? change.before->counter : 0, change.after ? change.after->counter : 0});
+  net.highest_counter = std::max({net.highest_counter, change.before ? change.before->wide_counter() : 0,
+                                  change.after ? change.after->wide_counter() : 0});
   net.is_reaped = change.cause == zk::ChangeCause::cleanup;
   if (selected == Selected::no) {
     add_unselected(net, change);
@@ -137,18 +137,19 @@ void NetChanges::forget_if_idle(Paths::iterator path) {
 void NetChanges::count_child(const zk::Change& create) {
   const std::string_view path = tree::parent_of(create.path);
   const auto parent = paths_.find(path);
+  const std::int64_t after = create.wide_parent_counter();
   auto counters = counters_.find(path);
   if (counters == counters_.end()) {
-    const auto before = static_cast<std::int32_t>(static_cast<std::uint32_t>(create.parent_counter) - 1);
+    const std::int64_t before = after <= INT32_MIN ? INT32_MAX : after - 1;  // A narrow counter may just have wrapped.
     counters = counters_.emplace(path, Counters{parent == paths_.end() ? std::optional(before) : std::nullopt}).first;
     bytes_ += memory_of_node(*counters);
   }
-  counters->second.after = create.parent_counter;
+  counters->second.after = after;
   if (parent != paths_.end()) {
     NetChange& net = parent->second;
-    net.highest_counter = std::max(net.highest_counter, create.parent_counter);
+    net.highest_counter = std::max(net.highest_counter, after);
     if (net.after) {
-      net.after->counter = create.parent_counter;
+      net.after->set_counter(after);
     }
   }
 }
@@ -164,7 +165,7 @@ void NetChanges::rewind(Subtree& subtree) const {
   }
   for (const auto& [path, counters] : counters_) {
     if (const auto znode = subtree.find(path); znode != subtree.end()) {
-      znode->second.counter = counters.before.value_or(znode->second.counter);
+      znode->second.set_counter(counters.before.value_or(znode->second.wide_counter()));
     }
   }
 }

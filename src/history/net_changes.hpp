@@ -21,7 +21,7 @@ using Subtree = std::map<std::string, zk::ZnodeImage, PathOrder>;
 struct NetChange {
   std::optional<zk::ZnodeImage> before{};  // The znode before the first selected change.
   std::optional<zk::ZnodeImage> after{};   // The znode after the last change.
-  std::int32_t highest_counter = 0;        // The highest sequence counter of any znode at this path.
+  std::int64_t highest_counter = 0;        // The highest sequence counter of any znode at this path.
 
   // The remaining fields matter if an undo reverts only some of the changes, called the selected changes (H-509). Other
   // writes between two selected changes are merged into `before`, so that the undo keeps them.
@@ -66,8 +66,8 @@ class NetChanges {
   // A parent's sequence counter before and after the child creations in the range. `before` is empty if the parent
   // itself changed before the first creation, because its entry in paths() then has the old counter.
   struct Counters {
-    std::optional<std::int32_t> before{};
-    std::int32_t after = 0;
+    std::optional<std::int64_t> before{};
+    std::int64_t after = 0;
   };
   [[nodiscard]] const std::map<std::string, Counters, PathOrder>& counters() const { return counters_; }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,11 +39,12 @@ namespace quorate::history {
   return one;
 }
 
-// Whether the name ends in a sequence number. Ten digits that do not begin with 0 are more likely a timestamp, and do
-// not count.
-[[nodiscard]] inline bool looks_sequential(std::string_view path) {
+// Whether the name ends in a sequence number. Ten digits that do not begin with 0 are more likely a timestamp, and
+// count only if the parent's counter is known to have that many.
+[[nodiscard]] inline bool looks_sequential(std::string_view path, std::int64_t parent_counter = 0) {
   constexpr std::size_t digits = 10;
-  return path.size() > digits && path[path.size() - digits] == '0' &&
+  constexpr std::int64_t ten_digits_from = 1'000'000'000;
+  return path.size() > digits && (path[path.size() - digits] == '0' || parent_counter > ten_digits_from) &&
          path.find_first_not_of("0123456789", path.size() - digits) == std::string_view::npos;
 }
 

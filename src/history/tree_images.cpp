@@ -13,7 +13,7 @@
 namespace quorate::history {
 namespace {
 
-tree::Status put_image(tree::Tree& tree, std::string_view path, const zk::ZnodeImage& image, std::int32_t counter) {
+tree::Status put_image(tree::Tree& tree, std::string_view path, const zk::ZnodeImage& image, std::int64_t counter) {
   std::vector<tree::AclEntry> acl;
   acl.reserve(image.acl.size());
   for (const zk::AclEntry& entry : image.acl) {
@@ -51,8 +51,8 @@ zk::ZnodeImage image_of_state(const tree::ZnodeState& state) {
                        .ctime = raw(state.ctime),
                        .mtime = raw(state.mtime),
                        .version = state.version,
-                       .aversion = state.aversion,
-                       .counter = state.counter};
+                       .aversion = state.aversion};
+  image.set_counter(state.counter);
   for (const tree::AclEntry& entry : state.acl) {
     image.acl.push_back({entry.permissions, std::string(entry.identity.scheme), std::string(entry.identity.id)});
   }

@@ -20,7 +20,7 @@ struct UndoAction {
   const zk::ZnodeImage* target = nullptr;
   bool sets_data = false;  // Whether to write the data and the ACL. Both are false for a create or a delete.
   bool sets_acl = false;
-  std::int32_t counter = 0;  // The minimum value of the znode's sequence counter afterwards.
+  std::int64_t counter = 0;  // The minimum value of the znode's sequence counter afterwards.
   std::int32_t children_created = 0;
   bool has_sequential_child = false;  // One of the children to be created has a sequential name.
 
@@ -28,7 +28,7 @@ struct UndoAction {
   [[nodiscard]] std::string_view verb() const {
     return present == nullptr ? "create" : target == nullptr ? "delete" : "change";
   }
-  [[nodiscard]] std::int32_t present_counter() const { return present == nullptr ? 0 : present->counter; }
+  [[nodiscard]] std::int64_t present_counter() const { return present == nullptr ? 0 : present->wide_counter(); }
   // Whether the znode's sequence counter must be raised explicitly. Each child that the plan creates adds one to the
   // counter, but that may not be enough to reach `counter`.
   [[nodiscard]] bool raises_counter() const { return counter - children_created > present_counter(); }

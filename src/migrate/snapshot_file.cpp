@@ -194,12 +194,19 @@ class SnapshotExport {
   }
 
   void write_znode(std::string_view path, const tree::ZnodeImage& znode) {
+    if (znode.create_counter > INT32_MAX) {
+      outcome_ = failure(
+          ErrorCode::refused,
+          fmt::format("the sequence counter of {} is {}, and ZooKeeper's end at {}. Nothing was exported. If its "
+                      "applications can begin at 0 again, delete that znode and create it again",
+                      path.empty() ? "/" : path, znode.create_counter, INT32_MAX));
+    }
     const StoredStat stat{.czxid = raw(znode.czxid),
                           .mzxid = raw(znode.mzxid),
                           .ctime = raw(znode.ctime),
                           .mtime = raw(znode.mtime),
                           .version = znode.version,
-                          .cversion = znode.create_counter,
+                          .cversion = static_cast<std::int32_t>(znode.create_counter),
                           .aversion = znode.aversion,
                           .owner = znode.owner,
                           .pzxid = raw(znode.pzxid)};

@@ -206,10 +206,10 @@ void MembershipManager::update_feature_level() {
   const bool may_get_extended_ids = settings_.reconfig_enabled || formats::has_extended_ids(current()) ||
                                     std::ranges::any_of(settings_.listed, has_extended_id);
   const bool needs_groups = raft::has_groups(current()) || (!settings_.groups.empty() && listings_.agree_on_groups());
-  node_.levels().set_common_level(needs_groups && common >= formats::groups_level
-                                      ? common
-                                      : formats::level_to_use(common, may_get_extended_ids, settings_.has_acl_schemes,
-                                                              settings_.has_keeper_extensions));
+  const std::uint32_t for_groups = needs_groups && common >= formats::groups_level ? formats::groups_level : 0;
+  node_.levels().set_common_level(std::max(
+      for_groups,
+      formats::level_to_use(common, may_get_extended_ids, settings_.has_acl_schemes, settings_.has_keeper_extensions)));
   node_.changes().set_initial_groups(has_member_without_groups() ? QuorumGroups() : settings_.groups);
 }
 

@@ -191,6 +191,28 @@ bool Replica::propose_correction(wire::CommandKind kind, ByteView request) {
   return true;
 }
 
+// The feature level is raised first, because an older member could not even skip the command (S-250). Either step can
+// be lost in a leader change, so it is repeated until it shows in the applied state.
+void Replica::widen_counters() {
+  constexpr std::int64_t repeat_ms = 1000;
+  const bool is_wide = tree().switches().has_wide_counters;
+  const bool has_level = node_.state().feature_level() >= formats::wide_counters_level;
+  const bool is_due = is_wide ? !has_level : config_.wants_wide_counters;
+  if (!is_due || !takes_operators_write(0) || migration().is_mirroring()) {
+    return;
+  }
+  MonoTime& not_before = has_level ? next_widening_ : next_wide_level_;
+  if (node_.clock().now() < not_before) {
+    return;
+  }
+  not_before = after_ms(node_.clock().now(), repeat_ms);
+  if (has_level) {
+    queue_->decide(wire::CommandKind::widen_counters, {});
+  } else {
+    (void)node_.levels().require_level(formats::wide_counters_level);
+  }
+}
+
 void Replica::touch(SessionId session, MonoTime at) {
   if (node_.leader() == core().self()) {
     expirer_->touch(session, at);
@@ -333,6 +355,7 @@ void Replica::on_tick(std::int64_t interval_us, bool is_ready_leader) {
   expirer_->begin_tick(interval_us);
   if (is_ready_leader) {
     expirer_->tick_as_leader(service().expires_sessions());
+    widen_counters();
   } else {
     expirer_->tick_as_follower();
   }

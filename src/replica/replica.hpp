@@ -135,6 +135,7 @@ class Replica final : private node::Application {
 
   [[nodiscard]] bool takes_operators_write(std::size_t bytes) const;
   [[nodiscard]] bool propose_correction(wire::CommandKind kind, ByteView request);
+  void widen_counters();
 
   // Each member refers only to members declared above it. The helper objects are held by pointer, so that users of this
   // class need not include their headers.
@@ -150,6 +151,8 @@ class Replica final : private node::Application {
   std::unique_ptr<ReconfigDriver> reconfig_;
   std::unique_ptr<MigrationProposer> migration_steps_;
   std::int64_t removal_work_ = 0;  // An upper bound on the znodes that deletes have visited in this apply().
+  MonoTime next_wide_level_{};     // The two steps of widen_counters() are not repeated before these times.
+  MonoTime next_widening_{};
 };
 
 }  // namespace quorate::replica

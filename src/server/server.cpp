@@ -235,6 +235,15 @@ Started<SecurePort> take_secure_port(const Config& config, Signals* signals) {
   return secure;
 }
 
+// Start scripts wait for these words of ZooKeeper, often with the address as Java writes it (docs/logs.md).
+std::string binding_phrase(const std::string& configured_host, const net::Listener& listener) {
+  const std::string address = configured_host.empty() ? "0.0.0.0/0.0.0.0"
+                              : net::parse_address(configured_host, 0)
+                                  ? "/" + configured_host
+                                  : configured_host + "/" + listener.address().host();
+  return fmt::format("[binding to port {}:{}]", address, listener.address().port());
+}
+
 Started<void> open_client_ports(const Config& config, std::vector<net::Listener>& plain, SecurePort& secure) {
   if (const std::optional<Error> trouble = listen(plain, client_backlog(config))) {
     return cannot_listen(config, *trouble);
@@ -244,11 +253,12 @@ Started<void> open_client_ports(const Config& config, std::vector<net::Listener>
   }
   const bool is_unified = config.client_tls && config.client_tls->is_unified;
   for (const net::Listener& listener : plain) {
-    log_info(
-        fmt::format("client port {}{}", net::describe(listener.address()), is_unified ? ", plaintext and TLS" : ""));
+    log_info(fmt::format("client port {}{} {}", net::describe(listener.address()),
+                         is_unified ? ", plaintext and TLS" : "", binding_phrase(config.listen_host, listener)));
   }
   for (const net::Listener& listener : secure.listeners) {
-    log_info(fmt::format("TLS client port {}", net::describe(listener.address())));
+    log_info(fmt::format("TLS client port {} {}", net::describe(listener.address()),
+                         binding_phrase(config.client_tls->listen_host, listener)));
   }
   return {};
 }

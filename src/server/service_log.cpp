@@ -46,6 +46,11 @@ void ServiceLog::tick() {
   warn_of_counters();
   const replica::ReplicaStats& stats = replica_.stats();
   const raft::Core& core = replica_.core();
+  const raft::Member* const self = raft::find_member(core.configuration(), config_.node);
+  const bool is_observer = self != nullptr && self->role == raft::MemberRole::learner;
+  if (const std::uint64_t sum_us = replica_.node().stats().election_us.sum(); sum_us != elections_us_) {
+    election_ms_ = (sum_us - std::exchange(elections_us_, sum_us)) / 1000;
+  }
   for (const std::optional<EventLine>& line :
        {changes_.expiries(stats), changes_.quotas(replica_.tree().quota_excess()),
         changes_.memory(stats, replica::used_budget(replica_.tree(), config_.tree_bytes_max.value_or(0)),
@@ -53,7 +58,9 @@ void ServiceLog::tick() {
         changes_.log_length(stats, replica_.node().snapshots().log_exceeds_memory()),
         changes_.dispute(replica_.node().stats(), core.configuration()),
         changes_.clock(replica_.node().clock().cluster_time(), net::wall_now()),
-        config_.cluster.is_alone() ? std::nullopt : changes_.leader(core.leader(), config_.node, core.term())}) {
+        config_.cluster.is_alone()
+            ? std::nullopt
+            : changes_.leader(core.leader(), config_.node, core.term(), election_ms_, is_observer)}) {
     if (line) {
       log_at(line->level, line->text);
     }

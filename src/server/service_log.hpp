@@ -35,6 +35,8 @@ class ServiceLog {
   StartFigures figures_;
   ChangeLines changes_;
   CounterLines counters_;
+  std::uint64_t elections_us_ = 0;  // How long all elections up to the last tick took together.
+  std::uint64_t election_ms_ = 0;   // How long the latest one took.
   MonoTime started_{};
   bool has_announced_ = false;
   bool has_missed_source_ = false;

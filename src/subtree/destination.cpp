@@ -49,7 +49,7 @@ void Destination::read_existing() {
   }
   plan_.writes.reserve(znodes_.size());
   for (const auto& [path, image] : znodes_) {
-    plan_.writes.push_back({.path = path, .target = &image, .counter = image.counter});
+    plan_.writes.push_back({.path = path, .target = &image, .counter = image.wide_counter()});
   }
   const std::size_t count = has_root_ ? znodes_.size() : 0;
   context_.host().begin_step("comparing", "znodes", count);
@@ -93,6 +93,7 @@ zk::Result<void> Destination::take_existing(std::size_t position, zk::Result<cli
                                                 "versions and times, so delete the earlier copy first");
   }
   zk::ZnodeImage& present = present_.emplace_back(history::image_of(found->data.stat, {}, {}));
+  present.set_counter(std::max(present.wide_counter(), found->wide_counter));
   // The session's permissions under the existing ACL are unknown, so `granted` is chosen to control the order of the
   // writes. Normally it is 0, which makes pack_steps() set the new ACL before the data. If the new ACL is
   // world-readable, that order would expose the old data, so all permissions are assumed and the ACL is set last.

@@ -27,6 +27,13 @@ void Import::prepare(zk::Callback<void> done) {
   destination_.compare(then([this] {
     for (PlannedZnode& znode : destination_.plan().writes) {
       znode.counter = with_counters_ ? znode.counter : 0;
+      if (znode.counter > INT32_MAX && !context_.facts().has_wide_counters) {
+        finish(zk::error(zk::Code::bad_arguments,
+                         "the sequence counter of " + std::string(znode.path) + " is " + std::to_string(znode.counter) +
+                             ", and this cluster's end at 2147483647, so nothing was written. Set "
+                             "wideSequenceCounters=true on all of its servers, which must run Quorate 0.5.0 or later"));
+        return;
+      }
     }
     if (keeps_stats_) {
       adjust_stats();
@@ -171,8 +178,8 @@ void Import::try_counters() {
 void Import::drop_counter(PlannedZnode& znode) {
   if (low_counters_++ == 0) {
     first_low_counter_ = "The next sequential child of " + excerpt(znode.path) + " gets the number " +
-                         std::to_string(std::int64_t{znode.present_counter()} + znode.children_created) +
-                         " instead of " + std::to_string(znode.counter) + ", which was used before";
+                         std::to_string(znode.present_counter() + znode.children_created) + " instead of " +
+                         std::to_string(znode.counter) + ", which was used before";
   }
   znode.counter = 0;
 }

@@ -74,7 +74,10 @@ zk::Result<bool> Source::take(Visited& znode) {
     return true;
   }
   if (is_move_) {
-    znodes_.push_back({.path = znode.path, .stat = znode.stat, .is_open = znode.acl == zk::Acl{zk::AclEntry{}}});
+    znodes_.push_back({.path = znode.path,
+                       .stat = znode.stat,
+                       .is_open = znode.acl == zk::Acl{zk::AclEntry{}},
+                       .counter = znode.counter()});
   }
   if (!options_.with_acls) {
     znode.acl.clear();

@@ -31,6 +31,7 @@ class Source : Machine<void> {
     std::string path{};
     zk::Stat stat{};
     bool is_open = false;  // Its ACL allows everything to everybody.
+    std::int64_t counter = 0;
   };
 
   // `options` must outlive this object. A move refuses an ephemeral znode, and a copy skips it.

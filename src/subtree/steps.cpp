@@ -144,6 +144,7 @@ class StepPacker {
     std::size_t multi = 0;
     std::size_t write = 0;
     bool is_split = false;  // Whether a sequential child is created in a later request than this counter raise.
+    std::int64_t counter = 0;
   };
 
   [[nodiscard]] std::int32_t expected(std::int32_t version) const {
@@ -246,7 +247,7 @@ class StepPacker {
     if (znode.present == nullptr) {
       append({.kind = is_split ? WriteKind::create_empty : WriteKind::create, .znode = &znode, .has_grant = has_grant});
       const auto parent = raises_.find(tree::parent_of(znode.path));
-      if (parent != raises_.end() && history::looks_sequential(znode.path)) {
+      if (parent != raises_.end() && history::looks_sequential(znode.path, parent->second.counter)) {
         parent->second.is_split = parent->second.multi != multis_.size() - 1;
       }
     }
@@ -255,7 +256,8 @@ class StepPacker {
     }
     if (raises_now) {
       append({.kind = WriteKind::raise_counter, .znode = &znode, .counter = znode.counter});
-      raises_[znode.path] = {.multi = multis_.size() - 1, .write = multis_.back().writes.size() - 1};
+      raises_[znode.path] = {
+          .multi = multis_.size() - 1, .write = multis_.back().writes.size() - 1, .counter = znode.counter};
     }
   }
 

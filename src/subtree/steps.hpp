@@ -32,7 +32,7 @@ struct Write {
   Kind kind = Kind::create;
   const PlannedZnode* znode = nullptr;
   bool has_grant = false;  // Whether the znode is created with the temporary ACL entry PackOptions::grant.
-  std::int32_t counter = 0;
+  std::int64_t counter = 0;
 };
 
 // One request: a multi of `writes`, or, if `writes` is empty, a setACL on `acl_of`. A multi cannot contain a setACL.

@@ -24,8 +24,13 @@ struct Walk::Listing {
   std::vector<std::string> names{};
 };
 
+std::int64_t Visited::counter() const {
+  return std::max<std::int64_t>(wide_counter, history::counter_of(stat));
+}
+
 zk::ZnodeImage take_image(Visited& znode) {
   zk::ZnodeImage image = history::image_of(znode.stat, std::move(znode.data), std::move(znode.acl));
+  image.set_counter(znode.counter());
   if (znode.is_container || znode.ttl_ms > 0) {
     image.kind = znode.is_container ? zk::ZnodeKind::container : zk::ZnodeKind::ttl;
     image.ttl_ms = znode.ttl_ms;
@@ -99,6 +104,7 @@ void Walk::read_entry(Position position, zk::Callback<void> done) {
           znode.acl = options_.with_acl ? std::move(found->acl) : zk::Acl();
           znode.is_container = found->is_container;
           znode.ttl_ms = found->ttl_ms;
+          znode.wide_counter = found->wide_counter;
         }
         if (found && wants_names && znode.stat.num_children > 0) {
           list_children(listing);

@@ -35,6 +35,10 @@ struct Visited {
   // `is_container` and `ttl_ms` are valid only if WalkOptions::with_data and Context::knows_kinds() are both true.
   bool is_container = false;
   std::int64_t ttl_ms = 0;
+  std::int64_t wide_counter = 0;  // As in client::WholeZnode.
+
+  // The sequence counter, if the server counts children as ZooKeeper does (KE-801).
+  [[nodiscard]] std::int64_t counter() const;
 };
 
 // Converts `znode` to a ZnodeImage. The data and the ACL are moved out of `znode`.

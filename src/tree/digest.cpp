@@ -42,8 +42,11 @@ std::uint64_t stat_term(const DigestStat& stat) {
   const std::uint64_t times = fold(word(raw(stat.ctime)) ^ salt[0], word(raw(stat.mtime)) ^ stat.key);
   const std::uint64_t zxids = fold(word(raw(stat.czxid)) ^ salt[1], word(raw(stat.mzxid)) ^ stat.key);
   const std::uint64_t counters = fold(join(stat.version, stat.aversion) ^ salt[2], stat.acl_hash ^ stat.key);
+  // For a counter that fits into 32 bits, `wraps` is 0, so that all releases compute the same digest.
+  const auto narrow = static_cast<std::int32_t>(stat.create_counter);
+  const std::uint64_t wraps = (word(stat.create_counter) - word(narrow)) >> 32U;
   const std::uint64_t rest =
-      fold(word(stat.owner) ^ salt[3], join(stat.create_counter, 1) ^ stat.key ^ (word(raw(stat.pzxid)) * salt[4]));
+      fold(word(stat.owner) ^ salt[3], (join(narrow, 1) ^ wraps) ^ stat.key ^ (word(raw(stat.pzxid)) * salt[4]));
   return fold(times + zxids * 3 + salt[4], (counters ^ rest * 5) + salt[5]) ^ fold(stat.key ^ salt[5], rest ^ counters);
 }
 
@@ -64,7 +67,8 @@ std::uint64_t session_term(const Session& session) {
 std::uint64_t clock_term(Zxid zxid, WallTime time, const Switches& switches) {
   const std::uint64_t bits = (switches.skip_acl ? 1U : 0U) | (switches.enforce_quota ? 2U : 0U) |
                              (switches.extended_types ? 4U : 0U) | (switches.reconfig_enabled ? 8U : 0U) |
-                             (switches.leases ? 16U : 0U) | (switches.has_ff_sessions ? 32U : 0U);
+                             (switches.leases ? 16U : 0U) | (switches.has_ff_sessions ? 32U : 0U) |
+                             (switches.has_wide_counters ? 64U : 0U);
   return fold(word(raw(zxid)) ^ salt[4], (word(raw(time)) * salt[0]) ^ salt[5]) + fold(bits ^ salt[1], salt[2]);
 }
 

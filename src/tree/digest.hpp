@@ -28,7 +28,7 @@ struct DigestStat {
   WallTime mtime{};
   std::int32_t version = 0;
   std::int32_t aversion = 0;
-  std::int32_t create_counter = 0;
+  std::int64_t create_counter = 0;
   std::int64_t owner = 0;
   std::uint64_t acl_hash = 0;
 };

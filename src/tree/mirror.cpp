@@ -22,7 +22,7 @@ StoredStat stored_stat_of(const TreeState& state, SlotNumber slot) {
                   .version = znode.version,
                   .pzxid = raw(znode.czxid)};
   if (const Extra* extra = state.znodes.find_extra(slot)) {
-    stat.cversion = extra->create_counter;
+    stat.cversion = static_cast<std::int32_t>(extra->create_counter);
     stat.aversion = extra->aversion;
     stat.owner = extra->owner;
     stat.pzxid = raw(extra->pzxid);

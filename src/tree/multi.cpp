@@ -107,12 +107,12 @@ void TreeState::undo(const Undo& entry) {
       Znode& znode = znodes.at(entry.slot);
       znode.mzxid = entry.zxid;
       znode.mtime = entry.mtime;
-      znode.version = entry.counter;
+      znode.version = static_cast<std::int32_t>(entry.counter);
       break;
     }
     case Undo::Kind::acl: {
       acls.release(std::exchange(znodes.at(entry.slot).acl, entry.acl));
-      znodes.extra(entry.slot).aversion = entry.counter;
+      znodes.extra(entry.slot).aversion = static_cast<std::int32_t>(entry.counter);
       break;
     }
     case Undo::Kind::counter:

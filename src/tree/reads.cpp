@@ -192,14 +192,20 @@ std::size_t Tree::expirable_count() const {
 }
 
 std::size_t Tree::high_counter_count() const {
-  return state_->znodes.high_counters().size();
+  const ZnodeStore::HighCounters& all = state_->znodes.high_counters();
+  if (!state_->switches.has_wide_counters) {
+    return all.size();
+  }
+  return static_cast<std::size_t>(
+      std::distance(all.begin(), all.upper_bound({HighCounter::wide_warning_from, no_slot})));
 }
 
 std::vector<HighCounter> Tree::high_counters(CredentialsView credentials) const {
   const TreeState& state = *state_;
+  const bool is_wide = state.switches.has_wide_counters;
   std::vector<HighCounter> highest;
   for (const auto& [creates, slot] : state.znodes.high_counters()) {
-    if (highest.size() == HighCounter::listed_max) {
+    if (highest.size() == HighCounter::listed_max || (is_wide && creates < HighCounter::wide_warning_from)) {
       break;
     }
     if (is_ephemeral_owner(state.owner_of(slot))) {
@@ -210,7 +216,7 @@ std::vector<HighCounter> Tree::high_counters(CredentialsView credentials) const 
       at = state.znodes.at(at).parent;
       is_visible = allows(state.znodes.at(at).acl, permission::read, credentials);
     }
-    highest.push_back({.path = state.path_of(slot), .creates = creates, .is_visible = is_visible});
+    highest.push_back({.path = state.path_of(slot), .creates = creates, .is_visible = is_visible, .is_wide = is_wide});
   }
   return highest;
 }

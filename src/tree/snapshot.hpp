@@ -33,7 +33,7 @@ struct ZnodeImage {
   WallTime mtime{};
   std::int32_t version = 0;
   std::int32_t aversion = 0;
-  std::int32_t create_counter = 0;
+  std::int64_t create_counter = 0;
   std::int64_t owner = 0;  // A session id, a container or TTL marker (protocol 9), or 0 if persistent.
 };
 

@@ -75,7 +75,7 @@ struct Undo {
   std::uint64_t key = 0;
   Zxid zxid{};  // The old pzxid of the parent, or the old mzxid of the znode.
   WallTime mtime{};
-  std::int32_t counter = 0;  // The old create counter, version or aversion, depending on `kind`.
+  std::int64_t counter = 0;  // The old create counter, version or aversion, depending on `kind`.
   AclId acl{};
   std::size_t text_at = 0;  // The offset in TreeState::undo_texts of the old data or of a quota root's path.
   std::size_t text_bytes = 0;
@@ -186,7 +186,13 @@ struct TreeState {
   void write_data(const Located& znode, ByteView data, std::int32_t version, Zxid zxid, WallTime mtime);
   void log_data(SlotNumber slot);
   void replace_acl(const Located& znode, AclId acl);
-  void set_counter(const Located& znode, std::int32_t counter);
+  void set_counter(const Located& znode, std::int64_t counter);
+  // Returns the number of the next sequential child. A counter that had wrapped before counters became wide goes on as
+  // if it had not (S-250).
+  [[nodiscard]] std::int64_t next_number(const Extra& extra) const {
+    return switches.has_wide_counters ? static_cast<std::int64_t>(creates_of(extra.create_counter))
+                                      : extra.create_counter;
+  }
   [[nodiscard]] ZnodeState state_of(SlotNumber slot) const;
 
   void count_below(SlotNumber parent, std::int32_t znodes_more, std::int64_t bytes_more);

@@ -41,7 +41,7 @@ Stat TreeState::stat_of(SlotNumber slot) const {
             .data_length = znodes.data_length(slot),
             .pzxid = znode.czxid};
   if (extra != nullptr) {
-    stat.cversion = wrapped(std::int64_t{2} * extra->create_counter - extra->child_count);
+    stat.cversion = wrapped(std::int64_t{2} * wrapped(extra->create_counter) - extra->child_count);
     stat.aversion = extra->aversion;
     stat.ephemeral_owner = is_ephemeral(extra->owner) ? extra->owner : 0;
     stat.num_children = static_cast<std::int32_t>(extra->child_count);
@@ -64,7 +64,7 @@ ZnodeState TreeState::state_of(SlotNumber slot) const {
     return state;
   }
   state.aversion = extra->aversion;
-  state.counter = extra->create_counter;
+  state.counter = next_number(*extra);
   if (extra->owner == container_owner) {
     state.kind = ZnodeKind::container;
   } else if (extra->owner != 0) {
@@ -272,7 +272,8 @@ SlotNumber TreeState::insert(const NewZnode& fresh) {
                         .zxid = family.pzxid,
                         .counter = family.create_counter});
   }
-  znodes.set_counter(fresh.parent.slot, family, wrapped(std::int64_t{family.create_counter} + 1));
+  const auto creates = static_cast<std::int64_t>(creates_of(family.create_counter) + 1);
+  znodes.set_counter(fresh.parent.slot, family, switches.has_wide_counters ? creates : wrapped(creates));
   family.pzxid = fresh.zxid;
   link(slot, fresh.key, fresh.parent.slot);
   znode_digest += stat_term_of(fresh.parent.slot, fresh.parent.key) + terms_of(slot, fresh.key);
@@ -351,7 +352,7 @@ void TreeState::replace_acl(const Located& located, AclId acl) {
   }
 }
 
-void TreeState::set_counter(const Located& located, std::int32_t counter) {
+void TreeState::set_counter(const Located& located, std::int64_t counter) {
   before_change(located.slot);
   znode_digest -= stat_term_of(located.slot, located.key);
   Extra& extra = znodes.extra(located.slot);

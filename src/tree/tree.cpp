@@ -42,7 +42,9 @@ void overwrite_znode(TreeState& state, const Located& znode, const ZnodeState& w
     state.enlist(znode.slot, extra.owner);
   }
   extra.aversion = wanted.aversion;
-  state.znodes.set_counter(znode.slot, extra, std::max(extra.create_counter, wanted.counter));
+  // A backup may be older than the widening of the counters that its journal shows.
+  state.switches.has_wide_counters = state.switches.has_wide_counters || wanted.counter > INT32_MAX;
+  state.znodes.set_counter(znode.slot, extra, std::max(state.next_number(extra), wanted.counter));
   extra.pzxid = std::max(extra.pzxid, wanted.czxid);
   Znode& header = state.znodes.at(znode.slot);
   header.czxid = wanted.czxid;
@@ -121,7 +123,7 @@ Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
   Located znode = state.find(path);
   const bool is_new = znode.slot == no_slot;
   if (is_new) {
-    const std::int32_t counter = state.state_of(parent.slot).counter;
+    const std::int64_t counter = state.state_of(parent.slot).counter;
     znode.key = child_key(parent.key, name_of(path));
     znode.slot = state.insert({.parent = parent,
                                .key = znode.key,
@@ -172,9 +174,9 @@ void Tree::detach(WatchTable& table) {
 }
 
 void Tree::set_switches(const Switches& switches) {
-  const bool has_ff_sessions = state_->switches.has_ff_sessions;
-  state_->switches = switches;
-  state_->switches.has_ff_sessions = has_ff_sessions;
+  const Switches before = std::exchange(state_->switches, switches);
+  state_->switches.has_ff_sessions = before.has_ff_sessions;
+  state_->switches.has_wide_counters = before.has_wide_counters || switches.has_wide_counters;
 }
 
 bool Tree::correct_time(WallTime wanted, WallTime since) {

@@ -218,7 +218,7 @@ class Tree {
   // Returns some idle memory to the system, in a few milliseconds at most. Readers see no change.
   void trim_memory();
   [[nodiscard]] std::size_t expirable_count() const;  // Containers and TTL znodes.
-  // The znodes whose sequence counters are at least HighCounter::warning_from (S-240): how many there are, and the
+  // The znodes whose sequence counters are high (S-240): how many there are, and the
   // HighCounter::listed_max highest in descending order. Neither walks the tree.
   [[nodiscard]] std::size_t high_counter_count() const;
   [[nodiscard]] std::vector<HighCounter> high_counters(CredentialsView credentials = {}) const;

@@ -48,11 +48,11 @@ const PathHint* hint_for(const ApplyContext& context, std::string_view path) {
 }
 
 // "%010d": zero padded to ten characters, a sign included (protocol 4.3).
-[[gnu::noinline]] void append_sequence(std::string& path, std::int32_t counter) {
+[[gnu::noinline]] void append_sequence(std::string& path, std::int64_t counter) {
   constexpr std::size_t width = 10;
-  std::array<char, 16> digits{};
-  const std::uint32_t magnitude =
-      counter < 0 ? 0U - static_cast<std::uint32_t>(counter) : static_cast<std::uint32_t>(counter);
+  std::array<char, 20> digits{};
+  const std::uint64_t magnitude =
+      counter < 0 ? 0U - static_cast<std::uint64_t>(counter) : static_cast<std::uint64_t>(counter);
   const char* end = std::to_chars(digits.data(), digits.data() + digits.size(), magnitude).ptr;
   const auto length = static_cast<std::size_t>(end - digits.data());
   const std::size_t sign = counter < 0 ? 1U : 0U;
@@ -162,7 +162,7 @@ AclId TreeState::take_acl(bool open) {
   result_path += operation.path;
   const Extra* family = znodes.find_extra(parent.slot);
   if (is_sequential(operation.mode)) {
-    append_sequence(result_path, family == nullptr ? 0 : family->create_counter);
+    append_sequence(result_path, family == nullptr ? 0 : next_number(*family));
   }
   if (!is_valid_path(result_path)) {
     return refused(Status::bad_arguments);
@@ -346,7 +346,8 @@ OperationResult TreeState::raise_counter(const ApplyContext& context, const Rais
   if (sessions.find(context.session) == nullptr) {
     return refused(Status::session_expired);
   }
-  if (!is_valid_path(operation.path) || operation.counter < 0) {
+  const std::int64_t counter_max = switches.has_wide_counters ? RaiseCounter::wide_max : INT32_MAX;
+  if (!is_valid_path(operation.path) || operation.counter < 0 || operation.counter > counter_max) {
     return refused(Status::bad_arguments);
   }
   const Located znode = find(operation.path);

@@ -5,7 +5,7 @@
 namespace quorate::formats {
 
 std::uint32_t known_feature_level() {
-  return groups_level + 1;
+  return wide_counters_level + 1;
 }
 
 }  // namespace quorate::formats

@@ -117,7 +117,7 @@ void check_counters(const HighCounters& counters, Diagnoses& findings) {
   bool has_hidden = false;  // All counters that the caller may not see share one finding.
   for (const tree::HighCounter& counter : counters.highest) {
     if (counter.is_visible || !std::exchange(has_hidden, true)) {
-      findings.push_back({counter.creates >= tree::HighCounter::critical_from ? critical : warning,
+      findings.push_back({counter.stage() >= tree::HighCounter::Stage::critical ? critical : warning,
                           "sequence_counter",
                           {},
                           counter_problem(counter, counters.count),

@@ -18,16 +18,6 @@ namespace quorate::cli::backup {
 
 namespace {
 
-// Reads the file back, and runs the same checks as a restore.
-Result<std::string> verify_backup(const std::string& path) {
-  progress_step("verifying", "bytes");
-  const Result<server::BackupFacts> backup = server::check_backup(path, progress_add);
-  if (!backup) {
-    return std::unexpected(backup.error());
-  }
-  return fmt::format("{} znodes as of zxid 0x{:x}", backup->znodes, raw(backup->zxid));
-}
-
 // Downloads into `file`, which is at `path`, and verifies it.
 Result<std::string> fetch_backup(AdminPort& port, storage::File& file, const std::string& path) {
   std::uint64_t bytes = 0;
@@ -41,8 +31,13 @@ Result<std::string> fetch_backup(AdminPort& port, storage::File& file, const std
     return std::unexpected(std::move(step.error()));
   }
   file.forget_contents();  // Drop the page cache, so that verification reads from the disk.
-  const Result<std::string> contents = verify_backup(path);
-  return contents ? fmt::format("{}, {} bytes", *contents, bytes) : contents;
+  progress_step("verifying", "bytes");
+  const Result<server::BackupFacts> backup = server::check_backup(path, progress_add);
+  if (!backup) {
+    return std::unexpected(backup.error());
+  }
+  return fmt::format("{} znodes as of zxid 0x{:x}, {} bytes, from {} of cluster {}", backup->znodes, raw(backup->zxid),
+                     bytes, port.name(), backup->cluster_id);
 }
 
 Result<std::string> fetch_from_any(const ClusterTarget& target, storage::File& file, const std::string& path) {
@@ -50,12 +45,12 @@ Result<std::string> fetch_from_any(const ClusterTarget& target, storage::File& f
   std::string reasons;
   for (const std::string& server : named_servers(target)) {
     Result<AdminPort> port = AdminPort::find(target, server);
-    const Result<std::string> contents = port ? fetch_backup(*port, file, path) : std::unexpected(port.error());
+    Result<std::string> contents = port ? fetch_backup(*port, file, path) : std::unexpected(port.error());
     if (contents) {
       const std::string note = fmt::format("quorate backup: skipped:{}\n", escape_controls(reasons, Lines::keep));
       progress_hide();
       std::fputs(reasons.empty() ? "" : note.c_str(), stderr);
-      return fmt::format("{}, from {}", *contents, port->name());
+      return contents;
     }
     reasons += fmt::format("\n  {}: {}", server, contents.error().message);
     last = {.code = port && contents.error().code == ErrorCode::invalid ? ErrorCode::refused : contents.error().code,

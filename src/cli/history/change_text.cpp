@@ -164,7 +164,7 @@ std::optional<JsonWriter> image_json(std::string_view path, const zk::ZnodeImage
       .field("mtime", image->mtime)
       .field("version", image->version)
       .field("aversion", image->aversion)
-      .field("counter", image->counter);
+      .field("counter", image->wide_counter());
 }
 
 JsonWriter change_json(const zk::Change& change) {

@@ -31,7 +31,8 @@ std::string change_line(const zk::Change& change) {
     return fmt::format("{} {}{}: {}", zk::name_of(change.type), path, kind, short_value(image));
   }
   if (change.type == zk::ChangeType::counter_raised) {
-    return fmt::format("raised the counter of {}: {} -> {}", path, change.before->counter, change.after->counter);
+    return fmt::format("raised the counter of {}: {} -> {}", path, change.before->wide_counter(),
+                       change.after->wide_counter());
   }
   if (change.type == zk::ChangeType::data_changed) {
     return fmt::format("set {}: {}", path, value_change_text(*change.before, *change.after));

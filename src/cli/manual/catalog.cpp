@@ -156,6 +156,7 @@ std::vector<CatalogGroup> operating_groups() {
           {"doctor", "Find risks, each with its next step"},
           {"correct-time", "Set a shifted time right"},
           {"sessions", "List the sessions, or end one"},
+          {"sessions spread", "Even out the clients"},
           {"locks /locks", "List who holds locks, and who waits"},
           {"top", "Show who causes the traffic"},
           {"why leader", "Explain a leader change or an expiry"},

@@ -25,6 +25,7 @@ struct ReportOptions {
   // Flags of `quorate sessions`.
   bool is_ended = false;
   bool with_closed = false;
+  bool is_confirmed = false;
   std::optional<std::int64_t> server{};
   // Flags of `quorate locks`.
   std::string path = "/";
@@ -50,6 +51,7 @@ int run_why_leader(const ReportOptions& options);
 int run_sessions(const ReportOptions& options);
 int run_show_session(const ReportOptions& options);
 int run_end_session(const ReportOptions& options);
+int run_spread_sessions(const ReportOptions& options);
 int run_locks(const ReportOptions& options);
 // In a terminal, it keeps refreshing until the user types q or an error occurs.
 int run_top(const ReportOptions& options);

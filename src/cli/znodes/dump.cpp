@@ -20,12 +20,15 @@ namespace {
 // an upper bound. A high bound gets a warning, because it uses up much of the counter's 31 bits.
 std::int64_t counter_to_dump(const Visited& node, const SourceServer& server) {
   if (server.has_exact_counters) {
-    return history::counter_of(node.stat);
+    return node.counter();
   }
   const auto bound = static_cast<std::uint32_t>(node.stat.cversion);
   if (bound >= 1U << 30U) {
-    report("dump", fmt::format("warning: the sequence counter of {} may be {}, and Quorate's end at {}. {}",
-                               excerpt(node.path), bound, INT32_MAX, dump::exact_counter_advice));
+    report(
+        "dump",
+        fmt::format(
+            "warning: the sequence counter of {} may be {}, and Quorate's end at {} without wideSequenceCounters. {}",
+            excerpt(node.path), bound, INT32_MAX, dump::exact_counter_advice));
   }
   return bound;
 }

@@ -36,7 +36,8 @@ Visited visited_image(const std::string& path, zk::ZnodeImage image, std::int32_
           .data = {.bytes = std::move(image.data), .stat = stat, .is_null = image.is_null},
           .acl = std::move(image.acl),
           .is_container = image.kind == zk::ZnodeKind::container,
-          .ttl_ms = image.ttl_ms};
+          .ttl_ms = image.ttl_ms,
+          .wide_counter = image.wide_counter()};
 }
 
 zk::Result<void> walk_images(history::Subtree& subtree, const std::string& root, const WalkOptions& options,

@@ -387,11 +387,11 @@ Result<void> Client::changes_async(std::string_view path, const ChangeQuery& que
   return calls_->async(calls_->operations().changes(path, query), std::move(done), call);
 }
 
-Result<void> Client::raise_counter(std::string_view path, std::int32_t counter, CallOptions call) {
+Result<void> Client::raise_counter(std::string_view path, std::int64_t counter, CallOptions call) {
   return calls_->blocking(calls_->operations().raise_counter(path, counter), call);
 }
 
-Result<void> Client::raise_counter_async(std::string_view path, std::int32_t counter, Callback<void> done,
+Result<void> Client::raise_counter_async(std::string_view path, std::int64_t counter, Callback<void> done,
                                          CallOptions call) {
   return calls_->async(calls_->operations().raise_counter(path, counter), std::move(done), call);
 }

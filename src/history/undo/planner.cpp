@@ -216,7 +216,7 @@ class UndoPlanner {
       // A running client creates missing parents on demand. Writing to such an empty one loses nothing.
       const Image& present = *node.present;
       return options_.deletes_through == 0 && node.target != nullptr && present.data.empty() && present.version == 0 &&
-             present.counter > 0 && (present.acl == node.target->acl || present.acl == zk::Acl{zk::AclEntry{}});
+             present.wide_counter() > 0 && (present.acl == node.target->acl || present.acl == zk::Acl{zk::AclEntry{}});
     }
     const bool restores_only_acl = !node.must_go() && !has_other_data(*node.present, *node.target);
     return restores_only_acl ? left->acl == node.present->acl : !differs(left, node.present);
@@ -312,7 +312,7 @@ class UndoPlanner {
       UndoAction& parent = plan_.writes[node.parent->write];
       parent.counter = node.parent->net->highest_counter;
       ++parent.children_created;
-      parent.has_sequential_child = parent.has_sequential_child || looks_sequential(node.path);
+      parent.has_sequential_child = parent.has_sequential_child || looks_sequential(node.path, parent.counter);
     }
   }
 

@@ -123,7 +123,7 @@ zk::Result<void> UndoSearch::check_complete() const {
 void UndoSearch::note_earlier_delete() {
   const auto top = reader_->changes().paths().find(scope().path);
   if (!scope().through || top == reader_->changes().paths().end() || !is_net_delete(top->second) ||
-      top->second.before->counter == 0) {
+      top->second.before->wide_counter() == 0) {
     return;
   }
   const zk::Result<zk::ChangePage> page = source_.pages(

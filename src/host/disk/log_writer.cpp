@@ -136,9 +136,10 @@ void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
   stats_.flush_us.record(static_cast<std::uint64_t>(outcome.took_us));
   if (outcome.took_us > options_.sync_warning_us) {
     ++stats_.slow_flushes;
-    options_.logger.warning(
-        fmt::format("log flush took {} ms, more than fsync.warningthresholdms: check whether the disk is slow or busy",
-                    outcome.took_us / 1000));
+    options_.logger.warning(fmt::format(
+        "log flush took {0} ms, more than fsync.warningthresholdms: check whether the disk is slow or busy [fsync-ing "
+        "the write ahead log in SyncThread:0 took {0}ms which will adversely effect operation latency]",
+        outcome.took_us / 1000));
   }
   judge_space(outcome.result);
   if (!disk_full_ && !is_put_off_) {

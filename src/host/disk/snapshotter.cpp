@@ -251,7 +251,9 @@ void Snapshotter::took(const Result<bool>& more) {
   const std::int64_t took_us = elapsed_us(began_, environment_.now());
   stats_.took_us.record(static_cast<std::uint64_t>(took_us));
   node_.snapshot_durable(point_);
-  options_.logger.info(fmt::format("snapshot at index {} is on disk, after {} ms", raw(point_.index), took_us / 1000));
+  options_.logger.info(
+      fmt::format("snapshot at index {0} is on disk, after {1} ms [Snapshotting: Snapshot taken in {1} ms]",
+                  raw(point_.index), took_us / 1000));
 }
 
 void Snapshotter::give_up(const Error& error) {

@@ -144,8 +144,11 @@ void PeerDialer::on_lookups_finished() {
 void PeerDialer::use_addresses(Neighbour& neighbour, const Lookup::Addresses& addresses) {
   const NodeId id = neighbour.peer.id;
   if (!addresses) {
-    table_.warn(id, true,
-                fmt::format("cannot resolve the address of server {}: {}", raw(id), addresses.error().message));
+    table_.warn(
+        id, true,
+        fmt::format(
+            "cannot resolve the address of server {0}: {1} [Cannot open channel to {0} at election address {2}]",
+            raw(id), addresses.error().message, neighbour.peer.host));
   } else if (!addresses->empty()) {
     neighbour.addresses = *addresses;
     // Stop dialing addresses that the name no longer resolves to. The old address of a replaced Kubernetes pod often

@@ -330,7 +330,8 @@ void PeerTable::update_connected(Neighbour& neighbour, bool may_have_lost_data, 
   };
   if (neighbour.is_connected && (may_have_lost_data || !has_both_lanes())) {
     neighbour.is_connected = false;
-    config_.logger.info(fmt::format("lost the connection to server {}: {}", raw(neighbour.peer.id), why));
+    config_.logger.info(fmt::format("lost the connection to server {0}: {1} [Connection broken for id {0}]",
+                                    raw(neighbour.peer.id), why));
     inbox_.events.push_back(LinkEvent{.peer = neighbour.peer.id, .change = LinkChange::lost});
   }
   if (!neighbour.is_connected && has_both_lanes()) {
@@ -376,7 +377,9 @@ void PeerTable::warn(NodeId peer, bool is_outbound, std::string text) {
 }
 
 void PeerTable::warn_cannot_connect(NodeId peer, const net::Address& address, std::string_view why) {
-  warn(peer, true, fmt::format("cannot connect to server {} at {}: {}", raw(peer), net::describe(address), why));
+  warn(peer, true,
+       fmt::format("cannot connect to server {0} at {1}: {2} [Cannot open channel to {0} at election address /{1}]",
+                   raw(peer), net::describe(address), why));
 }
 
 }  // namespace quorate::host

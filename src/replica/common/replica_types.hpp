@@ -31,6 +31,7 @@ struct ReplicaConfig : node::NodeConfig {
   AuditSink audit = {};
   // The maximum number of a closed session's ephemerals to clean up in one step (S-213).
   std::size_t ephemerals_a_slice = 1024;
+  bool wants_wide_counters = false;  // wideSequenceCounters. It takes effect when this server leads.
 };
 
 // The state as storage restored it.

@@ -362,6 +362,12 @@ void Front::set_degradation(Degradation level) {
   }
 }
 
+void Front::shed(const std::function<bool()>& is_chosen) {
+  if (!is_read_only()) {  // A read-only session would end with its connection.
+    closer_->shed(is_chosen);
+  }
+}
+
 bool Front::add_identity(ConnectionRef ref, const VerifiedIdentity& identity) {
   Connection* client = table_->find(ref);
   return client != nullptr && client->phase != Phase::closing && authenticator_->add_identity(*client, identity);

@@ -112,6 +112,9 @@ class Front {
   [[nodiscard]] bool is_read_only() const;
   // Restricts service from now on. Writes that are in flight are not affected.
   void set_degradation(Degradation level);
+  // Calls `is_chosen` once for each client that could resume its session elsewhere, and closes the connection if it
+  // returns true (S-251).
+  void shed(const std::function<bool()>& is_chosen);
 
   // The next bytes to send. After sent() there may be more.
   [[nodiscard]] std::string_view outgoing(ConnectionRef connection) const;

@@ -288,6 +288,8 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
       return correct_time(command);
     case wire::CommandKind::erase_history:
       return erase_history(command);
+    case wire::CommandKind::widen_counters:
+      return widen_counters();
     case wire::CommandKind::raise_level:
       return Outcome::Kind::feature_level;
   }
@@ -308,6 +310,16 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
   if (context_.changes != nullptr) {
     context_.changes->separate_later_entries();
   }
+  return Outcome::Kind::none;
+}
+
+[[gnu::noinline]] Outcome::Kind StateMachine::widen_counters() {
+  if (state_.feature_level() < formats::wide_counters_level) {
+    return skip();
+  }
+  tree::Switches switches = tree_.switches();
+  switches.has_wide_counters = true;
+  tree_.set_switches(switches);
   return Outcome::Kind::none;
 }
 

@@ -132,6 +132,7 @@ class StateMachine {
   Outcome::Kind refuse_change(const wire::Command& command);
   Outcome::Kind correct_time(const wire::Command& command);
   Outcome::Kind erase_history(const wire::Command& command);
+  Outcome::Kind widen_counters();
   Outcome::Kind skip();
   void end_session(const wire::Command& command);
   void end_change(tree::Status status);

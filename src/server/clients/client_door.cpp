@@ -135,7 +135,8 @@ void ClientDoor::admit(net::Listener::Accepted&& accepted, MonoTime now) {
 void ClientDoor::note_refusal(const std::string& host, const char* why, MonoTime now) {
   ++refused_;
   if (const std::optional<std::uint64_t> unsaid = refusal_lines_.admit(now)) {
-    log_warning(fmt::format("refused {}: {} ({} similar messages suppressed)", host, why, *unsaid));
+    log_warning(fmt::format("refused {}: {} ({} similar messages suppressed){}", host, why, *unsaid,
+                            limits_.zookeeper_phrase(host, why)));
   }
 }
 

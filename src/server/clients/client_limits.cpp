@@ -1,6 +1,7 @@
 #include "server/clients/client_limits.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 
 #include "base/ensure.hpp"
 
@@ -52,6 +53,15 @@ const char* ClientLimits::exhausted_under_lock() const {
     return "the open file limit is almost reached; raise ulimit -n";
   }
   return nullptr;
+}
+
+std::string ClientLimits::zookeeper_phrase(const std::string& host, std::string_view limit) const {
+  if (limit.starts_with("maxClientCnxns")) {
+    return fmt::format(" [Too many connections from /{} - max is {}]", host, config_.per_address_max);
+  }
+  return limit.starts_with("maxCnxns") ? fmt::format(" [Too many connections max allowed is {}]", config_.total_max)
+         : limit.contains("ulimit -n") ? " [Too many open files]"
+                                       : "";
 }
 
 void ClientLimits::left(const std::string& host) {

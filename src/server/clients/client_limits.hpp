@@ -32,6 +32,8 @@ class ClientLimits {
   // Counts a new connection from `host` until left() is called, and returns nullptr. If a limit forbids the connection,
   // it returns a description of that limit instead.
   [[nodiscard]] const char* enter(const std::string& host);
+  // Returns ZooKeeper's words for the `limit` that enter() has named, or an empty string (docs/logs.md).
+  [[nodiscard]] std::string zookeeper_phrase(const std::string& host, std::string_view limit) const;
   // Describes the limit that currently refuses clients from all addresses, or returns nullptr if there is none.
   [[nodiscard]] const char* exhausted();
   void left(const std::string& host);

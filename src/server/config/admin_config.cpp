@@ -71,7 +71,8 @@ class AdminConfigReader {
     config_.ports.push_back({.setting = port_key,
                              .host = formats::is_wildcard(host) ? "" : host,
                              .port = static_cast<std::uint16_t>(values_.number(port_key)),
-                             .security = security});
+                             .security = security,
+                             .is_configured = values_.find(port_key) != nullptr});
     return config_.ports.back();
   }
 

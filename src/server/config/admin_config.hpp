@@ -22,6 +22,7 @@ struct HttpPortConfig {
   std::uint16_t port = 0;
   Security security = Security::plaintext;
   bool has_commands = false;  // If false, the port serves only the metrics and the probes.
+  bool is_configured = true;  // False if the number is only a default, so the port may belong to another program.
 };
 
 struct AdminConfig {

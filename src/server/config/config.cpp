@@ -428,6 +428,7 @@ class Reader {
       reading_.warn(values_.origin_of("skipACL"), "skipACL=yes: ACLs are not checked");
     }
     config.enforce_quota = values_.is_true("enforceQuota");
+    config.wide_sequence_counters = values_.is_true("wideSequenceCounters");
     config.imports_zookeeper_data = values_.is_true("importZooKeeperData");
     config.trusts_empty_snapshot = values_.is_true("snapshot.trust.empty");
     config.has_353_ttls = values_.is_true("emulate353TTLNodes");

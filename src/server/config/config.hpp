@@ -91,6 +91,7 @@ struct Config {
   std::size_t tail_entries_max = 500;
   bool skip_acl = false;
   bool enforce_quota = false;
+  bool wide_sequence_counters = false;
   bool extended_types = false;
   bool reconfig_enabled = false;
   bool has_leases = false;

@@ -188,7 +188,7 @@ class ServersReader {
       if (!file) {
         reading_.error(id_origin_, file.error().message +
                                        "; check that the volume of dataDir is mounted. Only on a new disk, write this "
-                                       "server's id into it, the N of its server.N line");
+                                       "server's id into it, the N of its server.N line [myid file is missing]");
         return std::nullopt;
       }
       text = *file;

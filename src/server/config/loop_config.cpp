@@ -76,6 +76,7 @@ replica::ReplicaConfig replica_config(const Config& config, const storage::Ident
   made.stream =
       formats::StreamId{.server = identity.node, .incarnation = identity.incarnation_high, .start = identity.starts};
   made.term_start.leader = identity.node;
+  made.wants_wide_counters = config.wide_sequence_counters;
   made.term_start.switches = tree::Switches{.skip_acl = config.skip_acl,
                                             .enforce_quota = config.enforce_quota,
                                             .extended_types = config.extended_types,

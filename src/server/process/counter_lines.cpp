@@ -9,14 +9,6 @@ namespace {
 
 constexpr std::int64_t counter_reminder_ms = 3'600'000;
 
-std::uint32_t threshold_of(const tree::HighCounter& counter) {
-  if (counter.creates >= tree::HighCounter::wrapped_from) {
-    return tree::HighCounter::wrapped_from;
-  }
-  return counter.creates >= tree::HighCounter::critical_from ? tree::HighCounter::critical_from
-                                                             : tree::HighCounter::warning_from;
-}
-
 }  // namespace
 
 std::optional<EventLine> CounterLines::next(std::span<const tree::HighCounter> highest, std::size_t count,
@@ -34,9 +26,10 @@ std::optional<EventLine> CounterLines::next(std::span<const tree::HighCounter> h
   }
   for (const tree::HighCounter& counter : highest) {
     Warning& last = warnings_[counter.path];
-    if (last.threshold != threshold_of(counter) || now >= after_ms(last.at, counter_reminder_ms)) {
-      last = {.threshold = threshold_of(counter), .at = now};
-      const tree::HighCounter shown{.path = counter.path, .creates = counter.creates, .is_visible = true};
+    if (last.stage != counter.stage() || now >= after_ms(last.at, counter_reminder_ms)) {
+      last = {.stage = counter.stage(), .at = now};
+      const tree::HighCounter shown{
+          .path = counter.path, .creates = counter.creates, .is_visible = true, .is_wide = counter.is_wide};
       return EventLine{.level = LogLevel::warning,
                        .text = admin::counter_problem(shown, count) + " " + admin::counter_remedy(shown)};
     }

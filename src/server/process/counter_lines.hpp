@@ -23,7 +23,7 @@ class CounterLines {
 
  private:
   struct Warning {
-    std::uint32_t threshold = 0;  // The highest HighCounter threshold that the counter had reached.
+    tree::HighCounter::Stage stage = tree::HighCounter::Stage::low;
     MonoTime at{};
   };
   std::map<std::string, Warning> warnings_;  // By path.

@@ -13,6 +13,24 @@ std::string others(std::uint64_t count) {
   return count == 0 ? std::string() : fmt::format(" ({} similar messages suppressed)", count);
 }
 
+// Alerts and runbooks search for ZooKeeper's words, so a line about the same event ends with them (docs/logs.md).
+std::string phrase_for_close(const replica::Front::Action& action, std::string_view host, std::uint16_t port) {
+  using enum replica::CloseReason;
+  switch (action.reason) {
+    case frame_too_large:
+      return fmt::format(" [Len error {}]", action.refused_length);
+    case client_is_ahead:
+      return fmt::format(" [Refusing session request for client /{}:{} as it has seen zxid]", host, port);
+    case session_refused:
+      return " [Invalid session, probably expired]";
+    case no_leader:
+    case writes_are_refused:
+      return " [ZooKeeperServer not running]";
+    default:
+      return {};
+  }
+}
+
 }  // namespace
 
 std::optional<EventLine> CloseLines::line_for(const replica::Front::Action& action, std::string_view host,
@@ -35,7 +53,7 @@ std::optional<EventLine> CloseLines::line_for(const replica::Front::Action& acti
   if (action.reason == replica::CloseReason::frame_too_large) {
     line.text += fmt::format(": {} bytes, allowed range 0 to {}", action.refused_length, frame_bytes_max_);
   }
-  line.text += others(*unsaid);
+  line.text += others(*unsaid) + phrase_for_close(action, host, port);
   return line;
 }
 
@@ -50,7 +68,8 @@ std::optional<EventLine> ChangeLines::expiries(const replica::ReplicaStats& repl
     return std::nullopt;
   }
   return EventLine{.level = LogLevel::info,
-                   .text = fmt::format("session 0x{:x} expired: no contact within its timeout of {} ms{}",
+                   .text = fmt::format("session 0x{0:x} expired: no contact within its timeout of {1} ms{2} [Expiring "
+                                       "session 0x{0:x}, timeout of {1}ms exceeded]",
                                        static_cast<std::uint64_t>(raw(replica.last_expired)),
                                        replica.last_expired_timeout_ms, others(fresh - 1))};
 }
@@ -61,9 +80,9 @@ std::optional<EventLine> ChangeLines::quotas(const tree::QuotaExcess& quota) {
     return std::nullopt;
   }
   return EventLine{.level = LogLevel::warning,
-                   .text = fmt::format("quota exceeded: {} has {}={}, its {} limit is {}{}", quota.path,
-                                       quota.is_of_bytes ? "bytes" : "count", quota.used,
-                                       quota.is_hard ? "hard" : "soft", quota.limit, others(fresh - 1))};
+                   .text = fmt::format("quota exceeded: {} has {}={}, its {} limit is {}{} [Quota exceeded: {}]",
+                                       quota.path, quota.is_of_bytes ? "bytes" : "count", quota.used,
+                                       quota.is_hard ? "hard" : "soft", quota.limit, others(fresh - 1), quota.path)};
 }
 
 std::optional<EventLine> ChangeLines::memory(const replica::ReplicaStats& replica, std::size_t used,
@@ -98,17 +117,23 @@ std::optional<EventLine> ChangeLines::log_length(const replica::ReplicaStats& re
                        "see the snapshot errors above"};
 }
 
-std::optional<EventLine> ChangeLines::leader(NodeId leader, NodeId self, Term term) {
+std::optional<EventLine> ChangeLines::leader(NodeId leader, NodeId self, Term term, std::uint64_t election_ms,
+                                             bool is_observer) {
   const bool is_lasting = std::exchange(leader_, leader) == leader;
   if (leader == told_leader_ || (leader == NodeId{} && !is_lasting)) {
     return std::nullopt;
   }
   told_leader_ = leader;
   if (leader == NodeId{}) {
-    return EventLine{.level = LogLevel::warning, .text = "no leader: writes wait until one is elected"};
+    return EventLine{.level = LogLevel::warning, .text = "no leader: writes wait until one is elected [LOOKING]"};
   }
-  return EventLine{.text = leader == self ? fmt::format("this server is the leader in term {}", raw(term))
-                                          : fmt::format("server {} is the leader in term {}", raw(leader), raw(term))};
+  const std::string phrase =
+      is_observer && leader != self
+          ? "OBSERVING"
+          : fmt::format("{} - LEADER ELECTION TOOK - {} MS", leader == self ? "LEADING" : "FOLLOWING", election_ms);
+  return EventLine{.text = fmt::format("{} is the leader in term {} [{}]",
+                                       leader == self ? "this server" : fmt::format("server {}", raw(leader)),
+                                       raw(term), phrase)};
 }
 
 std::optional<EventLine> ChangeLines::dispute(const node::NodeStats& stats, const raft::Configuration& configuration) {

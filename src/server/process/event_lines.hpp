@@ -58,7 +58,8 @@ class ChangeLines {
   // Reports when writes begin to be refused because the log is too long.
   std::optional<EventLine> log_length(const replica::ReplicaStats& replica, bool is_too_long);
   // Reports a new leader, or that there was no leader in two consecutive calls.
-  std::optional<EventLine> leader(NodeId leader, NodeId self, Term term);
+  std::optional<EventLine> leader(NodeId leader, NodeId self, Term term, std::uint64_t election_ms = 0,
+                                  bool is_observer = false);
   // Reports when no majority of the voters has the same state any more.
   std::optional<EventLine> dispute(const node::NodeStats& stats, const raft::Configuration& configuration);
   // Reports when the log's time, which never goes back, is far ahead of this machine's clock.

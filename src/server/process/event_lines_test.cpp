@@ -38,7 +38,7 @@ TEST(close_lines, a_frame_that_is_too_large_is_told_with_its_length_and_the_limi
   ASSERT_TRUE(line.has_value());
   EXPECT_EQ(line->text,
             "closing the connection from 10.0.0.7:4711: the request length is out of range (jute.maxbuffer): "
-            "1195725856 bytes, allowed range 0 to 1000");
+            "1195725856 bytes, allowed range 0 to 1000 [Len error 1195725856]");
 }
 
 TEST(close_lines, each_reason_has_one_line_a_second_and_counts_the_others) {
@@ -55,12 +55,14 @@ TEST(close_lines, each_reason_has_one_line_a_second_and_counts_the_others) {
 
 TEST(change_lines, who_leads_is_told_when_it_changes_and_nobody_when_that_lasts) {
   ChangeLines lines;
-  EXPECT_EQ(lines.leader(NodeId{2}, NodeId{1}, Term{3})->text, "server 2 is the leader in term 3");
+  EXPECT_EQ(lines.leader(NodeId{2}, NodeId{1}, Term{3}, 12)->text,
+            "server 2 is the leader in term 3 [FOLLOWING - LEADER ELECTION TOOK - 12 MS]");
   EXPECT_FALSE(lines.leader(NodeId{}, NodeId{1}, Term{3}));
   EXPECT_FALSE(lines.leader(NodeId{2}, NodeId{1}, Term{4}));
   EXPECT_FALSE(lines.leader(NodeId{}, NodeId{1}, Term{4}));
   EXPECT_EQ(lines.leader(NodeId{}, NodeId{1}, Term{4})->level, LogLevel::warning);
-  EXPECT_EQ(lines.leader(NodeId{1}, NodeId{1}, Term{5})->text, "this server is the leader in term 5");
+  EXPECT_EQ(lines.leader(NodeId{1}, NodeId{1}, Term{5})->text,
+            "this server is the leader in term 5 [LEADING - LEADER ELECTION TOOK - 0 MS]");
 }
 
 TEST(close_lines, what_clients_do_every_day_is_for_debugging) {
@@ -98,7 +100,7 @@ TEST(change_lines, expiries_are_told_once_and_not_those_of_the_replayed_log) {
   EXPECT_EQ(line->level, LogLevel::info);
   EXPECT_EQ(line->text,
             "session 0x2a expired: no contact within its timeout of 6000 ms (2 similar "
-            "messages suppressed)");
+            "messages suppressed) [Expiring session 0x2a, timeout of 6000ms exceeded]");
   EXPECT_FALSE(lines.expiries(stats).has_value());
 }
 
@@ -108,11 +110,12 @@ TEST(change_lines, an_exceeded_quota_is_a_warning) {  // Protocol 11
   const auto line = lines.quotas(quota);
   ASSERT_TRUE(line.has_value());
   EXPECT_EQ(line->level, LogLevel::warning);
-  EXPECT_EQ(line->text, "quota exceeded: /a has bytes=21, its soft limit is 20");
+  EXPECT_EQ(line->text, "quota exceeded: /a has bytes=21, its soft limit is 20 [Quota exceeded: /a]");
   EXPECT_FALSE(lines.quotas(quota).has_value());
   quota = {.count = 4, .path = "/b", .is_of_bytes = false, .is_hard = true, .used = 12, .limit = 10};
-  EXPECT_EQ(lines.quotas(quota).value().text,
-            "quota exceeded: /b has count=12, its hard limit is 10 (2 similar messages suppressed)");
+  EXPECT_EQ(
+      lines.quotas(quota).value().text,
+      "quota exceeded: /b has count=12, its hard limit is 10 (2 similar messages suppressed) [Quota exceeded: /b]");
 }
 
 TEST(change_lines, a_quota_that_the_replayed_log_exceeded_is_no_news) {

@@ -1,5 +1,6 @@
 #include "server/startup/backup_file.hpp"
 
+#include "base/text.hpp"
 #include "host/startup/directory_row.hpp"
 #include "server/process/worker.hpp"
 #include "storage/snapshot/snapshots.hpp"
@@ -38,8 +39,11 @@ Result<BackupFacts> check_backup(const std::string& file, const std::function<vo
   log.snapshot = header->point;
   log.time = checker.last_cluster_time();
   const formats::DataEnd end = host::end_of(header->cluster_high, log, header->zxid_base);
-  return BackupFacts{
-      .znodes = checker.znode_count(), .zxid = Zxid{static_cast<std::int64_t>(end.zxid)}, .time = log.time, .end = end};
+  return BackupFacts{.znodes = checker.znode_count(),
+                     .zxid = Zxid{static_cast<std::int64_t>(end.zxid)},
+                     .time = log.time,
+                     .end = end,
+                     .cluster_id = hex_digits(header->cluster_high) + hex_digits(header->cluster_low)};
 }
 
 }  // namespace quorate::server

@@ -17,6 +17,7 @@ struct BackupFacts {
   Zxid zxid{};
   WallTime time{};
   formats::DataEnd end{};
+  std::string cluster_id{};  // As `clid` shows it.
 };
 // Makes the checks of read_backup() in a twentieth of the memory, so that it can run on a server's machine. It reads
 // the file twice, and calls `on_read` with the size of each block of items.

@@ -47,8 +47,9 @@ void HistoryActor::write_below(const std::string& top, bool with_ephemerals) {
     scope_.set(path, draw_data(), zk::any_version, then_pause());
   } else {
     const std::string& other = draw_path(present);
+    const std::int64_t base = stage_.around.knobs.has_wide_counters ? prng_.between(0, 3) << 31U : 0;
     const std::array last{zk::Op::set(other, draw_data()), zk::Op::remove(other),
-                          zk::Op::raise_counter(other, static_cast<std::int32_t>(prng_.between(0, 100)))};
+                          zk::Op::raise_counter(other, base + prng_.between(0, 100))};
     scope_.multi({zk::Op::set(path, draw_data()), zk::Op::create(path + "/m"), last.at(choice - 9)}, then_pause());
   }
 }

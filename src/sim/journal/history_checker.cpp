@@ -26,8 +26,8 @@ zk::ZnodeImage image_of_model(const tree::testing::ModelZnode& znode) {
                        .ctime = raw(znode.ctime),
                        .mtime = raw(znode.mtime),
                        .version = znode.version,
-                       .aversion = znode.aversion,
-                       .counter = znode.creates};
+                       .aversion = znode.aversion};
+  image.set_counter(znode.creates);
   for (const tree::testing::ModelAclEntry& entry : znode.acl) {
     image.acl.push_back({.permissions = entry.permissions, .scheme = entry.scheme, .id = entry.id});
   }
@@ -42,7 +42,7 @@ bool shows_image(const std::optional<zk::ZnodeImage>& shown, const zk::ZnodeImag
   }
   zk::ZnodeImage expected = *truth;
   expected.granted = shown->granted;
-  expected.counter = shown->counter;
+  expected.set_counter(shown->wide_counter());
   if (!shown->has_data) {
     expected.data.clear();
     expected.has_data = false;
@@ -312,8 +312,8 @@ void HistoryChecker::check_subtree(RuleId rule, const history::Subtree& subtree,
   const history::Subtree truth = subtree_at(top, zxid);
   for (const auto& [path, image] : truth) {
     const auto found = subtree.find(path);
-    if (judges_.checks(rule) &&
-        (found == subtree.end() || history::differs(found->second, image) || found->second.counter < image.counter)) {
+    if (judges_.checks(rule) && (found == subtree.end() || history::differs(found->second, image) ||
+                                 found->second.wide_counter() < image.wide_counter())) {
       judges_.violate(rule.name(), fmt::format("{} is not as it was at zxid {}", path, zxid));
     }
   }

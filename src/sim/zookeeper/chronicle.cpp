@@ -89,7 +89,9 @@ const Written& Chronicle::committed(const raft::Entry& entry) {
   context_.time = entry.time;
   Written& written = written_.emplace_back();
   if (entry.kind == raft::EntryKind::noop) {
+    const bool is_wide = tree_.switches.has_wide_counters;
     tree_.switches = wire::decode_term_start(entry.command.view())->switches;
+    tree_.switches.has_wide_counters = is_wide;
   } else if (entry.kind == raft::EntryKind::configuration) {
     configure(entry, written);
   } else {
@@ -151,6 +153,9 @@ void Chronicle::carry_out(const raft::Entry& entry, Written& written) {
     case wire::CommandKind::abandoned:
     case wire::CommandKind::migration:  // No program that uses Chronicle runs a migration or corrects the time.
     case wire::CommandKind::correct_time:
+      break;
+    case wire::CommandKind::widen_counters:
+      tree_.switches.has_wide_counters = level_ >= formats::wide_counters_level;
       break;
     case wire::CommandKind::erase_history:
       written.erases_before_ms = level_ >= formats::corrections_level ? *wire::decode_erasure_time(command.request) : 0;

@@ -67,6 +67,7 @@ void ReplicaProcess::begin(Restart restart) {
   // tests that both ways give the same state (S-213).
   config.ephemerals_a_slice = raw(id_) % 2 == 1 ? 1 : SIZE_MAX;
   config.tree_bytes_max = knobs.tree_bytes_max;
+  config.wants_wide_counters = knobs.has_wide_counters && raw(id_) % 2 == 1;
   replica_.emplace(config, with_loaded_tree(std::move(restart.stored)), Prng(restart.prng.next_u64()));
   if (history_ != nullptr) {
     history_->start(*replica_, config.stream);

@@ -28,7 +28,7 @@ struct ZnodeState {
   WallTime mtime{};
   std::int32_t version = 0;
   std::int32_t aversion = 0;
-  std::int32_t counter = 0;
+  std::int64_t counter = 0;
 };
 
 struct ZnodeChange {
@@ -39,7 +39,7 @@ struct ZnodeChange {
   AclView acl{};       // The new ACL, as in ZnodeState.
   // The parent's new create counter for `created`, the new version for `data`, the new aversion for `acl`, and the new
   // counter for `counter`. Unused for `deleted`.
-  std::int32_t number = 0;
+  std::int64_t number = 0;
 };
 
 struct ChangeAuthor {

@@ -75,6 +75,8 @@ struct Switches {
   // Some session ids may begin with 0xff, like TTL markers (see TreeState::is_ephemeral()). Only a migration sets this,
   // and a new term does not change it.
   bool has_ff_sessions = false;
+  // Sequence counters go on beyond 31 bits (S-250). A command of its own sets this, and nothing clears it.
+  bool has_wide_counters = false;
 
   friend bool operator==(const Switches&, const Switches&) = default;
 };
@@ -144,8 +146,11 @@ struct SetAcl {
   std::int32_t version = -1;
 };
 struct RaiseCounter {  // H-506
+  // The limit with wide counters. It leaves more numbers than creates can ever use.
+  static constexpr std::int64_t wide_max = 1'000'000'000'000'000'000;
+
   std::string_view path;
-  std::int32_t counter = 0;
+  std::int64_t counter = 0;
 };
 struct Check {
   std::string_view path;

@@ -112,10 +112,10 @@ Extra& ZnodeStore::extra(SlotNumber slot) {
   return extras_[znode.extra / extras_a_page][znode.extra % extras_a_page];
 }
 
-[[gnu::noinline]] void ZnodeStore::relist_counter(SlotNumber slot, const Extra& extra, std::int32_t counter) {
-  high_counters_.erase({static_cast<std::uint32_t>(extra.create_counter), slot});
+[[gnu::noinline]] void ZnodeStore::relist_counter(SlotNumber slot, const Extra& extra, std::int64_t counter) {
+  high_counters_.erase({creates_of(extra.create_counter), slot});
   if (is_high(counter)) {
-    high_counters_.emplace(static_cast<std::uint32_t>(counter), slot);
+    high_counters_.emplace(creates_of(counter), slot);
   }
 }
 

@@ -45,7 +45,7 @@ struct Extra {
   std::int64_t owner = 0;  // Session, or the marker of a container or TTL node (protocol 9).
   SlotNumber first_child = no_slot;
   std::uint32_t child_count = 0;
-  std::int32_t create_counter = 0;  // Protocol 4.2. Only ZnodeStore::set_counter() changes it.
+  std::int64_t create_counter = 0;  // Protocol 4.2. Only ZnodeStore::set_counter() changes it.
   std::int32_t aversion = 0;
   std::uint32_t descendants = 0;       // At any depth.
   std::int64_t below_bytes = 0;        // The total data length of all descendants, for quotas (protocol 11).
@@ -80,14 +80,14 @@ class ZnodeStore {
   [[nodiscard]] Extra& extra(SlotNumber slot);
 
   // Sets the create counter. `extra` must belong to the znode in `slot`.
-  void set_counter(SlotNumber slot, Extra& extra, std::int32_t counter) {
+  void set_counter(SlotNumber slot, Extra& extra, std::int64_t counter) {
     if (is_high(extra.create_counter) || is_high(counter)) [[unlikely]] {
       relist_counter(slot, extra, counter);
     }
     extra.create_counter = counter;
   }
   // The znodes whose counters are high (S-240), the highest first.
-  using HighCounters = std::set<std::pair<std::uint32_t, SlotNumber>, std::greater<>>;
+  using HighCounters = std::set<std::pair<std::uint64_t, SlotNumber>, std::greater<>>;
   [[nodiscard]] const HighCounters& high_counters() const { return high_counters_; }
 
   [[nodiscard]] std::uint32_t epoch(SlotNumber slot) const { return at(slot).data_and_epoch >> data_length_bits; }
@@ -140,10 +140,10 @@ class ZnodeStore {
   };
   static_assert(sizeof(Znode) + sizeof(Outside) + name_inside_max + data_inside_max <= BlockStore::block_bytes_max);
 
-  [[nodiscard]] static bool is_high(std::int32_t counter) {
-    return static_cast<std::uint32_t>(counter) >= HighCounter::warning_from;
+  [[nodiscard]] static bool is_high(std::int64_t counter) {
+    return static_cast<std::uint64_t>(counter) >= HighCounter::warning_from;
   }
-  void relist_counter(SlotNumber slot, const Extra& extra, std::int32_t counter);
+  void relist_counter(SlotNumber slot, const Extra& extra, std::int64_t counter);
   void add_extra(Znode& znode);
   [[nodiscard]] Outside put_outside(ByteView bytes);
   void release_outside(const Outside& outside);

@@ -36,7 +36,7 @@ struct ModelZnode {
   Zxid czxid{}, mzxid{}, pzxid{};
   WallTime ctime{}, mtime{};
   std::int32_t version = 0, aversion = 0;
-  std::int32_t creates = 0;
+  std::int64_t creates = 0;
   enum class Kind : std::uint8_t { persistent, ephemeral, container, ttl } kind = Kind::persistent;
   std::int64_t owner_or_ttl = 0;
 };

@@ -77,7 +77,7 @@ class TreeModel {
             .ctime = znode.ctime,
             .mtime = znode.mtime,
             .version = znode.version,
-            .cversion = znode.creates * 2 - count,
+            .cversion = static_cast<std::int32_t>(znode.creates * 2 - count),
             .aversion = znode.aversion,
             .ephemeral_owner = znode.kind == ModelZnode::Kind::ephemeral ? znode.owner_or_ttl : 0,
             .data_length = static_cast<std::int32_t>(znode.data.value_or("").size()),
@@ -270,8 +270,8 @@ class TreeModel {
       return {.status = Status::no_auth};
     }
     if (is_sequential(operation.mode)) {
-      char suffix[16];
-      std::snprintf(suffix, sizeof suffix, "%010d", parent_znode->creates);
+      char suffix[24];
+      std::snprintf(suffix, sizeof suffix, "%010lld", static_cast<long long>(parent_znode->creates));
       path += suffix;
     }
     if (!is_valid_path(path)) {
@@ -467,7 +467,8 @@ class TreeModel {
     if (!sessions.contains(raw(context.session))) {
       return {.status = Status::session_expired};
     }
-    if (!is_valid_path(operation.path) || operation.counter < 0) {
+    if (!is_valid_path(operation.path) || operation.counter < 0 ||
+        (operation.counter > INT32_MAX && !switches.has_wide_counters)) {
       return {.status = Status::bad_arguments};
     }
     if (znode == nullptr || !allowed(znode->acl, 16, context.credentials)) {

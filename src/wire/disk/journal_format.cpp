@@ -150,7 +150,7 @@ zk::ZnodeImage read_journal_image(Unpacker& unpacker, bool with_data) {
   image.version = unpacker.read_zigzag32();
   if ((flags & journal_has_counts) != 0) {
     image.aversion = unpacker.read_zigzag32();
-    image.counter = unpacker.read_zigzag32();
+    image.set_counter(unpacker.read_zigzag());
   }
   if (image.kind == zk::ZnodeKind::ephemeral || image.kind == zk::ZnodeKind::ttl) {
     (image.kind == zk::ZnodeKind::ttl ? image.ttl_ms : image.ephemeral_owner) =
@@ -358,25 +358,25 @@ std::optional<zk::Change> decode_journal_change(const JournalEntry& entry, const
                      .time_ms = entry.time,
                      .type = static_cast<zk::ChangeType>(unpacker.read_byte()),
                      .path = std::string(change.path)};
-  const std::int32_t number = unpacker.read_zigzag32();
+  const std::int64_t number = unpacker.read_zigzag();
   zk::ZnodeImage image = read_journal_image(unpacker, with_data);
   if (decoded.type == zk::ChangeType::deleted) {
     decoded.before = std::move(image);
   } else if (decoded.type == zk::ChangeType::created) {
-    decoded.parent_counter = number;
+    decoded.set_parent_counter(number);
     decoded.after = std::move(image);
   } else {
     decoded.before = image;
     if (decoded.type == zk::ChangeType::data_changed) {
       read_journal_data(unpacker, with_data, image);
-      image.version = number;
+      image.version = static_cast<std::int32_t>(number);
       image.mzxid = entry.zxid;
       image.mtime = entry.time;
     } else if (decoded.type == zk::ChangeType::acl_changed) {
       image.acl = read_journal_acl(unpacker);
-      image.aversion = number;
+      image.aversion = static_cast<std::int32_t>(number);
     } else if (decoded.type == zk::ChangeType::counter_raised) {
-      image.counter = number;
+      image.set_counter(number);
     } else {
       unpacker.fail();
     }

@@ -194,7 +194,7 @@ tree::ZnodeImage read_znode(Unpacker& unpacker) {
   if ((flags & has::counters) != 0) {
     znode.version = unpacker.read_zigzag32();
     znode.aversion = unpacker.read_zigzag32();
-    znode.create_counter = unpacker.read_zigzag32();
+    znode.create_counter = unpacker.read_zigzag();
   }
   if ((flags & has::owner) != 0) {
     znode.owner = static_cast<std::int64_t>(unpacker.read_fixed64());

@@ -15,7 +15,7 @@ namespace quorate::wire {
 
 namespace {
 
-constexpr auto last_kind = CommandKind::erase_history;
+constexpr auto last_kind = CommandKind::widen_counters;
 constexpr std::uint8_t term_start_version = 1;
 
 // Flags in a command's second byte for its optional fields, in encoding order. A field is omitted if it is zero.
@@ -245,6 +245,7 @@ Result<void> without_value(const Result<T>& decoded) {
       return newer_than_known("log entry", "opcode " + std::to_string(std::to_underlying(opcode)));
     case CommandKind::abandoned:
     case CommandKind::delete_container:
+    case CommandKind::widen_counters:
       return {};
   }
   fail("decoding refuses other kinds");
@@ -256,11 +257,11 @@ bool may_be_forwarded(CommandKind kind, std::uint32_t level) {
   if (kind == CommandKind::raise_level) {
     return level == formats::local_addresses_level || level == formats::counters_level ||
            level == formats::corrections_level || level == formats::imported_stats_level ||
-           level == formats::groups_level;
+           level == formats::groups_level || level == formats::wide_counters_level;
   }
   return kind == CommandKind::client_request || kind == CommandKind::create_session ||
          kind == CommandKind::resume_session || kind == CommandKind::abandoned || kind == CommandKind::correct_time ||
-         kind == CommandKind::erase_history;
+         kind == CommandKind::erase_history || kind == CommandKind::widen_counters;
 }
 
 }  // namespace

@@ -28,9 +28,10 @@ enum class CommandKind : std::uint8_t {
   delete_container = 5,  // `request` is the path.
   refuse_change = formats::refuse_change_kind,
   raise_level = formats::raise_level_kind,
-  migration = 8,       // `request` is a MigrationStep of a live migration.
-  correct_time = 9,    // `request` is a TimeSetting.
-  erase_history = 10,  // `request` is the time before which history is erased (encode_erasure_time).
+  migration = 8,        // `request` is a MigrationStep of a live migration.
+  correct_time = 9,     // `request` is a TimeSetting.
+  erase_history = 10,   // `request` is the time before which history is erased (encode_erasure_time).
+  widen_counters = 11,  // `request` is empty (S-250).
 };
 
 struct Command {

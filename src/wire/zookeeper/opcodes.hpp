@@ -89,6 +89,10 @@ inline constexpr std::string_view extensions_path = "/zookeeper/./quorate";
 // The children of extensions_path also include these names, each followed by a decimal number (U-201).
 inline constexpr std::string_view feature_level_fact = "featureLevel=";
 inline constexpr std::string_view request_bytes_fact = "maxRequestBytes=";
+// This name is among them if the cluster's sequence counters are wide (S-250).
+inline constexpr std::string_view wide_counters_fact = "sequenceCounterBits=64";
+// In place of the counter of a raiseCounter, this says that a `long` above 2^31 - 1 follows.
+inline constexpr std::int32_t wide_counter_mark = INT32_MIN;
 
 // The set of accepted operations. `keeper` adds those of ClickHouse Keeper (spec/keeper-extensions.md). `guarded` adds
 // only Keeper's checkStat inside a multi (U-203), and may be passed only to decode_request().

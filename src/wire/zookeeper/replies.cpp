@@ -273,6 +273,9 @@ void encode_znode_reply(std::string& out, const ReplyHeader& header, const Znode
     writer.write_bool(znode.is_container);
     writer.write_long(znode.ttl_ms);
     write_stat(writer, znode.stat);
+    if (znode.counter > INT32_MAX) {
+      writer.write_long(znode.counter);
+    }
   });
 }
 

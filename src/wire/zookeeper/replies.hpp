@@ -56,6 +56,7 @@ struct ZnodeReply {  // The reply to getZnode (U-202).
   bool is_container = false;
   std::int64_t ttl_ms = 0;
   tree::Stat stat{};
+  std::int64_t counter = 0;  // It is sent only beyond 31 bits, where the stat does not tell it.
 };
 void encode_znode_reply(std::string& out, const ReplyHeader& header, const ZnodeReply& znode);
 void encode_string_reply(std::string& out, const ReplyHeader& header, std::string_view text, bool null_allowed);

@@ -124,7 +124,13 @@ tree::Check read_check(Reader& reader) {
 }
 
 tree::RaiseCounter read_raise_counter(Reader& reader) {
-  return {.path = reader.read_string(), .counter = reader.read_int()};
+  tree::RaiseCounter raise{.path = reader.read_string(), .counter = reader.read_int()};
+  if (raise.counter == wide_counter_mark) {
+    // An older member refuses the mark, so this form must never succeed while counters are narrow.
+    const std::int64_t wide = reader.read_long();
+    raise.counter = wide > INT32_MAX ? wide : -1;
+  }
+  return raise;
 }
 
 Status verdict(const Reader& reader) {

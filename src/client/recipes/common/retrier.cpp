@@ -43,6 +43,11 @@ void Retrier::sync(zk::Callback<Synced> done) const {
                  std::move(done));
 }
 
+void Retrier::server_facts(zk::Callback<ServerFacts> done) const {
+  repeat<ServerFacts>([](Scope& scope, auto then, zk::CallOptions) { scope.server_facts(std::move(then)); },
+                      std::move(done));
+}
+
 void Retrier::get(const std::string& path, zk::Callback<zk::Data> done) const {
   repeat<zk::Data>([path](Scope& scope, auto then, zk::CallOptions call) { scope.get(path, std::move(then), call); },
                    std::move(done));

@@ -28,6 +28,7 @@ class Retrier {
   void session_id(zk::Callback<std::int64_t> done) const;
 
   void sync(zk::Callback<Synced> done) const;
+  void server_facts(zk::Callback<ServerFacts> done) const;
   void get(const std::string& path, zk::Callback<zk::Data> done) const;
   void exists(const std::string& path, zk::Callback<std::optional<zk::Stat>> done) const;
   // A missing znode is not an error. It is reported with no children and a Stat of zeros.

@@ -5,6 +5,12 @@
 
 namespace quorate::client::recipes {
 
+std::optional<std::int64_t> item_number(std::string_view name) {
+  const bool is_item = name.starts_with("entry-") && name.size() >= item_prefix_bytes + sequence_digits &&
+                       name.find_last_not_of("0123456789") == item_prefix_bytes - 1;
+  return is_item ? parse_number<std::int64_t>(name.substr(item_prefix_bytes)) : std::nullopt;
+}
+
 zk::Result<void> check_recipe_path(std::string_view path) {
   if (!tree::is_valid_path(path)) {
     return zk::error(zk::Code::bad_arguments, "'" + std::string(path) + "' is not a valid path");

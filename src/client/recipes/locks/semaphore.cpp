@@ -7,6 +7,15 @@
 #include "client/recipes/common/removal.hpp"
 
 namespace quorate::client::recipes {
+namespace {
+
+// Returns the number of one of our leases, or INT64_MAX if it is negative or has more than ten digits.
+std::int64_t lease_number(std::string_view name) {
+  const std::optional<std::int64_t> number = sequence_number(name);
+  return number && name.substr(0, name.size() - sequence_digits).ends_with("lease-") ? *number : INT64_MAX;
+}
+
+}  // namespace
 
 Semaphore::Semaphore(Session& session, const std::string& path, std::uint32_t slots, LockSettings settings)
     : Lockable(session, path, std::move(settings.events)),
@@ -74,6 +83,7 @@ void Semaphore::withdraw(zk::Callback<void> done) {
 }
 
 void Semaphore::create_lease() {
+  has_asked_width_ = false;
   prefix_ = "_c_" + draw_uuid(session().prng()) + "-lease-";
   calls().multi(
       {zk::Op::create(child_path(leases_, prefix_), identifier_, {.mode = zk::CreateMode::ephemeral_sequential})},
@@ -129,8 +139,16 @@ void Semaphore::examine(const std::vector<std::string>& names) {
     return;
   }
   lease_ = child_path(leases_, *own);
-  const std::int64_t number = sequence_number(*own).value_or(limits_.refuse_at);
-  if (number >= limits_.refuse_at || own->at(prefix_.size()) == '-') {
+  const std::int64_t number = lease_number(*own);
+  if (limits_.depend_on_width(number) && !std::exchange(has_asked_width_, true)) {
+    scope_.reset();
+    calls().server_facts([this](const zk::Result<ServerFacts>& facts) {
+      limits_ = facts && facts->has_wide_counters ? wide_lock_limits : limits_;
+      look();
+    });
+    return;
+  }
+  if (number >= limits_.refuse_at) {
     fail(sequence_used_up(leases_));
     return;
   }
@@ -160,7 +178,7 @@ void Semaphore::remove_lease(zk::Callback<void> done) {
   }
   Removal removal{.session_id = session_id_, .find = find_by_prefix(leases_, std::exchange(prefix_, {}))};
   if (!lease_.empty()) {
-    removal.worn_parent = sequence_number(lease_).value_or(limits_.renew_at) >= limits_.renew_at ? leases_ : "";
+    removal.worn_parent = lease_number(lease_) >= limits_.renew_at ? leases_ : "";
     removal.paths = {std::exchange(lease_, {})};
   }
   remove_in_background(session(), std::move(removal), std::move(done));

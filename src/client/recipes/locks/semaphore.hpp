@@ -34,6 +34,7 @@ class Semaphore final : public Lockable {
   std::uint32_t slots_;
   std::string identifier_;
   SequenceLimits limits_;
+  bool has_asked_width_ = false;  // Whether this attempt has asked if the counters are wide.
 
   std::int64_t session_id_ = 0;
   std::string prefix_;       // The lease's name prefix, "_c_UUID-lease-". Empty if this object cannot have a lease.

@@ -14,18 +14,19 @@ namespace quorate::client::recipes {
 namespace {
 
 // Returns the sequence number at the end of one of our znode names. It is negative if the counter has overflowed.
-std::int32_t counter_in(std::string_view name) {
+std::int64_t counter_in(std::string_view name) {
   const std::string_view digits = name.substr(name.rfind('_') + 1);
-  std::int32_t counter = -1;
+  std::int64_t counter = -1;
   std::from_chars(digits.data(), digits.data() + digits.size(), counter);
   return counter;
 }
 
 // Returns the suffix that the server appends for the sequence number `counter + steps`.
-std::string suffix_after(std::int32_t counter, std::int32_t steps) {
-  std::array<char, 16> text{};
-  const auto value = static_cast<std::int32_t>(std::int64_t{counter} + steps);
-  const int length = std::snprintf(text.data(), text.size(), "%010d", value);
+std::string suffix_after(std::int64_t counter, std::int64_t steps) {
+  std::array<char, 24> text{};
+  // Only a counter of 32 bits is ever negative.
+  const std::intmax_t value = counter < 0 ? static_cast<std::int32_t>(counter + steps) : counter + steps;
+  const int length = std::snprintf(text.data(), text.size(), "%010jd", value);
   return {text.data(), static_cast<std::size_t>(length)};
 }
 
@@ -103,6 +104,7 @@ void Ticket::start() {
 }
 
 void Ticket::create() {
+  has_asked_width_ = false;
   prefix_ = "q_" + hex_digits(static_cast<std::uint64_t>(session_id_)) + "_" + draw_hex(scope_.session().prng());
   const zk::CreateOptions how{.mode = zk::CreateMode::ephemeral_sequential};
   const std::string stem = child_path(path_, prefix_);
@@ -176,12 +178,19 @@ void Ticket::examine(std::vector<std::string> names) {
     }
     return;
   }
-  const std::int32_t number = counter_in(*named);
+  const std::int64_t number = counter_in(*named);
   if (paths_.empty()) {
     paths_ = {child_path(path_, *named), child_path(path_, suffix_after(number, -1))};
     if (kind_ == LockKind::writer) {
       paths_.push_back(child_path(path_, prefix_ + std::string(curator_writer_mark) + suffix_after(number, 1)));
     }
+  }
+  if (limits_.depend_on_width(number) && !std::exchange(has_asked_width_, true)) {
+    calls().server_facts([this](const zk::Result<ServerFacts>& facts) {
+      limits_ = facts && facts->has_wide_counters ? wide_lock_limits : limits_;
+      look();
+    });
+    return;
   }
   if (number <= 0 || number >= limits_.refuse_at) {
     fail(sequence_used_up(path_));
@@ -240,7 +249,7 @@ void Ticket::remove_znodes(zk::Callback<void> done) {
   std::string bare;
   if (!removal.paths.empty()) {
     bare = tree::name_of(removal.paths[1]);
-    const std::int32_t number = counter_in(removal.paths[0]);
+    const std::int64_t number = counter_in(removal.paths[0]);
     removal.worn_parent = number <= 0 || number >= limits_.renew_at ? path_ : "";
   }
   removal.find = [parent = path_, prefix = std::exchange(prefix_, {}), bare, session_id = session_id_](

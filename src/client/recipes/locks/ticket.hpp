@@ -52,6 +52,7 @@ class Ticket {
   LockKind kind_;
   std::string identifier_;
   SequenceLimits limits_;
+  bool has_asked_width_ = false;  // Whether this attempt has asked if the counters are wide.
   Blocking blocking_ = Blocking::yes;
   zk::Callback<bool> done_;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "base/text.hpp"
@@ -102,10 +103,14 @@ void QueueConsumer::look(bool watches) {
 }
 
 void QueueConsumer::choose(std::vector<std::string> items, std::vector<std::string> claims, bool watches) {
-  std::ranges::sort(items);
-  std::ranges::sort(claims);
+  // Within a priority, a longer name has the higher number (S-250).
+  const auto order = [](std::string_view name) {
+    return std::tuple(name.substr(0, item_prefix_bytes), name.starts_with("entry-") ? name.size() : 0, name);
+  };
+  std::ranges::sort(items, {}, order);
+  std::ranges::sort(claims, {}, order);
   candidates_.clear();
-  std::ranges::set_difference(items, claims, std::back_inserter(candidates_));
+  std::ranges::set_difference(items, claims, std::back_inserter(candidates_), {}, order, order);
   has_backlog_ = candidates_.size() > queue_backlog;
   if (has_backlog_) {
     candidates_.resize(candidates_.size() / 10);
@@ -189,7 +194,8 @@ void QueueConsumer::claim(zk::Op guard) {
 // if another consumer is working on the item. It also deletes the item, so a retry cannot add it twice (T-12).
 void QueueConsumer::set_aside(const zk::Data& item) {
   const bool is_numbered = sequence_number(item_.name).has_value();
-  const std::string prefix = is_numbered ? item_.name.substr(0, item_.name.size() - sequence_digits) : "entry-100-";
+  const std::size_t prefix_bytes = item_number(item_.name) ? item_prefix_bytes : item_.name.size() - sequence_digits;
+  const std::string prefix = is_numbered ? item_.name.substr(0, prefix_bytes) : "entry-100-";
   std::vector<zk::Op> operations{
       zk::Op::remove(item_path(), item.stat.version),
       zk::Op::create(claim_path(), "", {.mode = zk::CreateMode::ephemeral}), zk::Op::remove(claim_path()),

@@ -84,17 +84,31 @@ void QueueProducer::prepare_put(Scope& scope, std::string data, std::uint32_t pr
 void QueueProducer::check_counter(Scope& scope, zk::Callback<bool> done) const {
   Retrier(scope).exists(
       entries_, [this, &scope, done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
-        const std::int64_t creates = found && *found ? creates_below(**found) : 0;
-        if (!found) {
-          done(std::unexpected(found.error()));
-        } else if (creates >= limits_.renew_at && (*found)->num_children == 0) {
-          renew(scope, std::move(done));
-        } else if (creates >= limits_.refuse_at) {
-          done(std::unexpected(sequence_used_up(entries_)));
+        if (!found || !*found) {
+          done(found ? zk::Result<bool>(false) : std::unexpected(found.error()));
+        } else if (!limits_.depend_on_width(creates_below(**found))) {
+          check_narrow_counter(scope, **found, std::move(done));
         } else {
-          done(found->has_value());
+          Retrier(scope).server_facts(
+              [this, &scope, parent = **found, done = std::move(done)](const zk::Result<ServerFacts>& facts) mutable {
+                if (facts && !facts->has_wide_counters) {
+                  check_narrow_counter(scope, parent, std::move(done));
+                } else {
+                  done(facts ? zk::Result<bool>(true) : std::unexpected(facts.error()));
+                }
+              });
         }
       });
+}
+
+void QueueProducer::check_narrow_counter(Scope& scope, const zk::Stat& parent, zk::Callback<bool> done) const {
+  if (creates_below(parent) >= limits_.renew_at && parent.num_children == 0) {
+    renew(scope, std::move(done));
+  } else if (creates_below(parent) >= limits_.refuse_at) {
+    done(std::unexpected(sequence_used_up(entries_)));
+  } else {
+    done(true);
+  }
 }
 
 void QueueProducer::renew(Scope& scope, zk::Callback<bool> done) const {
@@ -117,7 +131,8 @@ void QueueProducer::add(Scope& scope, zk::Op create, zk::Callback<std::string> d
                     done = std::move(done)](const zk::Result<std::vector<zk::OpResult>>& made) mutable {
     if (made) {
       const std::string name(tree::name_of(made->front().path));
-      is_prepared_ = sequence_number(name).value_or(limits_.renew_at) + 1 < limits_.renew_at;
+      const std::int64_t number = item_number(name).value_or(limits_.renew_at);
+      is_prepared_ = number < limits_.renew_at - 1 || number > INT32_MAX;
       done(name);
     } else if (made.error().code != zk::Code::no_node) {
       zk::Error error = made.error();

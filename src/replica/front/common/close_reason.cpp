@@ -35,7 +35,7 @@ std::string_view describe(CloseReason reason) {
       "a leader is available again, which ends read-only sessions",
       "an operator has set a degradation level that does not admit it",
       "this server is resyncing from the leader's snapshot",
-      "ClickHouse's use_compression and pass_opentelemetry_tracing_context are not supported",
+      "ClickHouse's use_compression is not supported",
       "the client expects another cluster: its ensemble name is not in ensembleAuthName",
       "the backlog of its capped requests was too large for a whole session timeout (quorate limit)",
       "the client left while a cap delayed its new session (quorate limit)",
@@ -43,6 +43,7 @@ std::string_view describe(CloseReason reason) {
        "the client has seen; the cluster's data was lost or replaced by an older copy, or this is the wrong cluster"),
       ("a multi, or the reply to a batch of reads, exceeds this server's limits; the session stays, and the client has "
        "to send smaller batches"),
+      "an operator has shed it, so that the client chooses a server again",
   });
   static_assert(words.size() == close_reasons);
   const auto position = static_cast<std::size_t>(std::to_underlying(reason));
@@ -52,7 +53,7 @@ std::string_view describe(CloseReason reason) {
 
 bool is_routine(CloseReason reason) {
   return reason == CloseReason::none || reason == CloseReason::session_closed ||
-         reason == CloseReason::four_letter_word;
+         reason == CloseReason::four_letter_word || reason == CloseReason::shed;
 }
 
 bool ends_at_once(CloseReason reason) {

@@ -36,14 +36,15 @@ enum class CloseReason : std::uint8_t {
   leader_is_back,  // A read-only session ends, because full service is available again (protocol 8.7).
   degraded,        // The degradation level does not admit the client.
   state_replaced,  // A snapshot has replaced the tree, so the client must set its watches again.
-  unsupported_dialect,  // A ClickHouse handshake that asks for compression or tracing (KE-103).
+  unsupported_dialect,  // A ClickHouse handshake that asks for compression (KE-103).
   wrong_ensemble,       // The client named a cluster that ensembleAuthName does not list.
   capped_backlog,       // A cap delays more of the client's requests than the server buffers (S-217).
   capped_session,       // The client gave up while a cap delayed its new session.
   session_lost,         // The client's zxid was ahead of the whole cluster for a session timeout.
   batch_too_large,      // A multi or multiRead exceeds a limit as a whole (S-241).
+  shed,                 // An operator spreads the clients over the servers (S-251).
 };
-inline constexpr std::size_t close_reasons = 32;
+inline constexpr std::size_t close_reasons = 33;
 
 // Returns the text that follows "connection closed: " in the log, such as "its session expired".
 [[nodiscard]] std::string_view describe(CloseReason reason);

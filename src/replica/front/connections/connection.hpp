@@ -20,7 +20,7 @@
 #include "replica/front/common/front_stats.hpp"
 #include "replica/front/common/history_request.hpp"
 #include "replica/front/common/read_level.hpp"
-#include "replica/front/connections/wide_xids.hpp"
+#include "replica/front/connections/keeper_framing.hpp"
 #include "tree/common/types.hpp"
 #include "tree/watches/watch_table.hpp"
 #include "wire/zookeeper/requests.hpp"
@@ -293,7 +293,7 @@ struct Connection {
   // Whether it has a session, or has asked the cluster for one.
   [[nodiscard]] bool is_client() const { return phase == Phase::serving || phase == Phase::connecting; }
   // Whether the client has shown that it speaks ClickHouse Keeper's dialect (KE-402).
-  [[nodiscard]] bool is_keeper_client() const { return reads.has_discovered_keeper || wide_xids != nullptr; }
+  [[nodiscard]] bool is_keeper_client() const { return reads.has_discovered_keeper || keeper_framing != nullptr; }
   [[nodiscard]] ReadDialect read_dialect(bool has_keeper_extensions) const {
     const ReadDialect of_keeper = is_keeper_client() ? ReadDialect::keeper_client : ReadDialect::keeper_server;
     return has_keeper_extensions ? of_keeper : ReadDialect::zookeeper;
@@ -309,8 +309,8 @@ struct Connection {
   std::uint16_t port = 0;
   std::string ip;
   MonoTime opened{};
-  Zxid last_zxid{};                     // The newest zxid sent to the client. It never decreases (I-201).
-  std::unique_ptr<WideXids> wide_xids;  // Null unless its handshake asked for 64-bit xids.
+  Zxid last_zxid{};                               // The newest zxid sent to the client. It never decreases (I-201).
+  std::unique_ptr<KeeperFraming> keeper_framing;  // Null unless its handshake asked for 64-bit xids or tracing.
   // The received requests that have not run yet. 64-bit xids are already converted to ZooKeeper's 32-bit format.
   ByteQueue input;
   OutputQueue output;

@@ -40,6 +40,15 @@ void ConnectionCloser::close_all_clients(CloseReason reason) {
   }
 }
 
+// A connection without a port is the console's own, and has no other server to go to.
+void ConnectionCloser::shed(const std::function<bool()>& is_chosen) {
+  for (const auto& connection : table_.slots()) {
+    if (connection->is_serving() && connection->port != 0 && is_chosen()) {
+      close(*connection, CloseReason::shed);
+    }
+  }
+}
+
 void ConnectionCloser::on_socket_closed(Connection& connection) {
   --stats_.connections;
   stats_.clients_vanished += connection.is_serving() ? 1U : 0U;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -25,6 +26,8 @@ class ConnectionCloser {
   void close_malformed(Connection& connection, CloseReason reason);
   // Closes every connection that has a session or has asked for one.
   void close_all_clients(CloseReason reason);
+  // See Front::shed().
+  void shed(const std::function<bool()>& is_chosen);
   // The socket is gone, whether or not close() was called.
   void on_socket_closed(Connection& connection);
 

@@ -69,8 +69,8 @@ void ReplyWriter::finish_part(Connection& connection, std::size_t before) {
 }
 
 void ReplyWriter::queue(Connection& connection, std::size_t before) {
-  if (connection.wide_xids) [[unlikely]] {
-    connection.wide_xids->widen(connection.output.bytes(), before);
+  if (connection.keeper_framing) [[unlikely]] {
+    connection.keeper_framing->widen(connection.output.bytes(), before);
   }
   flow_.recount(connection);
   const std::size_t added = connection.output.bytes().size() - before;

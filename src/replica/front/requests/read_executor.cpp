@@ -235,7 +235,8 @@ tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHe
          .masks_digests = !tree_.allows(znode->acl, tree::permission::admin, connection.credentials()),
          .is_container = expiry.is_container,
          .ttl_ms = expiry.ttl_ms,
-         .stat = znode->stat});
+         .stat = znode->stat,
+         .counter = tree_.state_of(path).value_or(tree::ZnodeState{}).counter});
     cost_ += out.size() - before > small_reply_bytes ? out.size() - before : 0;
   }
   return status;
@@ -250,6 +251,9 @@ tree::Status ReadExecutor::list_extensions(Connection& connection, const wire::R
   }
   names.add(std::string(wire::feature_level_fact) + std::to_string(view_.feature_level()));
   names.add(std::string(wire::request_bytes_fact) + std::to_string(config_.frame_bytes_max));
+  if (tree_.switches().has_wide_counters) {
+    names.add(wire::wide_counters_fact);
+  }
   names.finish();
   return tree::Status::ok;
 }

@@ -48,17 +48,17 @@ void RequestReader::receive(Connection& connection, ByteView bytes) {
 }
 
 void RequestReader::append(Connection& connection, ByteView bytes) const {
-  if (connection.wide_xids) [[unlikely]] {
-    connection.wide_xids->narrow(bytes, connection.input.bytes());
+  if (connection.keeper_framing) [[unlikely]] {
+    connection.keeper_framing->narrow(bytes, connection.input.bytes());
     return;
   }
   connection.input.bytes().append(bytes);
   if (connection.phase == Phase::handshake && config_.keeper_extensions &&
-      WideXids::is_requested(connection.input.view())) {
+      KeeperFraming::is_requested(connection.input.view())) {
     const std::string received(connection.input.view());
     connection.input.clear();
-    connection.wide_xids = std::make_unique<WideXids>();
-    connection.wide_xids->narrow(received, connection.input.bytes());
+    connection.keeper_framing = std::make_unique<KeeperFraming>();
+    connection.keeper_framing->narrow(received, connection.input.bytes());
   }
 }
 

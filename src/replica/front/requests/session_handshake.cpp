@@ -79,8 +79,7 @@ Connection& SessionHandshake::accept(std::string_view ip, std::uint16_t port, Mo
 }
 
 bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, Degradation degradation) {
-  if (config_.keeper_extensions &&
-      (connection.wide_xids ? connection.wide_xids->wants_compression() : WideXids::asks_for_tracing(frame))) {
+  if (connection.keeper_framing && connection.keeper_framing->wants_compression()) {
     closer_.close(connection, CloseReason::unsupported_dialect);
     return true;
   }

@@ -45,7 +45,7 @@ void write_image(JsonWriter& json, std::string_view key, const zk::ZnodeImage* i
   json.text_or_null("ephemeral_owner", image->ephemeral_owner == 0 ? "" : hex_id(image->ephemeral_owner));
   json.field("czxid", hex_id(image->czxid)).field("mzxid", hex_id(image->mzxid));
   json.field("ctime_ms", image->ctime).field("mtime_ms", image->mtime);
-  json.field("version", image->version).field("aversion", image->aversion).field("counter", image->counter);
+  json.field("version", image->version).field("aversion", image->aversion).field("counter", image->wide_counter());
   json.end();
 }
 

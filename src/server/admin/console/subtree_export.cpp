@@ -104,7 +104,7 @@ void reply_with_dump(const ApiCall& call, history::Subtree& subtree, const std::
                                .is_ephemeral = image.kind == zk::ZnodeKind::ephemeral,
                                .is_container = image.kind == zk::ZnodeKind::container,
                                .ttl_ms = image.ttl_ms,
-                               .counter = image.counter > children[path] ? image.counter : 0});
+                               .counter = image.wide_counter() > children[path] ? image.wide_counter() : 0});
     if (text.size() > export_bytes_max) {
       call.fail(413, "TooLarge", "The export would have more than 8 MiB. Use quorate dump.");
       return;

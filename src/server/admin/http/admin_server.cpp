@@ -116,6 +116,15 @@ void AdminServer::listen_or_retry(std::size_t number, const Result<std::vector<n
   if (listens) {
     return;
   }
+  // Whoever has the port would lose it at its next restart.
+  if (!config.is_configured && listens.error().code == ErrorCode::busy) {
+    log_warning(
+        fmt::format("cannot open the {} port ({}): {}. This server goes on without it, and leaves it to the program "
+                    "that has it. Set {} to a free port, or set {}={} to keep retrying",
+                    config.has_commands ? "admin" : "metrics", config.setting, listens.error().message, config.setting,
+                    config.setting, config.port));
+    return;
+  }
   if (const MonoTime now = net::monotonic_now(); now >= next_warnings_[number]) {
     next_warnings_[number] = after_ms(now, http_warning_interval_ms);
     log_warning(fmt::format("cannot open the {} port ({}): {}; retrying every second",
@@ -144,11 +153,14 @@ Result<void> AdminServer::listen(const HttpPortConfig& config, const std::vector
   }
   for (net::Listener& listener : *listeners) {
     const std::string address = net::describe(listener.address());
+    const std::string phrase =
+        fmt::format(" [Started AdminServer on address {}, port {} and command URL {}]", listener.address().host(),
+                    listener.address().port(), reading_.config.admin.command_path);
     if (Result<void> served = service_.serve(std::move(listener), port); !served) {
       return served;
     }
-    log_info(
-        fmt::format("{} port {}://{}", config.has_commands ? "admin" : "metrics", has_tls ? "https" : "http", address));
+    log_info(fmt::format("{} port {}://{}{}", config.has_commands ? "admin" : "metrics", has_tls ? "https" : "http",
+                         address, config.has_commands ? phrase : ""));
   }
   return {};
 }

@@ -20,7 +20,8 @@
 namespace quorate::server {
 
 // Serves the HTTP ports on a dedicated thread. It starts before the data is loaded, so that the probes answer at every
-// stage. If a port cannot be opened, it logs a warning and retries every second.
+// stage. If a port cannot be opened, it logs a warning and retries every second. The exception is a port that nobody
+// has configured and that another program has.
 class AdminServer {
  public:
   // Fails only if the key stores for HTTPS cannot be loaded. Without a configured port, no thread is started.

@@ -225,6 +225,23 @@ void read_tokens(Reader& reader, zk::ChangePage& page) {
   }
 }
 
+bool has_wide_counter(const zk::Change& change) {
+  return change.parent_counter_wraps != 0 || (change.before && change.before->counter_wraps != 0) ||
+         (change.after && change.after->counter_wraps != 0);
+}
+
+// Visits the upper halves of a page's counters, in the order in which they end the reply (S-250).
+void for_each_upper_half(auto& page, const auto& visit) {
+  for (auto& change : page.changes) {
+    visit(change.parent_counter_wraps);
+    for (auto* image : {&change.before, &change.after}) {
+      if (*image) {
+        visit((*image)->counter_wraps);
+      }
+    }
+  }
+}
+
 std::size_t image_bytes(const std::optional<zk::ZnodeImage>& image) {
   if (!image) {
     return 0;
@@ -316,14 +333,21 @@ std::string encode_change_page(const zk::ChangePage& page) {
       std::ranges::any_of(page.changes, [](const zk::Change& each) { return each.session_token != 0; })) {
     write_tokens(writer, page);
   }
-  if (page.time) {
-    writer.write_long(page.time->now_ms);
-    writer.write_long(page.time->clocks_ms);
-    writer.write_int(static_cast<std::int32_t>(page.time->jumps.size()));
-    for (const zk::ClusterTime::Jump& jump : page.time->jumps) {
+  // Older clients ignore only what follows the time, so a page with wide counters has one, if only of zeros.
+  const bool is_wide = std::ranges::any_of(page.changes, has_wide_counter);
+  if (page.time || is_wide) {
+    const zk::ClusterTime time = page.time.value_or(zk::ClusterTime{});
+    writer.write_long(time.now_ms);
+    writer.write_long(time.clocks_ms);
+    writer.write_int(static_cast<std::int32_t>(time.jumps.size()));
+    for (const zk::ClusterTime::Jump& jump : time.jumps) {
       writer.write_long(jump.to_ms);
       writer.write_long(jump.by_ms);
     }
+  }
+  if (is_wide) {
+    writer.write_bool(page.time.has_value());
+    for_each_upper_half(page, [&writer](std::int32_t wraps) { writer.write_int(wraps); });
   }
   return body;
 }
@@ -355,6 +379,12 @@ std::optional<zk::ChangePage> decode_change_page(ByteView body) {
     for (std::int32_t left = reader.read_count(2 * sizeof(std::int64_t)); left > 0 && reader.ok(); --left) {
       page.time->jumps.push_back({.to_ms = reader.read_long(), .by_ms = reader.read_long()});
     }
+  }
+  if (reader.ok() && reader.remaining() > 0) {
+    if (!reader.read_bool()) {
+      page.time.reset();
+    }
+    for_each_upper_half(page, [&reader](std::int32_t& wraps) { wraps = reader.read_int(); });
   }
   return reader.ok() ? std::optional(std::move(page)) : std::nullopt;
 }

@@ -77,6 +77,9 @@ void read_reply_fields(Opcode opcode, Reader& reader, ReplyFields& fields) {
       return;
   }
   fields.stat = read_stat(reader);
+  if (opcode == Opcode::get_znode && reader.remaining() > 0) {
+    fields.wide_counter = reader.read_long();
+  }
 }
 
 }  // namespace

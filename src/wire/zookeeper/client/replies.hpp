@@ -63,6 +63,7 @@ struct ReplyFields {
   std::int32_t number = 0;                   // getAllChildrenNumber; the code of a multi's error entry
   bool is_container = false;                 // getZnode, which also has `data` and `acl`
   std::int64_t ttl_ms = 0;                   // getZnode
+  std::int64_t wide_counter = 0;             // getZnode, if the counter is beyond 31 bits
 };
 // For every opcode but multi and multiRead.
 [[nodiscard]] std::optional<ReplyFields> decode_reply(Opcode opcode, ByteView body);

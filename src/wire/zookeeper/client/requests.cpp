@@ -101,6 +101,15 @@ std::string encode_delete(std::string_view path, std::int32_t version) {
   return body;
 }
 
+std::string encode_raise_counter(std::string_view path, std::int64_t counter) {
+  if (counter <= INT32_MAX) {
+    return encode_delete(path, counter < 0 ? -1 : static_cast<std::int32_t>(counter));
+  }
+  std::string body = encode_delete(path, wide_counter_mark);
+  Writer(body).write_long(counter);
+  return body;
+}
+
 std::string encode_check_stat(std::string_view path, std::int64_t czxid, std::int64_t mzxid, std::int32_t aversion,
                               std::int32_t cversion) {
   constexpr std::int32_t any = -1;

@@ -33,7 +33,8 @@ void append_request_frame(std::string& out, std::int32_t xid, Opcode opcode, Byt
 // `stat_in_reply` is set, and create if not.
 [[nodiscard]] Opcode create_opcode(const tree::Create& create);
 [[nodiscard]] std::string encode_create(const tree::Create& create);
-[[nodiscard]] std::string encode_delete(std::string_view path, std::int32_t version);  // Also check, raiseCounter.
+[[nodiscard]] std::string encode_delete(std::string_view path, std::int32_t version);  // Also check.
+[[nodiscard]] std::string encode_raise_counter(std::string_view path, std::int64_t counter);
 // Encodes a checkStat that compares only these four fields. A value of -1 matches anything.
 [[nodiscard]] std::string encode_check_stat(std::string_view path, std::int64_t czxid, std::int64_t mzxid,
                                             std::int32_t aversion, std::int32_t cversion);
