@@ -198,6 +198,18 @@ class Comparison:
         finally:
             server.destroy()
 
+    def tracing(self):
+        server = servers.tested(self.options, {**SETTINGS, **keeper.ON}).start()
+        traced = [(f"SET opentelemetry_start_{what}trace_probability = 1", "") for what in ("", "keeper_")]
+        try:
+            keeper.wait_for_extensions(server)
+            client = "".join(f"<{key}>true</{key}>" for key in ("use_xid_64", "pass_opentelemetry_tracing_context"))
+            proxy = run_queries(self.options, server.port, client, (*traced, *QUERIES))
+            check(proxy.contexts, "ClickHouse has sent no trace context")
+            return self.compare(proxy, persistent_paths(protocol.opened(server.port)), [keeper.TRACED])
+        finally:
+            server.destroy()
+
     def wide_xids_at_a_follower(self):
         with running(Cluster(self.options, 3, {**SETTINGS, **keeper.ON})) as cluster:
             follower, other = cluster.followers(cluster.leader())
@@ -224,6 +236,7 @@ def main():
     if not options.zookeeper:
         report.run("with the extensions", comparison.on)
         report.run("a KeeperMap of 70,000 rows", comparison.large_map)
+        report.run("with tracing", comparison.tracing)
         report.run("with 64-bit xids at a follower", comparison.wide_xids_at_a_follower)
     report.finish()
 

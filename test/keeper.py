@@ -256,7 +256,7 @@ class Extensions:
             expect(self.other.sync(), (exists("/w"), NO_NODE))
 
     def other_handshakes(self, _):
-        for version, extra in ((keeper.XID_64, b"\1"), (keeper.TRACED, b"\1\0")):  # The first asks for compression.
+        for version, extra in ((keeper.XID_64, b"\1"), (keeper.TRACED, b"\1\1")):  # Both ask for compression.
             connection = protocol.Connection(self.follower.port)
             connection.send_raw(keeper.handshake(version, extra))
             connection.expect_closed()

@@ -13,6 +13,7 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --corrected   with corrections of the time, at feature level 8
     python3 test/landings.py --make NAME --servers 3 --damaged   with marks, and a member that waits for a repair
     python3 test/landings.py --make NAME --recycled    with a log that ends in a recycled segment, and a packed journal
+    python3 test/landings.py --make NAME --servers 3 --wide   with groups and wide counters, at feature level 11
 """
 
 import base64
@@ -33,6 +34,7 @@ HERE = pathlib.Path(__file__).resolve().parent / "landings"
 SETTINGS = {"preAllocSize": "1024", "snapCount": "60", "autopurge.snapRetainCount": "3", "history.maxAge": "36500d"}
 SUPER = ("digest", "super:secret")
 TIMEOUT = 40000
+WIDE_COUNTER = 5_000_000_000
 
 
 def walk(connection, path="/"):
@@ -106,6 +108,13 @@ def fill_loopback(server):
 def fill_counters(options, server):
     dump = '{"format":"quorate-dump","version":1,"znodes":[{"path":"/","counter":1000}]}'
     subprocess.run([options.quorate, "load", "/counted", "--server", f"127.0.0.1:{server.port}"], input=dump, text=True, check=True)
+
+
+def fill_wide(options, server, root):
+    dump = json.dumps({"format": "quorate-dump", "version": 1, "znodes": [{"path": "/", "counter": WIDE_COUNTER}]})
+    command = [options.quorate, "load", root, "--server", f"127.0.0.1:{server.port}"]
+    waiting.until(lambda: subprocess.run(command, input=dump, text=True).returncode == 0, 20, "the counters are wide")
+    protocol.opened(server.port).create(root + "/n-", flags=2)
 
 
 def fill_imports(options, server, root):
@@ -203,6 +212,8 @@ def make(options, name, stack):
         SETTINGS["keeperExtensions"] = "true"
     if options.loopback:
         SETTINGS["reconfigEnabled"] = "true"
+    if options.wide:
+        SETTINGS.update({"wideSequenceCounters": "true", "group.1": "1:2:3", "weight.1": "2"})
     if options.migrated:
         move = stack.enter_context(takeover.Takeover(options, 2, same_ports=False, quorate_servers=1))
         members, owner = fill_by_migration(move)
@@ -212,12 +223,16 @@ def make(options, name, stack):
         members = begin(options, options.servers)
         if options.imported:
             fill_imports(options, members[0], "/in-snapshot")
+        if options.wide:
+            fill_wide(options, members[0], "/wide-in-snapshot")
         owner = fill(members[0])
     server = members[0]
     if options.keeper:
         fill_keeper(owner)
     if options.loopback:
         fill_loopback(server)
+    if options.wide:
+        fill_wide(options, server, "/wide-in-log")
     if options.counters:
         fill_counters(options, server)
     if options.imported:
@@ -283,6 +298,8 @@ def opens(options, name):
             now = max(time.time() * 1000, found["/shifted"]["stat"][3])
             ahead = (connection.set("/shifted", b"").body[0].mtime - now) / 1000
             cases.check(abs(ahead) < 600, f"the corrections are lost: a new mtime is {ahead:.0f} s ahead")
+        for parent in sorted(found.keys() & {"/wide-in-snapshot", "/wide-in-log"}):
+            cases.same(connection.create(parent + "/", flags=2).body[0], f"{parent}/{WIDE_COUNTER + 1}", "the next number")
         session = expected["session"]
         resumed = protocol.opened(server.port, TIMEOUT, session=session["id"], password=bytes.fromhex(session["password"]))
         cases.same(resumed.session.id, session["id"], "the session resumed")
@@ -309,6 +326,7 @@ def main():
     parser.add_argument("--erased", action="store_true", help="with --make and --servers 3: erase the history too")
     parser.add_argument("--corrected", action="store_true", help="with --make: correct the time twice")
     parser.add_argument("--recycled", action="store_true", help="with --make: write until a segment is used again")
+    parser.add_argument("--wide", action="store_true", help="with --make and --servers 3: use feature levels 10 and 11")
     options = parser.parse_args()
     if options.make:
         with contextlib.ExitStack() as stack:

@@ -172,7 +172,7 @@ beside_release() {  # commit binary
     d627bd14*) tests=("history --only older --older" "doctor --only older --older" "caps --older" "top --older" "large_directories --older") ;;
     8aa2fea0*) tests=("subtrees --only older --older" "journal --only older --older" "clocks --only older --older" "damage --older") ;;
     56c3a0b0*) tests=("damage --older" "keeper_move --only mixed --older") ;;
-    adb6bc74*) tests=("damage --older" "directories --older" "quorums --only upgrade --older") ;;
+    adb6bc74*) tests=("damage --older" "directories --older" "quorums --only upgrade --older" "counters --only older --older") ;;
     *) echo "no test of a mixed cluster is listed for $1" && [ -n "${QUORATE_BEFORE:-}" ] || status=1 ;;
   esac
   for test in "${tests[@]}"; do

@@ -41,6 +41,7 @@ class OpcodeProxy(contextlib.AbstractContextManager):
         self.opcodes = collections.Counter()
         self.requests = 0  # A multi counts once.
         self.dialects = []
+        self.contexts = []  # The trace contexts that followed requests.
         self.errors = []  # Requests that did not decode.
         self._lock = threading.Lock()
         self._listener = socket.create_server(("127.0.0.1", 0))
@@ -91,15 +92,21 @@ class OpcodeProxy(contextlib.AbstractContextManager):
         start = read(8)
         length, dialect = struct.unpack(">ii", start)
         self.dialects.append(dialect)
-        server.sendall(start + read(length - 4 + (dialect == 11)))  # The length omits that dialect's extra byte.
+        rest = read(length - 4 + {11: 1, 12: 2}.get(dialect, 0))  # The length omits these dialects' extra bytes.
+        server.sendall(start + rest)
+        is_wide = dialect == 11 or (dialect == 12 and rest[0])
         while True:
             prefix = read(4)
             payload = read(struct.unpack(">i", prefix)[0])
             reader = protocol.Reader(payload)
-            reader.take(8 if dialect == 11 else 4)
+            reader.take(8 if is_wide else 4)
             opcode = reader.integer()
             inner = list(_inner_opcodes(reader)) if opcode in (MULTI, MULTI_READ) else []
+            context = read(1) if dialect == 12 else b""
+            if context == b"\1":
+                context += b"".join(requests.readline() for _ in range(4))
+                self.contexts.append(context)
             with self._lock:
                 self.requests += 1
                 self.opcodes.update([opcode, *inner])
-            server.sendall(prefix + payload)
+            server.sendall(prefix + payload + context)
