@@ -115,6 +115,10 @@ class AdminConfigReader {
     if (values_.text("admin.serverAddress").empty()) {
       port.host = "127.0.0.1";  // An empty value, as from an unset template variable, must not expose the port.
     }
+    if (values_.number("admin.serverPort") < 0) {  // It asks for no port, so the default must not take its place.
+      report(Finding::Severity::error, "admin.serverPort",
+             " is negative; to open no admin port, add admin.enableServer=false");
+    }
     std::string path = values_.text("admin.commandURL");
     path.erase(path.find_last_not_of('/') + 1);
     if (path.starts_with('/') && !path.contains('*')) {

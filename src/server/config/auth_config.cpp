@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "auth/jaas.hpp"
+#include "base/text.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/logging.hpp"
@@ -200,7 +201,8 @@ class AuthReader {
   // Providers are recognised by their class name without the package (operations 1.9). An unknown one is an error,
   // because no client could match the ACLs of its scheme.
   void read_provider(const GivenValue& line) {
-    const std::string name = line.text.substr(line.text.rfind('.') + 1);
+    const std::string_view meant = meant_value(line.text);
+    const std::string name(meant.substr(meant.rfind('.') + 1));
     if (name == "DigestAuthenticationProvider" || name == "IPAuthenticationProvider") {
       reading_.add(Finding::Severity::note, line.origin, name + " is built in");
     } else if (name == "SASLAuthenticationProvider") {
@@ -221,6 +223,9 @@ class AuthReader {
       config_.ensemble_names.emplace();
     } else if (name == "KeyAuthenticationProvider") {
       reading_.warn(line.origin, name + " has no effect in this version: it is not supported");
+    } else if (name.empty() || name.ends_with("LoginModule")) {
+      reading_.warn(line.origin,
+                    "\"" + line.text + "\" is not an authentication provider, and is ignored as in ZooKeeper");
     } else {
       reading_.error(line.origin,
                      "the authentication provider \"" + line.text + "\" is not known; Java classes cannot be loaded");
@@ -242,7 +247,9 @@ class AuthReader {
   void read_enforcement() {
     const bool is_enabled = values_.is_true("enforce.auth.enabled");
     const std::vector<std::string> listed = split_list(values_.text("enforce.auth.schemes"));
-    const std::vector<std::string> required = split_list(values_.text("requireClientAuthScheme"));
+    // ZooKeeper never reads this key, so files have it in every form.
+    const std::string asked = lower(meant_value(values_.text("requireClientAuthScheme")));
+    const std::vector<std::string> required = split_list(meant_boolean(asked) == false ? "" : asked);
     if (values_.is_true("sessionRequireClientSASLAuth")) {
       enforce("sessionRequireClientSASLAuth", {"sasl"});
       refuse_if_overridden("enforce.auth.schemes", is_enabled ? listed : std::vector<std::string>(),

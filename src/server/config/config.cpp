@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "admin/four_letter_words.hpp"
-#include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "base/text.hpp"
 #include "formats/server_line.hpp"
@@ -32,6 +31,25 @@ constexpr std::string_view property_prefix = "zookeeper.";
 // The most findings of each severity. A file that is not a configuration at all would produce one for every line.
 constexpr std::size_t findings_max = 100;
 
+// Where a value comes from, which decides whether an invalid one prevents startup.
+enum class GivenBy : std::uint8_t {
+  line,
+  overridden_line,  // A later line has the same key, so ZooKeeper never reads this one.
+  assignment,       // The flag --set, which also carries the Java properties of a container.
+  own_flag,
+};
+
+bool is_on_command_line(GivenBy source) {
+  return source == GivenBy::assignment || source == GivenBy::own_flag;
+}
+
+// An invalid value is ignored where ZooKeeper ignores it, and where no value would have an effect.
+bool ignores_invalid_value(const Setting& setting, GivenBy source) {
+  const bool is_lenient =
+      setting.kind == Kind::lenient_integer || setting.kind == Kind::decimal || setting.effect != Effect::active;
+  return source == GivenBy::overridden_line || (is_lenient && source != GivenBy::own_flag);
+}
+
 class Reader {
  public:
   explicit Reader(const ConfigInput& input) : input_(input) {}
@@ -39,7 +57,7 @@ class Reader {
   ConfigReading read() {
     read_file();
     for (const FlagValue& flag : input_.flags) {
-      take(flag.key, flag.value, flag.flag, true);
+      take(flag.key, flag.value, flag.flag, flag.flag.starts_with("--set") ? GivenBy::assignment : GivenBy::own_flag);
     }
     read_dynamic_file();
     cap_findings(0);
@@ -82,9 +100,11 @@ class Reader {
       reading_.error(input_.file_name, properties.error().message);
       return;
     }
+    const std::set<int> overridden = overridden_lines(*properties);
     for (const Property& property : *properties) {
       const std::string origin = input_.file_name + ":" + std::to_string(property.line);
-      take(property.key, property.value, origin, false);
+      take(property.key, property.value, origin,
+           overridden.contains(property.line) ? GivenBy::overridden_line : GivenBy::line);
       protections_.note_value(property.key, {.text = property.value, .origin = origin});
       if (property.key == "security.auth_to_local") {
         auth_lines_.needless_escapes = {.text = property.needless_escapes, .origin = origin};
@@ -92,12 +112,12 @@ class Reader {
     }
   }
 
-  void take(const std::string& key, const std::string& value, const std::string& origin, bool is_flag) {
+  void take(const std::string& key, const std::string& value, const std::string& origin, GivenBy source) {
     const std::string_view bare =
         std::string_view(key).substr(key.starts_with(property_prefix) ? property_prefix.size() : 0);
-    if (is_flag && key.starts_with(property_prefix)) {
+    if (is_on_command_line(source) && key.starts_with(property_prefix)) {
       // Flags may have the prefix, like Java's -D options.
-      take(key.substr(property_prefix.size()), value, origin, is_flag);
+      take(key.substr(property_prefix.size()), value, origin, source);
     } else if (key.starts_with(property_prefix) && find_setting(key.substr(property_prefix.size())) != nullptr) {
       // ZooKeeper ignores such a line. Obeying it after a migration would surprise the operator, for example by turning
       // off ACLs.
@@ -105,11 +125,11 @@ class Reader {
                                 key.substr(property_prefix.size()) + " to set it");
       protections_.note_ignored(key, {.text = value, .origin = origin});
     } else if (const Setting* setting = find_setting(key); setting != nullptr) {
-      take_setting(*setting, value, origin, is_flag);
+      take_setting(*setting, value, origin, source);
     } else if (std::ranges::count(java_client_settings(), bare) > 0) {
       reading_.warn(origin, key + " has no effect on a server: it configures ZooKeeper's Java client");
     } else if (is_numbered(key, "server")) {
-      take_server(key, value, origin);
+      take_server(key, value, origin, source == GivenBy::overridden_line);
     } else if (is_numbered(key, "authProvider")) {
       auth_lines_.providers.push_back({.text = value, .origin = origin});
     } else if (is_numbered(key, "group") || is_numbered(key, "weight")) {
@@ -132,7 +152,8 @@ class Reader {
     groups_.lines.add(key, value);
   }
 
-  void take_setting(const Setting& setting, const std::string& value, const std::string& origin, bool is_flag) {
+  void take_setting(const Setting& setting, const std::string& value, const std::string& origin, GivenBy source) {
+    const bool is_flag = is_on_command_line(source);
     if (const GivenValue* earlier = values_.find(setting);
         earlier != nullptr &&
         (!is_flag ||
@@ -140,14 +161,22 @@ class Reader {
       reading_.warn(origin,
                     std::string(setting.name) + " was already set at " + earlier->origin + "; the last one wins");
     }
-    if (!is_well_formed(setting, value, origin)) {
+    const ValueReading parsed = read_value(setting, value);
+    const std::string complaint = std::string(setting.name) + ": " + parsed.complaint;
+    if (!parsed.text && !ignores_invalid_value(setting, source)) {
+      reading_.error(origin, complaint);
       malformed_.insert(setting.name);
       return;
     }
-    const bool is_read_as_false = setting.kind == Kind::lenient && !reads_as_true(setting, value);
-    values_.set(setting,
-                GivenValue{.text = is_read_as_false ? "false" : within_range(setting, value), .origin = origin});
     protections_.note_setting(setting, {.text = value, .origin = origin}, is_flag);
+    if (!parsed.text) {
+      reading_.warn(origin, complaint + "; what is written here is ignored");
+      return;
+    }
+    if (!parsed.complaint.empty()) {
+      reading_.warn(origin, complaint);
+    }
+    values_.set(setting, GivenValue{.text = *parsed.text, .origin = origin});
     judge_effect(setting, value, origin);
   }
 
@@ -168,78 +197,11 @@ class Reader {
     }
   }
 
-  bool is_well_formed(const Setting& setting, const std::string& value, const std::string& origin) {
-    const std::string name(setting.name);
-    const std::string folded = lower(value);
-    switch (setting.kind) {
-      case Kind::integer:
-      case Kind::size:
-        return is_number_in_range(setting, value, origin);
-      case Kind::decimal:
-        if (!parse_fraction(value)) {
-          reading_.error(origin, name + ": \"" + value + "\" is not a number; write one like 0.33");
-          return false;
-        }
-        return true;
-      case Kind::boolean:
-        if (folded != "true" && folded != "false") {
-          reading_.error(origin,
-                         name + ": \"" + value + "\" is neither true nor false" + remedy(folded, "true", "false"));
-          return false;
-        }
-        return true;
-      case Kind::lenient:
-        if (folded != "true" && folded != "false") {
-          reading_.warn(origin, name + ": \"" + value + "\" is read as false, as ZooKeeper does; write true or false");
-        }
-        return true;
-      case Kind::yes_no:
-        if (value != "yes" && value != "no" && folded != setting.standard) {
-          reading_.warn(origin, name + ": \"" + value + "\" is read as " + std::string(setting.standard) +
-                                    ", as ZooKeeper does; write yes or no in lower case");
-        }
-        return true;
-      case Kind::text:
-      case Kind::secret:
-        return true;
-    }
-    fail("every kind of setting is handled");
-  }
-
-  bool is_number_in_range(const Setting& setting, const std::string& value, const std::string& origin) {
-    const std::optional<std::int64_t> number = parse_integer(value, setting.kind == Kind::size);
-    if (!number) {
-      reading_.error(
-          origin, std::string(setting.name) + ": \"" + value + "\" is not a whole decimal number" +
-                      (setting.unit.empty() ? std::string() : " (" + std::string(setting.unit) + ")") +
-                      (setting.standard.empty() ? std::string() : "; the default is " + std::string(setting.standard)));
-      return false;
-    }
-    if (*number < setting.minimum || *number > setting.maximum) {
-      const std::int64_t nearest = std::clamp(*number, setting.minimum, setting.maximum);
-      reading_.add(setting.takes_nearest ? Severity::warning : Severity::error, origin,
-                   std::string(setting.name) + ": " + value + " is out of range (" + std::to_string(setting.minimum) +
-                       " to " + std::to_string(setting.maximum) + "); the nearest value" +
-                       (setting.takes_nearest ? " is used: " : " is ") + std::to_string(nearest));
-      return setting.takes_nearest;
-    }
-    return true;
-  }
-
-  // Clamps the value to its range, for the settings where ZooKeeper also starts with an out-of-range value.
-  static std::string within_range(const Setting& setting, const std::string& value) {
-    if (!setting.takes_nearest) {
-      return value;
-    }
-    const std::int64_t number = parse_integer(value, setting.kind == Kind::size).value_or(setting.minimum);
-    const std::int64_t nearest = std::clamp(number, setting.minimum, setting.maximum);
-    return nearest == number ? value : std::to_string(nearest);
-  }
-
-  void take_server(const std::string& key, const std::string& value, const std::string& origin) {
-    Result<formats::ServerLine> line = formats::parse_server_line(key, value);
+  void take_server(const std::string& key, const std::string& value, const std::string& origin, bool is_overridden) {
+    Result<formats::ServerLine> line = read_server_line(key, value);
     if (!line) {
-      reading_.error(origin, key + ": " + line.error().message);
+      const bool is_harmless = is_overridden && secure_part_of(value).empty();
+      reading_.add(is_harmless ? Severity::warning : Severity::error, origin, key + ": " + line.error().message);
       return;
     }
     if (const auto earlier = servers_.find(line->id);
@@ -270,10 +232,11 @@ class Reader {
       reading_.error(named->text, properties.error().message);
       return;
     }
+    const std::set<int> overridden = overridden_lines(*properties);
     for (const Property& property : *properties) {
       const std::string origin = named->text + ":" + std::to_string(property.line);
       if (is_numbered(property.key, "server")) {
-        take_server(property.key, property.value, origin);
+        take_server(property.key, property.value, origin, overridden.contains(property.line));
       } else if (is_numbered(property.key, "group") || is_numbered(property.key, "weight")) {
         take_share(property.key, property.value, origin);
       } else if (property.key != "version") {
@@ -350,13 +313,10 @@ class Reader {
     config.tick_ms = static_cast<std::int32_t>(values_.number("tickTime"));
     const std::int64_t minimum = values_.number("minSessionTimeout");
     const std::int64_t maximum = values_.number("maxSessionTimeout");
-    for (const char* name : {"minSessionTimeout", "maxSessionTimeout"}) {
-      // In the protocol, a timeout of 0 tells the client that its session was refused (protocol 1.5).
-      if (values_.number(name) == 0) {
-        reading_.error(
-            values_.origin_of(name),
-            std::string(name) + ": 0 is not a valid session timeout; write at least 1, or -1 for the default");
-      }
+    // In the protocol, a timeout of 0 tells the client that its session was refused (protocol 1.5).
+    if (maximum == 0) {
+      reading_.error(values_.origin_of("maxSessionTimeout"),
+                     "maxSessionTimeout: 0 is not a valid session timeout; write at least 1, or -1 for the default");
     }
     const std::int64_t shortest = minimum == -1 ? std::int64_t{2} * config.tick_ms : minimum;
     const std::int64_t longest = maximum == -1 ? std::int64_t{20} * config.tick_ms : maximum;
@@ -502,7 +462,7 @@ class Reader {
     if (setting.kind == Kind::boolean || setting.kind == Kind::lenient || setting.is_protection_switch()) {
       return reads_as_true(setting, text) ? "true" : "false";
     }
-    const bool is_integer = setting.kind == Kind::integer || setting.kind == Kind::size;
+    const bool is_integer = setting.kind == Kind::integer || setting.kind == Kind::lenient_integer;
     const std::optional<std::int64_t> number = is_integer ? parse_integer(text, true) : std::nullopt;
     return number ? std::to_string(*number) : text;
   }

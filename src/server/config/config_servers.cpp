@@ -145,7 +145,16 @@ class ServersReader {
     }
     reading_.warn(origin, "only one server line: running standalone");
     reading_.config.node = node_id(line.id);
-    take_client_part(line, origin);
+    // ZooKeeper reads the line's client port only if myid names that line.
+    const bool is_own =
+        first_line(input_.read(values_.text("dataDir") + "/myid")).value_or("") == std::to_string(line.id);
+    if (!is_own && line.has_client && formats::is_wildcard(line.client_host) && values_.find("clientPort") != nullptr &&
+        values_.number("clientPort") != line.client_port) {
+      reading_.warn(origin,
+                    "the client port here is ignored, because clientPort is set and myid does not name this line");
+    } else {
+      take_client_part(line, origin);
+    }
     take_secure_part(secure_part, origin);
   }
 
@@ -326,6 +335,13 @@ class ServersReader {
 std::string secure_part_of(std::string_view server_line) {
   const bool has_one = std::ranges::count(server_line, ';') > 1;
   return has_one ? std::string(trimmed(server_line.substr(server_line.rfind(';') + 1))) : std::string();
+}
+
+Result<formats::ServerLine> read_server_line(std::string_view key, std::string value) {
+  if (const std::size_t end = std::min(value.find(';'), value.size()); end > 0 && value[end - 1] == ':') {
+    value.erase(end - 1, 1);
+  }
+  return formats::parse_server_line(key, value);
 }
 
 void read_servers(const GivenServers& servers, const GivenGroups& groups, GivenValues& values, const ConfigInput& input,

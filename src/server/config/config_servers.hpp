@@ -35,4 +35,7 @@ void read_servers(const GivenServers& servers, const GivenGroups& groups, GivenV
 // formats::ServerLine, which the cluster stores, because only that server itself needs it.
 std::string secure_part_of(std::string_view server_line);
 
+// Parses a server line of a configuration. As in ZooKeeper, the role may be empty, which templates often leave behind.
+Result<formats::ServerLine> read_server_line(std::string_view key, std::string value);
+
 }  // namespace quorate::server

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <fmt/format.h>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -18,6 +19,24 @@ const Setting& setting_named(std::string_view name) {
   const Setting* setting = find_setting(name);
   ensure(setting != nullptr, "the name is in the settings table");
   return *setting;
+}
+
+ValueReading read_integer_value(const Setting& setting, const std::string& value) {
+  const std::optional<std::int64_t> number = parse_integer(value, setting.kind == Kind::lenient_integer);
+  if (!number) {
+    return {
+        .text = std::nullopt,
+        .complaint = fmt::format("\"{}\" is not a whole decimal number{}{}", value,
+                                 setting.unit.empty() ? "" : fmt::format(" ({})", setting.unit),
+                                 setting.standard.empty() ? "" : fmt::format("; the default is {}", setting.standard))};
+  }
+  const std::int64_t nearest = std::clamp(*number, setting.minimum, setting.maximum);
+  if (nearest == *number || number == parse_integer(setting.standard, false)) {
+    return {.text = std::to_string(*number), .complaint = {}};
+  }
+  return {.text = setting.takes_nearest ? std::optional(std::to_string(nearest)) : std::nullopt,
+          .complaint = fmt::format("{} is out of range ({} to {}); the nearest value is {}{}", value, setting.minimum,
+                                   setting.maximum, setting.takes_nearest ? "used: " : "", nearest)};
 }
 
 }  // namespace
@@ -79,11 +98,33 @@ bool reads_as_true(const Setting& setting, std::string_view text) {
   return setting.kind == Kind::text ? lower(text) != "false" : lower(text) == "true";
 }
 
-std::string remedy(std::string_view folded, std::string_view yes, std::string_view no) {
-  if (const std::optional<bool> meant = meant_boolean(folded)) {
-    return "; write " + std::string(*meant ? yes : no);
+ValueReading read_value(const Setting& setting, const std::string& value) {
+  if (setting.kind == Kind::integer || setting.kind == Kind::lenient_integer) {
+    return read_integer_value(setting, value);
   }
-  return "; write " + std::string(yes) + " or " + std::string(no);
+  const std::string folded = lower(value);
+  const bool is_boolean = folded == "true" || folded == "false";
+  if (setting.kind == Kind::decimal && !parse_fraction(value)) {
+    return {.text = std::nullopt, .complaint = fmt::format("\"{}\" is not a number; write one like 0.33", value)};
+  }
+  if (setting.kind == Kind::boolean && !is_boolean) {
+    const std::optional<bool> meant = meant_boolean(value);
+    return {.text = std::nullopt,
+            .complaint = fmt::format("\"{}\" is neither true nor false; write {}", value,
+                                     meant ? fmt::to_string(*meant) : "true or false")};
+  }
+  if (setting.kind == Kind::lenient && folded != "true") {
+    return {.text = "false",
+            .complaint = is_boolean
+                             ? ""
+                             : fmt::format("\"{}\" is read as false, as ZooKeeper does; write true or false", value)};
+  }
+  if (setting.kind == Kind::yes_no && value != "yes" && value != "no" && folded != setting.standard) {
+    return {.text = value,
+            .complaint = fmt::format("\"{}\" is read as {}, as ZooKeeper does; write yes or no in lower case", value,
+                                     setting.standard)};
+  }
+  return {.text = value, .complaint = {}};
 }
 
 bool may_be_one_host(std::string_view first, std::string_view second) {

@@ -29,9 +29,13 @@ std::optional<bool> meant_boolean(std::string_view text);
 // Whether the server treats this value of an on/off setting as on.
 bool reads_as_true(const Setting& setting, std::string_view text);
 
-// Returns advice such as "; write yes" for the invalid lower-case value `folded`. It suggests `yes` or `no` if the
-// intent is clear, and both otherwise.
-std::string remedy(std::string_view folded, std::string_view yes, std::string_view no);
+// What the server makes of a setting's value.
+struct ValueReading {
+  std::optional<std::string> text;  // The value to use, or nullopt if the written one is invalid.
+  std::string complaint;            // Empty if the value is used as it is written.
+};
+
+ValueReading read_value(const Setting& setting, const std::string& value);
 
 // Whether two configured hosts may be the same machine. No DNS lookup is made, so any name matches any IP address, and
 // a short name matches the same name in any domain.

@@ -75,7 +75,7 @@ std::vector<std::string> list_differences(const ConfigReading& theirs, const Con
   if (!theirs.config.super_digest.empty() && theirs.config.super_digest != own.config.super_digest) {
     lines.emplace_back("the super user has another password here");
   }
-  if (!effective_text(own, "requireClientAuthScheme").empty()) {
+  if (!effective_text(own, "requireClientAuthScheme").empty() && !own.config.enforced_schemes.empty()) {
     lines.emplace_back("ZooKeeper ignores requireClientAuthScheme, and Quorate enforces it");
   }
   for (const Finding& finding : theirs.findings) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "base/text.hpp"
@@ -147,6 +148,17 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes) {
     properties.push_back(std::move(*property));
   }
   return properties;
+}
+
+std::set<int> overridden_lines(const std::vector<Property>& properties) {
+  std::map<std::string_view, int> latest;
+  std::set<int> overridden;
+  for (const Property& property : properties) {
+    if (const int earlier = std::exchange(latest[property.key], property.line); earlier != 0) {
+      overridden.insert(earlier);
+    }
+  }
+  return overridden;
 }
 
 }  // namespace quorate::server

@@ -2,6 +2,7 @@
 
 // Java's properties syntax, which zoo.cfg is written in (operations 1.1).
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,5 +24,8 @@ struct Property {
 // Returns the properties in the file's order, including duplicate keys. Fails on a malformed \u escape, as Java does,
 // and on an encoding that decode_text() refuses.
 Result<std::vector<Property>> parse_properties(std::string_view bytes);
+
+// Returns the numbers of the lines whose key a later line sets again. Java keeps only the last value of a key.
+std::set<int> overridden_lines(const std::vector<Property>& properties);
 
 }  // namespace quorate::server

@@ -13,6 +13,7 @@
 #include "formats/quorum_groups.hpp"
 #include "node/members/listings.hpp"
 #include "server/config/config.hpp"
+#include "server/config/config_servers.hpp"
 #include "server/config/config_values.hpp"
 #include "server/config/properties.hpp"
 #include "server/process/logging.hpp"
@@ -45,7 +46,7 @@ Result<std::vector<formats::ServerLine>> reload_server_lines(std::string_view te
     if (!is_numbered(property.key, "server")) {
       continue;
     }
-    const Result<formats::ServerLine> line = formats::parse_server_line(property.key, property.value);
+    const Result<formats::ServerLine> line = read_server_line(property.key, property.value);
     if (!line) {
       return failure(ErrorCode::invalid, fmt::format("line {}: {}", property.line, line.error().message));
     }

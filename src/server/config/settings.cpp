@@ -44,7 +44,7 @@ void list_spellings(std::string& names, const Setting& setting) {
 
 // Returns "" for obvious ranges, such as that of an integer or a port number.
 std::string range_of(const Setting& setting) {
-  if (setting.kind != Kind::integer && setting.kind != Kind::size) {
+  if (setting.kind != Kind::integer && setting.kind != Kind::lenient_integer) {
     return {};
   }
   const std::string end = setting.takes_nearest ? ", clamped)" : ")";
@@ -63,36 +63,33 @@ std::string default_of(const Setting& setting) {
   return cell(setting.standard) + (shows_unit ? " " + std::string(setting.unit) : "");
 }
 
-// Settings with the same default and meaning, such as ssl.crl and ssl.quorum.crl, share a row.
-std::string group_as_markdown(const SettingGroup& group) {
+// Lists the settings that have an effect, or those that have none. Settings with the same default and meaning, such as
+// ssl.crl and ssl.quorum.crl, share a row.
+std::string rows_as_markdown(std::span<const Setting> listed, bool are_active) {
   struct Row {
     std::string names;
     std::string rest;
   };
   std::vector<Row> rows;
-  for (const Setting& setting : group.settings) {
-    if (setting.effect != Effect::active) {
+  for (const Setting& setting : listed) {
+    if ((setting.effect == Effect::active) != are_active) {
       continue;
     }
-    const std::string rest = default_of(setting) + range_of(setting) + " | " + cell(setting.meaning);
+    const std::string rest =
+        (are_active ? default_of(setting) + range_of(setting) + " | " : "") + cell(setting.meaning);
     const auto row = std::ranges::find(rows, rest, &Row::rest);
     list_spellings((row == rows.end() ? rows.emplace_back(Row{.names = "", .rest = rest}) : *row).names, setting);
   }
-  std::string out = "\n## " + std::string(group.title) + "\n\n| Setting | Default (range) | Meaning |\n|---|---|---|\n";
+  std::string out;
   for (const Row& row : rows) {
     out += "| " + row.names + " | " + row.rest + " |\n";
   }
   return out;
 }
 
-std::string names_with(Effect effect) {
-  std::string names;
-  for (const Setting& setting : settings()) {
-    if (setting.effect == effect) {
-      list_spellings(names, setting);
-    }
-  }
-  return names;
+std::string group_as_markdown(const SettingGroup& group) {
+  return "\n## " + std::string(group.title) + "\n\n| Setting | Default (range) | Meaning |\n|---|---|---|\n" +
+         rows_as_markdown(group.settings, /*are_active=*/true);
 }
 
 std::string names_in(std::span<const std::string_view> list) {
@@ -106,13 +103,14 @@ std::string names_in(std::span<const std::string_view> list) {
 std::string inert_settings_as_markdown() {
   std::string out =
       "\n## Settings without effect\n\n"
-      "These settings of ZooKeeper are accepted. If one asks for something, the log and `quorate check-config` say why "
-      "it has no effect.\n\n";
-  out += "- **Not supported:** " + names_with(Effect::upcoming) + "\n";
-  out += "- **Always on:** " + names_with(Effect::implied) + "\n";
-  out += "- **Not applicable to Quorate's design:** " + names_with(Effect::ignored) + "\n";
-  out += "- **For ZooKeeper's JVM, threads and libraries:** " + names_in(java_settings()) + "\n";
-  out += "- **For ZooKeeper's Java client:** " + names_in(java_client_settings()) + "\n";
+      "These are the remaining settings of ZooKeeper 3.9. They are accepted with any value, unless the row says "
+      "otherwise. If one asks for something, the log and `quorate check-config` say that it has no effect.\n\n"
+      "| Setting | Why it has no effect |\n|---|---|\n";
+  out += rows_as_markdown(settings(), /*are_active=*/false);
+  out += "| " + names_in(java_settings()) +
+         " | They tune or test the threads, buffers, libraries and diagnostics of ZooKeeper's Java code, which Quorate "
+         "does not contain. Use `clientLoops` for threads, and the [metrics](monitoring.md) in place of JMX. |\n";
+  out += "| " + names_in(java_client_settings()) + " | They configure ZooKeeper's Java client. |\n";
   return out;
 }
 
@@ -226,8 +224,12 @@ std::string settings_as_markdown() {
       "`jute.maxbuffer` is `--jute-maxbuffer`. `--set NAME=VALUE` sets any setting.\n"
       "- The prefix `zookeeper.` is accepted on the command line only. In a file it has no effect, as in ZooKeeper.\n"
       "- An unknown key causes a warning that suggests a similar name.\n"
-      "- A number out of range prevents startup, and the error names the range. Where it is \"clamped\", the "
+      "- If a key is set twice, the last line counts, and an invalid value in an earlier one is only a warning.\n"
+      "- An invalid number prevents startup, and the error names the range. Where it is \"clamped\", the "
       "server warns and uses the nearest valid value.\n"
+      "- As in ZooKeeper, an invalid number for one of its Java properties, such as `preAllocSize=64M`, is ignored. "
+      "The "
+      "server warns of it. The setting's own flag accepts only valid numbers.\n"
       "- A boolean is `true` or `false`. Any other value prevents startup, or counts as false where ZooKeeper reads it "
       "that way. The rules are stricter for the [settings that protect](#settings-that-protect).\n"
       "- Lists are separated by commas. Several names in one row are spellings of one setting, or the same setting for "
@@ -242,7 +244,8 @@ std::string settings_as_markdown() {
       "`clientPort` and `secureClientPort`. With only one such line the server runs standalone, unless "
       "`standaloneEnabled=false`.\n"
       "- `group.N=ID:ID:...` and `weight.ID=NUMBER` define [groups and weights](quorums.md) of voters.\n"
-      "- `authProvider.N`: ZooKeeper's own providers are recognized. An unknown provider prevents startup.\n"
+      "- `authProvider.N`: ZooKeeper's own providers are recognized. Any other provider prevents startup, because its "
+      "checks would be missing. The sample `KeyAuthenticationProvider` and values that name no provider are ignored.\n"
       "- `superUser.N` names a further SASL identity with all rights.\n";
   return out + protections_as_markdown() + inert_settings_as_markdown();
 }

@@ -13,8 +13,9 @@ namespace quorate::server {
 
 enum class Kind : std::uint8_t {
   integer,
-  size,     // An integer that may also be hexadecimal with 0x, as Java reads jute.maxbuffer.
-  decimal,  // A number with a fraction.
+  // Like a Java integer property: it may be hexadecimal with 0x, and an invalid value is ignored.
+  lenient_integer,
+  decimal,  // A number with a fraction. An invalid value is ignored.
   boolean,  // true or false, in any letter case. Anything else prevents startup.
   lenient,  // Like a Java boolean property: true in any letter case, and anything else is false.
   yes_no,
@@ -47,13 +48,13 @@ struct Setting {
   std::string_view spellings;  // Alternative names, separated by spaces.
   Kind kind = Kind::text;
   std::string_view standard;  // The default as it would be written, or empty if there is none.
-  std::int64_t minimum = 0;   // For integer and size.
+  std::int64_t minimum = 0;   // For integers. The default is valid even outside the range.
   std::int64_t maximum = 0;
   std::string_view unit;
   Effect effect = Effect::active;
-  // For an active setting, its description in docs/settings.md. Otherwise the reason given in the warning.
+  // For an active setting, its description in docs/settings.md. Otherwise why it has no effect.
   std::string_view meaning;
-  // An out-of-range value is clamped with a warning instead of refused, because ZooKeeper starts with it too.
+  // An out-of-range value is clamped with a warning instead of being invalid.
   bool takes_nearest = false;
   Protection protection = Protection::none;
 
@@ -71,6 +72,8 @@ struct SettingGroup {
 // All settings, in the order of the documentation.
 std::span<const Setting> settings();
 std::span<const SettingGroup> setting_groups();
+// The settings of ZooKeeper that have no effect, and belong to no group.
+std::span<const Setting> inert_settings();
 // Settings of ZooKeeper's internals, which are ignored with a warning. An entry such as "commitProcessor.*" matches by
 // prefix.
 std::span<const std::string_view> java_settings();

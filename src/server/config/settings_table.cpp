@@ -21,7 +21,7 @@ constexpr std::array place_rows = std::to_array<Setting>({
     {"clientPortAddress", "", Kind::text, "", 0, 0, "host", Effect::active,
      "Address or host name to listen on. Default with a file: the address in the server line, or else all interfaces. Without a file: 127.0.0.1.", false, Protection::address},
     {"clientPortListenBacklog", "", Kind::integer, "-1", -1, int_max, "connections", Effect::active,
-     "Length of the accept queue; -1: the system's maximum."},
+     "Length of the accept queue; -1: the system's maximum.", true},
     {"clientPortListenOnAllIPs", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: the client host in this server's line is only announced, and is not the default of clientPortAddress."},
     {"dataDir", "", Kind::text, "data", 0, 0, "path", Effect::active,
@@ -37,27 +37,20 @@ constexpr std::array place_rows = std::to_array<Setting>({
 constexpr std::array session_rows = std::to_array<Setting>({
     {"tickTime", "", Kind::integer, "3000", 1, 3'600'000, "ms", Effect::active,
      "The unit of the session timeout limits, initLimit and syncLimit, and the granularity of session expiry."},
-    {"minSessionTimeout", "", Kind::integer, "-1", -1, int_max, "ms", Effect::active,
-     "Minimum negotiated session timeout; -1: 2 ticks."},
+    {"minSessionTimeout", "", Kind::integer, "-1", 1, int_max, "ms", Effect::active,
+     "Minimum negotiated session timeout; -1: 2 ticks.", true},
     {"maxSessionTimeout", "", Kind::integer, "-1", -1, int_max, "ms", Effect::active,
      "Maximum negotiated session timeout; -1: 20 ticks."},
-    {"localSessionsEnabled", "", Kind::boolean, "false", 0, 0, "", Effect::upcoming,
-     "Sessions that are not logged. In Quorate, all sessions are global."},
-    {"localSessionsUpgradingEnabled", "", Kind::boolean, "false", 0, 0, "", Effect::upcoming,
-     "Local sessions become global with their first ephemeral znode."},
     {"maxClientCnxns", "", Kind::integer, "60", -1, int_max, "connections", Effect::active,
      "Maximum connections from one client address; 0 or less: no limit.", true},
-    {"maxCnxns", "", Kind::integer, "0", 0, int_max, "connections", Effect::active,
+    {"maxCnxns", "", Kind::lenient_integer, "0", 0, int_max, "connections", Effect::active,
      "Maximum client connections in total; 0: no limit."},
-    {"nio.sessionlessCnxnTimeout", "", Kind::integer, "10000", 1, int_max, "ms", Effect::active,
+    {"nio.sessionlessCnxnTimeout", "", Kind::lenient_integer, "10000", 1, int_max, "ms", Effect::active,
      "A connection that has no session within this time is closed."},
-    {"jute.maxbuffer", "", Kind::size, "1048575", 1024, frame_max, "bytes", Effect::active,
+    {"jute.maxbuffer", "", Kind::lenient_integer, "1048575", 1024, frame_max, "bytes", Effect::active,
      "Maximum request size. A larger request closes its connection.", true},
-    {"jute.maxbuffer.extrasize", "", Kind::size, "", 0, int_max, "bytes", Effect::ignored,
-     "Extra space for ZooKeeper's records between servers."},
-    {"globalOutstandingLimit", "", Kind::integer, "16384", 1, int_max, "requests", Effect::active,
+    {"globalOutstandingLimit", "", Kind::lenient_integer, "16384", 1, int_max, "requests", Effect::active,
      "With more requests in progress, the server stops reading from connections that have pending requests.", true},
-    {"tcpKeepAlive", "", Kind::lenient, "false", 0, 0, "", Effect::implied, "Servers detect dead peer connections themselves."},
     {"clientTcpKeepAlive", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: enable TCP keep-alive on client connections."},
     {"readLevel", "", Kind::text, "session", 0, 0, "", Effect::active,
      "The default [read level](reads.md): session, linearizable or lease. Quorate only."},
@@ -68,42 +61,25 @@ constexpr std::array session_rows = std::to_array<Setting>({
 constexpr std::array storage_rows = std::to_array<Setting>({
     {"forceSync", "", Kind::yes_no, "yes", 0, 0, "", Effect::active,
      "no: writes are acknowledged before they are on disk, so a crash of the machine loses them."},
-    {"fsync.warningthresholdms", "", Kind::integer, "1000", 1, int_max, "ms", Effect::active,
+    {"fsync.warningthresholdms", "", Kind::lenient_integer, "1000", 1, int_max, "ms", Effect::active,
      "Log a warning when a flush takes longer than this.", true},
-    {"snapCount", "", Kind::integer, "100000", -int_max, int_max, "entries", Effect::active,
+    {"snapCount", "", Kind::lenient_integer, "100000", -int_max, int_max, "entries", Effect::active,
      "Log entries between snapshots: a random number between half this value and all of it. Values below 2 count as 2. If it is not set, it grows with the tree: to one entry per 32 bytes of paths and data, up to 500,000, or to half the number of znodes if that is more."},
-    {"snapSizeLimitInKb", "", Kind::integer, "4194304", -int_max, INT64_MAX / 1024, "KiB", Effect::active,
+    {"snapSizeLimitInKb", "", Kind::lenient_integer, "4194304", -int_max, INT64_MAX / 1024, "KiB", Effect::active,
      "Size on disk of the log between snapshots; 0 or less: no limit. A snapshot is also taken when that exceeds 768 MiB and a third of the tree, or when the entries since the last one exceed 256 MiB and also the tree's size, half of the remaining memory or half of the remaining disk space."},
     {"treeMemoryLimitInMb", "", Kind::integer, "-1", -1, INT64_MAX >> 20, "MiB", Effect::active,
      "Memory limit for the tree. Creates and sets that would exceed it are refused with error -1. Deletes still work, and so do new sessions while sessions use less than an eighth of the limit. 0: no limit. -1: 75% of the memory that the machine, cgroup or ulimit -v allows, leaving at least 192 MiB free, but no less than 25%; in a cluster 40%, because a resync holds two trees. Quorate only."},
-    {"preAllocSize", "", Kind::integer, "65536", 1024, 1'048'576, "KiB", Effect::active,
+    {"preAllocSize", "", Kind::lenient_integer, "65536", 1024, 1'048'576, "KiB", Effect::active,
      "Size of a log segment; smaller when disk space is low. If it is not set, segments start at 4 MiB and double up to the default.", true},
-    {"txnLogSizeLimitInKb", "", Kind::integer, "-1", -int_max, INT64_MAX / 1024, "KiB", Effect::ignored,
-     "Segments have the size of preAllocSize."},
     {"autopurge.snapRetainCount", "", Kind::integer, "3", 3, int_max, "snapshots", Effect::active,
      "Number of snapshots to keep. The log is kept from the second newest. If there is no space for another snapshot, two are kept until the next restart; on a full disk, only the newest.",
      true},
-    {"autopurge.purgeInterval", "", Kind::text, "0", 0, 0, "hours", Effect::implied,
-     "Old files are always deleted as soon as newer snapshots are durable."},
-    {"commitLogCount", "", Kind::integer, "500", 1, 10'000'000, "entries", Effect::active,
+    {"commitLogCount", "", Kind::lenient_integer, "500", 1, 10'000'000, "entries", Effect::active,
      "Number of applied log entries kept in memory for lagging followers."},
-    {"snapshotSizeFactor", "", Kind::decimal, "0.33", 0, 0, "", Effect::ignored,
-     "Followers catch up from the log whenever it has the entries they need."},
-    {"flushDelay", "", Kind::integer, "0", 0, int_max, "ms", Effect::ignored,
-     "Batching adapts to the load: the next batch accumulates during the current flush."},
-    {"maxWriteQueuePollTime", "", Kind::integer, "", 0, int_max, "ms", Effect::ignored, "See flushDelay."},
-    {"maxBatchSize", "", Kind::integer, "1000", 0, int_max, "requests", Effect::ignored, "See flushDelay."},
-    {"snapshot.compression.method", "", Kind::text, "", 0, 0, "", Effect::ignored,
-     "Snapshots are always compressed, with zstd."},
     {"snapshot.trust.empty", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: an import accepts ZooKeeper's logs [without a snapshot](migration.md#damaged-or-incomplete-files)."},
     {"db.autocreate", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "false: an empty cluster starts only with [the file initialize](recovery.md#guard-against-empty-volumes)."},
-    {"serializeLastProcessedZxid.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::ignored,
-     "Snapshots always name the exact entry they include."},
-    {"closeSessionTxn.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "Closing a session is always a single log entry."},
-    {"digest.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::ignored,
-     "The digest of the tree is always maintained."},
 });
 
 constexpr std::array znode_rows = std::to_array<Setting>({
@@ -114,17 +90,14 @@ constexpr std::array znode_rows = std::to_array<Setting>({
     {"wideSequenceCounters", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: [sequence numbers go on](sequence-counters.md#widen-the-counters) beyond 2147483647. It raises the feature level, and cannot be taken back. Quorate only."},
     {"emulate353TTLNodes", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: an import reads TTL znodes in the format of ZooKeeper 3.5.3."},
-    {"znode.container.checkIntervalMs", "", Kind::integer, "60000", 1, int_max, "ms", Effect::active,
+    {"znode.container.checkIntervalMs", "", Kind::lenient_integer, "60000", 1, int_max, "ms", Effect::active,
      "Interval between checks for expired containers and TTL znodes."},
-    {"znode.container.maxPerMinute", "", Kind::integer, "10000", 1, int_max, "znodes", Effect::active,
+    {"znode.container.maxPerMinute", "", Kind::lenient_integer, "10000", 1, int_max, "znodes", Effect::active,
      "Maximum number of containers and TTL znodes deleted per minute."},
-    {"znode.container.maxNeverUsedIntervalMs", "", Kind::integer, "0", 0, INT64_MAX, "ms", Effect::active,
+    {"znode.container.maxNeverUsedIntervalMs", "", Kind::lenient_integer, "0", 0, INT64_MAX, "ms", Effect::active,
      "Containers that never had a child are deleted after this time; 0: never."},
     {"enableEagerACLCheck", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: reject a write that fails the ACL check before logging it. Other writes are checked again when they are applied."},
-    {"maxResponseCacheSize", "", Kind::integer, "400", -int_max, int_max, "", Effect::ignored, "Quorate has no response cache."},
-    {"maxGetChildrenResponseCacheSize", "", Kind::integer, "400", -int_max, int_max, "", Effect::ignored,
-     "Quorate has no response cache."},
 });
 
 constexpr std::array login_rows = std::to_array<Setting>({
@@ -156,7 +129,6 @@ constexpr std::array login_rows = std::to_array<Setting>({
      "The [names of this cluster](security.md#checking-the-clusters-name), which clients can check."},
     {"X509AuthenticationProvider.superUser", "", Kind::text, "", 0, 0, "", Effect::active,
      "The subject of a client certificate that has all rights."},
-    {"IPAuthenticationProvider.usexforwardedfor", "", Kind::lenient, "false", 0, 0, "", Effect::upcoming, "For the admin server."},
     {"audit.enable", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: log every write of this server's clients.", false, Protection::when_true},
     {"audit.file", "", Kind::text, "", 0, 0, "path", Effect::active, "The file that the audit log is appended to; by default, standard error."},
 });
@@ -168,7 +140,7 @@ constexpr std::array admin_rows = std::to_array<Setting>({
      "false: do not open the [admin port](monitoring.md#ports).", false, Protection::when_false},
     {"admin.serverAddress", "", Kind::text, "127.0.0.1", 0, 0, "host", Effect::active,
      "Its address; 0.0.0.0 means all interfaces.", false, Protection::address},
-    {"admin.serverPort", "", Kind::integer, "8080", 0, 65535, "port", Effect::active,
+    {"admin.serverPort", "", Kind::lenient_integer, "8080", -1, 65535, "port", Effect::active,
      "Its port number."},
     {"admin.commandURL", "", Kind::text, "/commands", 0, 0, "", Effect::active, "The path of the admin commands."},
     {"admin.enableConsole", "", Kind::boolean, "true", 0, 0, "", Effect::active,
@@ -179,9 +151,8 @@ constexpr std::array admin_rows = std::to_array<Setting>({
      "A name of at most 64 bytes for the console's header, such as production. It is shown before a login. Quorate only."},
     {"admin.clusterColor", "", Kind::text, "", 0, 0, "", Effect::active,
      "The color of the console's header: red, orange, yellow, green, blue, purple, gray, or a code such as #c2303a. Quorate only."},
-    {"admin.idleTimeout", "", Kind::integer, "30000", 0, int_max, "ms", Effect::active,
+    {"admin.idleTimeout", "", Kind::lenient_integer, "30000", 0, int_max, "ms", Effect::active,
      "An HTTP connection that is idle for this long is closed; 0 means never."},
-    {"admin.httpVersion", "", Kind::integer, "11", 0, int_max, "", Effect::ignored, "HTTP/1.0 and HTTP/1.1 are both accepted."},
     {"admin.portUnification", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: accept [HTTPS](monitoring.md#https) as well as HTTP."},
     {"admin.forceHttps", "", Kind::lenient, "false", 0, 0, "", Effect::active,
@@ -190,9 +161,7 @@ constexpr std::array admin_rows = std::to_array<Setting>({
      "true: HTTPS clients need a certificate that ssl.quorum.trustStore.location trusts.", false, Protection::when_true},
     {"admin.snapshot.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "false: disable the admin command snapshot, and with it quorate backup.", false, Protection::when_false},
-    {"admin.restore.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::upcoming,
-     "A running server cannot be restored; use quorate restore."},
-    {"admin.rateLimiterIntervalInMS", "", Kind::integer, "0", 0, int_max, "ms", Effect::active,
+    {"admin.rateLimiterIntervalInMS", "", Kind::lenient_integer, "0", 0, int_max, "ms", Effect::active,
      "Minimum time between two snapshot commands; 0: no limit."},
 });
 
@@ -200,7 +169,7 @@ constexpr std::array metrics_rows = std::to_array<Setting>({
     {"metricsProvider.className", "", Kind::text, "", 0, 0, "", Effect::active,
      "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider opens the metrics port."},
     {"metricsProvider.httpHost", "", Kind::text, "0.0.0.0", 0, 0, "host", Effect::active, "The address of the metrics port.", false, Protection::address},
-    {"metricsProvider.httpPort", "", Kind::integer, "7000", 0, 65535, "port", Effect::active,
+    {"metricsProvider.httpPort", "", Kind::lenient_integer, "7000", 0, 65535, "port", Effect::active,
      "The port for /metrics and the probes alone. It is opened if this key or className is set."},
     {"metricsProvider.httpsPort", "", Kind::integer, "", 0, 65535, "port", Effect::active,
      "A metrics port with HTTPS. It uses the metricsProvider.ssl settings, or without them the ssl.quorum stores and admin.needClientAuth.", false, Protection::when_set},
@@ -222,40 +191,29 @@ constexpr std::array metrics_rows = std::to_array<Setting>({
      "As ssl.allowWeakAlgorithms, for the metrics port. Quorate only.", false, Protection::when_false},
     {"metricsProvider.ssl.enabledProtocols", "", Kind::text, "", 0, 0, "", Effect::active, "As its ssl.* counterpart, for httpsPort.", false, Protection::allow_list},
     {"metricsProvider.ssl.ciphersuites", "", Kind::text, "", 0, 0, "", Effect::active, "As its ssl.* counterpart, for httpsPort.", false, Protection::allow_list},
-    {"metricsProvider.numWorkerThreads", "", Kind::integer, "1", -int_max, int_max, "", Effect::ignored,
-     "Metrics need no threads of their own."},
-    {"metricsProvider.maxQueueSize", "", Kind::integer, "1000000", -int_max, int_max, "", Effect::ignored,
-     "Metrics need no queue."},
-    {"metricsProvider.workerShutdownTimeoutMs", "", Kind::integer, "1000", -int_max, int_max, "ms", Effect::ignored,
-     "Metrics need no threads of their own."},
-    {"metricsProvider.exportJvmInfo", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "Quorate does not use a JVM."},
 });
 
 // Operations 1.4. The second spelling is the property that ZooKeeper really reads.
 constexpr std::array throttle_rows = std::to_array<Setting>({
-    {"requestThrottleLimit", "request_throttle_max_requests", Kind::integer, "0", 0, int_max, "requests", Effect::active,
+    {"requestThrottleLimit", "request_throttle_max_requests", Kind::lenient_integer, "0", 0, int_max, "requests", Effect::active,
      "With more writes than this in progress, all further requests wait, including those of otherwise idle connections. 0: off."},
-    {"requestThrottleStallTime", "request_throttle_stall_time", Kind::integer, "100", 0, int_max, "ms", Effect::ignored,
-     "Waiting requests resume as soon as there is capacity, without polling."},
     {"requestThrottleDropStale", "request_throttle_drop_stale", Kind::lenient, "true", 0, 0, "", Effect::active,
      "false: requestStaleLatencyCheck has no effect."},
     {"requestStaleLatencyCheck", "request_stale_latency_check", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: a request that waited longer than its session's timeout is dropped, and its connection closed."},
-    {"requestStaleConnectionCheck", "request_stale_connection_check", Kind::lenient, "true", 0, 0, "", Effect::ignored,
-     "Waiting requests of closed connections are always dropped."},
-    {"throttledOpWaitTime", "throttled_op_wait_time", Kind::integer, "0", 0, int_max, "ms", Effect::active,
+    {"throttledOpWaitTime", "throttled_op_wait_time", Kind::lenient_integer, "0", 0, int_max, "ms", Effect::active,
      "Requests that waited longer fail with -127; 0: off."},
-    {"largeRequestThreshold", "", Kind::integer, "-1", -1, int_max, "bytes", Effect::active,
+    {"largeRequestThreshold", "", Kind::lenient_integer, "-1", 1, int_max, "bytes", Effect::active,
      "Size above which a request counts as large; -1: off."},
-    {"largeRequestMaxBytes", "", Kind::integer, "104857600", 0, int_max, "bytes", Effect::active,
+    {"largeRequestMaxBytes", "", Kind::lenient_integer, "104857600", 1, int_max, "bytes", Effect::active,
      "Maximum total size of large requests in flight. A request that exceeds it closes its connection."},
-    {"connectionMaxTokens", "connection_throttle_tokens", Kind::integer, "0", 0, int_max, "tokens", Effect::active,
+    {"connectionMaxTokens", "connection_throttle_tokens", Kind::lenient_integer, "0", 0, int_max, "tokens", Effect::active,
      "Size of the token bucket for connection handshakes. A connection that gets no token is closed. 0: off."},
-    {"connectionTokenFillTime", "connection_throttle_fill_time", Kind::integer, "1", 1, int_max, "ms", Effect::active,
+    {"connectionTokenFillTime", "connection_throttle_fill_time", Kind::lenient_integer, "1", 1, int_max, "ms", Effect::active,
      "Interval between refills of the connectionMaxTokens bucket."},
-    {"connectionTokenFillCount", "connection_throttle_fill_count", Kind::integer, "1", 1, int_max, "tokens", Effect::active,
+    {"connectionTokenFillCount", "connection_throttle_fill_count", Kind::lenient_integer, "1", 1, int_max, "tokens", Effect::active,
      "Number of tokens added at each refill."},
-    {"connectionFreezeTime", "connection_throttle_freeze_time", Kind::integer, "-1", -1, int_max, "ms", Effect::active,
+    {"connectionFreezeTime", "connection_throttle_freeze_time", Kind::lenient_integer, "-1", -1, int_max, "ms", Effect::active,
      "With connectionMaxTokens: interval between adjustments of the probability of dropping a handshake; -1: it stays 0."},
     {"connectionDropIncrease", "connection_throttle_drop_increase", Kind::decimal, "0.02", 0, 0, "", Effect::active,
      "Increase of the drop probability when the bucket is empty."},
@@ -265,15 +223,10 @@ constexpr std::array throttle_rows = std::to_array<Setting>({
      "Fraction of connectionMaxTokens; see connectionDropDecrease."},
     {"connection_throttle_weight_enabled", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: a handshake costs the number of tokens given by the weights below instead of 1."},
-    {"connection_throttle_global_session_weight", "", Kind::integer, "3", 0, int_max, "tokens", Effect::active, "Token cost of a new session."},
-    {"connection_throttle_local_session_weight", "", Kind::integer, "1", 0, int_max, "tokens", Effect::ignored, "There are no local sessions."},
-    {"connection_throttle_renew_session_weight", "", Kind::integer, "2", 0, int_max, "tokens", Effect::active, "Token cost of a resumed session."},
-    {"outstandingHandshake.limit", "netty.server.outstandingHandshake.limit", Kind::integer, "-1", -1, int_max, "", Effect::active,
+    {"connection_throttle_global_session_weight", "", Kind::lenient_integer, "3", 0, int_max, "tokens", Effect::active, "Token cost of a new session."},
+    {"connection_throttle_renew_session_weight", "", Kind::lenient_integer, "2", 0, int_max, "tokens", Effect::active, "Token cost of a resumed session."},
+    {"outstandingHandshake.limit", "netty.server.outstandingHandshake.limit", Kind::lenient_integer, "-1", -1, int_max, "", Effect::active,
      "Maximum concurrent TLS handshakes of clients. -1 and 0 mean 4096."},
-    {"netty.server.earlyDropSecureConnectionHandshakes", "", Kind::lenient, "false", 0, 0, "", Effect::ignored,
-     "TLS handshakes have threads of their own."},
-    {"request_throttler.shutdownTimeout", "", Kind::integer, "10000", 0, int_max, "ms", Effect::ignored,
-     "Shutdown always waits for the current flush to finish."},
 });
 
 constexpr std::array keeper_rows = std::to_array<Setting>({
@@ -302,7 +255,7 @@ constexpr std::array migration_rows = std::to_array<Setting>({
 });
 
 constexpr std::array cluster_rows = std::to_array<Setting>({
-    {"myid", "", Kind::integer, "", 0, INT64_MAX, "", Effect::active,
+    {"myid", "", Kind::lenient_integer, "", 0, INT64_MAX, "", Effect::active,
      "This server's id, the N of its server.N line. Default: the contents of the file myid in dataDir."},
     {"heartbeatInterval", "", Kind::integer, "100", 1, 60'000, "ms", Effect::active,
      "Interval between the leader's heartbeats. Quorate only."},
@@ -315,9 +268,9 @@ constexpr std::array cluster_rows = std::to_array<Setting>({
     {"leaseReads", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: turn on [leases](reads.md#turn-on-leases). The leader's value applies to the cluster. Quorate only."},
     {"initLimit", "", Kind::integer, "10", 1, 1'000'000, "ticks", Effect::active,
-     "If a joining server makes no progress for this long while catching up, the attempt is abandoned and retried. It counts as at least twice electionTimeout."},
+     "If a joining server makes no progress for this long while catching up, the attempt is abandoned and retried. It counts as at least twice electionTimeout.", true},
     {"syncLimit", "", Kind::integer, "5", 1, 1'000'000, "ticks", Effect::active,
-     "A server disconnects a client after this long without contact with a leader, or after half of the client's session timeout if that is shorter, but not before three heartbeats or half of electionTimeout have passed. A leader whose log flush takes longer than this steps down."},
+     "A server disconnects a client after this long without contact with a leader, or after half of the client's session timeout if that is shorter, but not before three heartbeats or half of electionTimeout have passed. A leader whose log flush takes longer than this steps down.", true},
     {"quorumListenOnAllIPs", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: listen for other servers on all interfaces instead of only the address in this server's line."},
     {"standaloneEnabled", "", Kind::boolean, "true", 0, 0, "", Effect::active,
@@ -333,35 +286,8 @@ constexpr std::array cluster_rows = std::to_array<Setting>({
      "false: addresses come only from the server lines, and /zookeeper/config follows them; reconfig changes only membership and roles. Must be the same on all servers. Quorate only."},
     {"reloadServerLines", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: added and removed server lines take effect [without a restart](operations.md#change-the-members-without-restarts). Quorate only."},
-    {"connectToLearnerMasterLimit", "", Kind::integer, "0", 0, int_max, "ticks", Effect::ignored,
-     "Servers keep trying to connect to each other indefinitely."},
-    {"leaderServes", "", Kind::yes_no, "yes", 0, 0, "", Effect::ignored, "The leader always serves clients."},
-    {"electionAlg", "", Kind::integer, "3", 3, 3, "", Effect::ignored, "Quorate uses Raft elections; 3 is the only accepted value."},
-    {"syncEnabled", "observer.syncEnabled", Kind::boolean, "true", 0, 0, "", Effect::ignored, "Observers always keep log and snapshots."},
-    {"observerMasterPort", "", Kind::integer, "0", 0, 65535, "port", Effect::ignored, "Observers follow the leader."},
-    {"cnxTimeout", "", Kind::integer, "5000", 0, int_max, "ms", Effect::ignored, "Elections need no connections of their own."},
-    {"quorumCnxnTimeoutMs", "", Kind::integer, "-1", -1, int_max, "ms", Effect::ignored, "Elections need no connections of their own."},
-    {"electionPortBindRetry", "", Kind::integer, "3", 0, int_max, "", Effect::ignored, "The election port is not used."},
-    {"fastleader.minNotificationInterval", "", Kind::integer, "200", 0, int_max, "ms", Effect::ignored, "See electionTimeout."},
-    {"fastleader.maxNotificationInterval", "", Kind::integer, "60000", 0, int_max, "ms", Effect::ignored, "See electionTimeout."},
-    {"leader.maxTimeToWaitForEpoch", "", Kind::integer, "-1", -1, int_max, "ms", Effect::ignored, "See electionTimeout."},
-    {"leader.maxConcurrentSnapSyncs", "", Kind::integer, "10", 1, int_max, "", Effect::ignored, "The leader sends at most two snapshots at a time."},
-    {"leader.maxConcurrentDiffSyncs", "", Kind::integer, "100", 1, int_max, "", Effect::ignored, "There is no such limit."},
-    {"multiAddress.reachabilityCheckEnabled", "", Kind::boolean, "true", 0, 0, "", Effect::ignored, "See multiAddress.enabled."},
-    {"multiAddress.reachabilityCheckTimeoutMs", "", Kind::integer, "1000", 0, int_max, "ms", Effect::ignored, "See multiAddress.enabled."},
-    {"observer.reconnectDelayMs", "", Kind::integer, "0", 0, int_max, "ms", Effect::ignored, "Observers connect as all servers do."},
-    {"observer.election.DelayMs", "", Kind::integer, "200", 0, int_max, "ms", Effect::ignored, "Observers connect as all servers do."},
-    {"observerMaster.sizeLimit", "", Kind::integer, "33554432", 0, int_max, "bytes", Effect::ignored, "Observers follow the leader."},
-    {"leader.nodelay", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "Connections between servers always use TCP_NODELAY."},
-    {"follower.nodelay", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "Connections between servers always use TCP_NODELAY."},
-    {"leaderConnectDelayDuringRetryMs", "", Kind::text, "100", 0, 0, "ms", Effect::ignored,
-     "Servers retry a connection after 10 ms, and double the wait up to a second."},
-    {"forceSnapshotSync", "", Kind::lenient, "false", 0, 0, "", Effect::ignored,
-     "A follower gets a snapshot only if the log lacks the entries that it needs."},
-    {"testingonly.initialZxid", "", Kind::text, "", 0, 0, "", Effect::ignored, "The zxid cannot be set, and it does not roll over."},
     {"readonlymode.enabled", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: serve read-only clients [without a leader](reads.md#read-without-a-leader), and enable isro."},
-    {"oraclePath", "", Kind::text, "", 0, 0, "path", Effect::upcoming, "Clusters of two with an oracle file are not supported."},
 });
 
 constexpr std::array tls_rows = std::to_array<Setting>({
@@ -409,19 +335,17 @@ constexpr std::array tls_rows = std::to_array<Setting>({
      "false turns off every comparison of certificates with hosts.", false, Protection::when_true},
     {"ssl.clientHostnameVerification", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "The connecting side's certificate must be valid for its host.", false, Protection::when_true},
-    {"ssl.allowReverseDnsLookup", "", Kind::lenient, "false", 0, 0, "", Effect::ignored,
-     "Reverse DNS is never used to verify a host."},
     {"ssl.crl", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "Refuses revoked certificates. The revocation lists must be in the PEM trust store.", false, Protection::when_true},
     {"ssl.allowWeakAlgorithms", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "Admits certificates with SHA-1 signatures or RSA keys from 1024 bits, as Java does. Quorate only.", false, Protection::when_false},
     {"ssl.ocsp", "", Kind::lenient, "false", 0, 0, "", Effect::upcoming,
-     "OCSP is not supported; true prevents startup if TLS is on.", false, Protection::when_true},
+     "OCSP is not supported, and revoked certificates would get in without it, so true prevents startup if TLS is on.", false, Protection::when_true},
     {"ssl.context.supplier.class", "", Kind::text, "", 0, 0, "", Effect::upcoming,
      "Java classes cannot be loaded; a value prevents startup if TLS is on.", false, Protection::when_set},
     {"ssl.authProvider", "", Kind::text, "x509", 0, 0, "", Effect::active,
      "The scheme of certificate identities. Only x509 is supported.", false, Protection::when_set},
-    {"ssl.handshakeDetectionTimeoutMillis", "", Kind::integer, "5000", 0, int_max, "ms", Effect::active,
+    {"ssl.handshakeDetectionTimeoutMillis", "", Kind::lenient_integer, "5000", 0, int_max, "ms", Effect::active,
      "How long a unified port waits for the first byte."},
     {"ssl.quorum.keyStore.location", "", Kind::text, "", 0, 0, "path", Effect::active,
      "The file with the private key and its certificates: PEM, PKCS12 or JKS."},
@@ -451,18 +375,14 @@ constexpr std::array tls_rows = std::to_array<Setting>({
      "false turns off every comparison of certificates with hosts.", false, Protection::when_true},
     {"ssl.quorum.clientHostnameVerification", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "The connecting side's certificate must be valid for its host.", false, Protection::when_true},
-    {"ssl.quorum.allowReverseDnsLookup", "", Kind::lenient, "false", 0, 0, "", Effect::ignored,
-     "Reverse DNS is never used to verify a host."},
     {"ssl.quorum.crl", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "Refuses revoked certificates. The revocation lists must be in the PEM trust store.", false, Protection::when_true},
     {"ssl.quorum.allowWeakAlgorithms", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "Admits certificates with SHA-1 signatures or RSA keys from 1024 bits, as Java does. Quorate only.", false, Protection::when_false},
     {"ssl.quorum.ocsp", "", Kind::lenient, "false", 0, 0, "", Effect::upcoming,
-     "OCSP is not supported; true prevents startup if TLS is on.", false, Protection::when_true},
+     "OCSP is not supported, and revoked certificates would get in without it, so true prevents startup if TLS is on.", false, Protection::when_true},
     {"ssl.quorum.context.supplier.class", "", Kind::text, "", 0, 0, "", Effect::upcoming,
      "Java classes cannot be loaded; a value prevents startup if TLS is on.", false, Protection::when_set},
-    {"ssl.quorum.handshakeDetectionTimeoutMillis", "", Kind::integer, "5000", 0, int_max, "ms", Effect::ignored,
-     "The whole handshake on the peer port is limited to 3 s."},
 });
 
 constexpr std::array sasl_rows = std::to_array<Setting>({
@@ -488,8 +408,6 @@ constexpr std::array sasl_rows = std::to_array<Setting>({
     {"kerberos.minReLoginTimeMs", "", Kind::text, "60000", 0, 0, "ms", Effect::ignored, "The server reads its keytab, and has no ticket to renew."},
     {"kinit", "", Kind::text, "", 0, 0, "path", Effect::ignored, "The server reads its keytab, and has no ticket to renew."},
     {"security.auth_to_local", "", Kind::text, "DEFAULT", 0, 0, "", Effect::active, "[Rules](sasl.md#kerberos) that map Kerberos principals to short names."},
-    {"serverCnxnFactory", "", Kind::text, "", 0, 0, "", Effect::ignored, "Names a Java class."},
-    {"fips-mode", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "A mode of Java's TLS."},
 });
 // clang-format on
 
@@ -510,52 +428,6 @@ constexpr std::array groups_in_order = std::to_array<SettingGroup>({
     {"SASL between servers, and Kerberos", sasl_rows},
 });
 
-constexpr std::array java = std::to_array<std::string_view>({
-    "nio.numSelectorThreads",
-    "nio.numWorkerThreads",
-    "nio.directBufferBytes",
-    "nio.shutdownTimeout",
-    "netty.advancedFlowControl.enabled",
-    "commitProcessor.*",
-    "watchManagerName",
-    "watcherClean*",
-    "maxInProcessingDeadWatchers",
-    "bitHashCacheSize",
-    "intBufferStartingSizeBytes",
-    "jvm.pause.*",
-    "jmx.*",
-    "messageTracker.*",
-    "ssl.sslProvider",
-    "audit.impl.class",
-    "leader.ackLoggingFrequency",
-    "leader.closeSocketAsync",
-    "learner.closeSocketAsync",
-    "learner.asyncSending",
-    "forward_learner_requests_to_commit_processor_disabled",
-    "follower.skipLearnerRequestToNextProcessor",
-    "pathStats.*",
-    "quorum.cnxn.threads.size",
-    "jaasLoginRenew",
-    "test.allowDiscontinuousProposals",
-    "controllerPort",
-    "configuration",
-    "jdk.tls.rejectClientInitiatedRenegotiation",
-    "sun.security.jgss.native",
-});
-
-constexpr std::array java_client = std::to_array<std::string_view>({
-    "client.secure",
-    "clientCnxnSocket",
-    "disableAutoWatchReset",
-    "request.timeout",
-    "sasl.client",
-    "sasl.client.canonicalize.hostname",
-    "sasl.client.username",
-    "sasl.clientconfig",
-    "server.principal",
-    "server.realm",
-});
-
 }  // namespace
 
 std::span<const Setting> settings() {
@@ -564,6 +436,7 @@ std::span<const Setting> settings() {
     for (const SettingGroup& group : groups_in_order) {
       rows.insert(rows.end(), group.settings.begin(), group.settings.end());
     }
+    rows.insert(rows.end(), inert_settings().begin(), inert_settings().end());
     return rows;
   }();
   return all;
@@ -571,14 +444,6 @@ std::span<const Setting> settings() {
 
 std::span<const SettingGroup> setting_groups() {
   return groups_in_order;
-}
-
-std::span<const std::string_view> java_settings() {
-  return java;
-}
-
-std::span<const std::string_view> java_client_settings() {
-  return java_client;
 }
 
 }  // namespace quorate::server
