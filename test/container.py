@@ -114,6 +114,14 @@ def refusals(engine):
         says(container, f"{folder} is not writable")
 
 
+def harmless_variables(engine):
+    container = Container(engine, environment={
+        "ZOO_SERVERS": "None server.1=localhost:2888:3888;2181", "ZOO_SASL_ENABLED": "False", "ZOO_LOG_LEVEL": "quiet",
+        "ZOOKEEPER_SERVERS": "a:2181;b:2181", "JVMFLAGS": "-Djute.maxbuffer=4M -Djavax.net.ssl.trustStore=/ca.jks"})
+    same(container.session().create("/made", b"").error, 0, "create")
+    says(container, '"None" is ignored', "ZOO_SASL_ENABLED is ignored", "ZOO_LOG_LEVEL is ignored", '"4M" is not')
+
+
 def health_checks(engine):
     container = Container(engine, environment={"ZOO_CFG_EXTRA": SMALL_LOG}, mounts=new_volumes(engine, 0, 0))
     container.session()
@@ -199,7 +207,9 @@ def java_variables(engine):
     has_settings(found, {"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest", "snapCount": "22",
                          "jute.maxbuffer": "2000000"})
     says(container, " a b ")
-    for value, phrase in (("@/conf/options", "does not read that file"), ("-Da='b", "unmatched quote")):
+    for value, phrase in (("@/conf/options", "does not read that file"), ("-Da='b", "unmatched quote"),
+                          ("-Dzookeeper.secureClientPort=2281 -Djavax.net.ssl.trustStore=/conf/ca.jks",
+                           "did you mean ssl.trustStore.location? It asks for protection")):
         container = Container(engine, ["quorate", "check-config"], {"JDK_JAVA_OPTIONS": value})
         same(container.wait(), 2, f"exit code with {value}")
         says(container, phrase)
@@ -345,6 +355,7 @@ def main():
         ("the official image's variables", variables),
         ("existing zoo.cfg, java.env and myid take precedence", existing_files),
         ("invalid variables and unwritable volumes are refused", refusals),
+        ("variables that change nothing on ZooKeeper do not prevent a start", harmless_variables),
         ("zkServer.sh and zkCli.sh, on volumes that belong to root", health_checks),
         ("Bitnami's variables", bitnami_variables),
         ("Bitnami's logins and TLS", bitnami_protections),

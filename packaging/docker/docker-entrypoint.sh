@@ -65,7 +65,7 @@ check_unknown_variables() {
     [[ " ${known_names[*]} " != *" $name "* && -n ${!name} && $name != ZOO_CFG_* ]] || continue
     # Kubernetes and container links describe every service whose name begins with zoo.
     [[ ! $name =~ _SERVICE_(HOST|PORT)|_PORT_[0-9]|_ENV_|_NAME$ && ${!name} != tcp://* ]] || continue
-    [[ ! $name =~ AUTH|SASL|TLS|SSL|ACL|SECUR|KERBEROS|JAAS|PASSW ]] ||
+    [[ ! $name =~ AUTH|SASL|TLS|SSL|ACL|SECUR|KERBEROS|JAAS|PASSW || $name=${!name,,} =~ ENABLE[A-Z_]*=(false|no|0)$ ]] ||
       fail 2 "$name must be removed: it seems to ask for protection, but this image does not know it (docs/containers.md)"
     say "$name is ignored, because this image does not know it"
   done
@@ -90,9 +90,16 @@ check_variables() {
   done
   check_unknown_variables
   translate_bitnami_variables
+  # ZooKeeper ignores a stray word. One with a port is a server, which would be missing from the cluster.
   for row in ${ZOO_SERVERS:-}; do
-    [[ $row =~ ^[^=]+=. ]] || fail 2 "ZOO_SERVERS must hold entries such as server.1=host:2888:3888;2181, not $row"
+    [[ $row =~ ^[^=]+=. || $row != *[:=]* ]] ||
+      fail 2 "ZOO_SERVERS must hold entries such as server.1=host:2888:3888;2181, not $row"
   done
+  # Each member of a cluster that is described for Confluent's image would otherwise start as a standalone server.
+  if [[ ${ZOOKEEPER_SERVERS:-} =~ :[0-9]+:[0-9]+.*\;.*: && ! -e $config && ${ZOO_SERVERS:-}${ZOO_CFG_EXTRA:-} != *server.* ]]; then
+    fail 2 "ZOOKEEPER_SERVERS must be replaced by ZOO_SERVERS, and ZOOKEEPER_SERVER_ID by ZOO_MY_ID: this image does not \
+read Confluent's variables (docs/containers.md)"
+  fi
 }
 
 # As in the official image, an id that is already on the volume stays.
@@ -216,6 +223,8 @@ take_java_properties() {
       -Dzookeeper.*=* | -Djute.*=* | -Dznode.*=* | -Dreadonlymode.*=* | -Dfsync.*=* | -Djava.security.auth.login.config=*)
         set_default "${word#-D}"
         ;;
+      # ZooKeeper falls back to this store. The server refuses to trust all of the system's authorities in its place.
+      -Djavax.net.ssl.trustStore=*) set_default "${word#-D}" ;;
       -Djava.security.krb5.conf=*) export KRB5_CONFIG=${word#*=} ;;
     esac
   done

@@ -136,7 +136,7 @@ log_level_of_bitnami() {
     INFO) echo info ;;
     WARN) echo warning ;;
     ERROR | FATAL | OFF) echo error ;;
-    *) fail 2 "ZOO_LOG_LEVEL must be DEBUG, INFO, WARN or ERROR" ;;
+    *) say "ZOO_LOG_LEVEL is ignored, because it is not DEBUG, INFO, WARN or ERROR" && echo info ;;
   esac
 }
 
