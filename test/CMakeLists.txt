@@ -103,6 +103,8 @@ quorate_process_test(members members ${loops})
 quorate_process_test(reconfig reconfig)
 quorate_process_test(scaling scaling)
 quorate_process_test(container container)
+quorate_process_test(products products --sample)
+quorate_process_test(products products_all)
 quorate_process_test(chart chart)
 quorate_process_test(service service)
 quorate_process_test(admin_http admin_http)
@@ -186,7 +188,7 @@ endforeach()
 # ./check --long differential runs them.
 set(long everyday_zookeeper wrappers_zookeeper large_directories_zookeeper ensemble_auth_zookeeper history_zookeeper
   commands_zookeeper differential_loops differential_cluster certificate_rules live_layouts scaling examples connecting
-  large_directories client_zookeeper live_migration public_alerts_zookeeper)
+  large_directories client_zookeeper live_migration public_alerts_zookeeper products_all)
 foreach(label IN LISTS long)
   set_property(TEST process_${label} APPEND PROPERTY LABELS long)
 endforeach()

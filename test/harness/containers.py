@@ -77,6 +77,10 @@ class Engine:
         path.chmod(mode)
         return path
 
+    def next_address(self, ahead=0):
+        """The address of the next container, or of the one that starts `ahead` containers after it."""
+        return f"10.77.0.{len(self.containers) + 1 + ahead}"
+
     def publish(self):
         """Writes `names` in place and at a fixed length, so that no reader finds the file empty."""
         text = "".join(f"{address} {name}\n" for name, address in {"localhost": "127.0.0.1", **self.names}.items())
@@ -104,7 +108,7 @@ class Container:
                  is_read_only=False):
         self.engine, self.name, self.is_shown = engine, name, True
         number = len(engine.containers) + 1
-        self.address = f"10.77.0.{number}"
+        self.address = engine.next_address()
         self.home = engine.volume(0, 0)
         self.root = self.home / "root"
         self._unpack()
