@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <poll.h>
+#include <shared_mutex>
 #include <spdlog/async.h>
 #include <spdlog/async_logger.h>
 #include <spdlog/sinks/base_sink.h>
@@ -73,7 +74,13 @@ struct Logging {
   LogFormat format = LogFormat::text;
 };
 
-// The process-wide logger. It is set before other threads start, and cleared after they have ended.
+// Guards the logger against stop_logging(), because the process exits without waiting for its threads.
+std::shared_mutex& logging_mutex() {
+  static std::shared_mutex mutex;
+  return mutex;
+}
+
+// The process-wide logger. It is set before other threads start.
 Logging& logging() {
   static Logging one;
   return one;
@@ -85,6 +92,7 @@ spdlog::level::level_enum level_of(LogLevel level) {
 }
 
 void log(spdlog::level::level_enum level, std::string_view line) {
+  const std::shared_lock lock(logging_mutex());
   Logging& one = logging();
   if (one.logger && one.logger->should_log(level)) {
     one.logger->log(level, one.format == LogFormat::text
@@ -133,6 +141,7 @@ void start_logging(LogLevel level, LogFormat format) {
 }
 
 void stop_logging() {
+  const std::scoped_lock lock(logging_mutex());
   logging() = Logging{};
 }
 
