@@ -13,10 +13,10 @@
 #include <unistd.h>
 #include <vector>
 
+#include "auth/gss_calls.hpp"
 #include "auth/jaas.hpp"
 
 namespace quorate::auth {
-namespace {
 
 std::string take_gss_buffer(gss_buffer_desc& buffer) {
   std::string text = buffer.value == nullptr ? "" : std::string(static_cast<const char*>(buffer.value), buffer.length);
@@ -61,6 +61,8 @@ Result<KerberosCredentials> acquire_credentials(std::string principal, gss_cred_
     gss_release_cred(&status, &owned);
   });
 }
+
+namespace {
 
 // Returns the replay cache's name as "TYPE:RESIDUAL", using the same lookup order as the Kerberos library.
 std::string replay_cache_name() {
