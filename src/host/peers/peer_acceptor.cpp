@@ -13,6 +13,26 @@ constexpr std::ptrdiff_t pending_links_max = 32;
 // The limit on inbound bootstrap connections is this number plus one for each listed peer.
 constexpr std::size_t stranger_lanes_max = 32;
 
+// Checks that a peer's `credential` is valid for the server that the peer claims to be.
+Result<void> check_host(PeerTable& table, NodeId claimed, std::string_view credential,
+                        const std::function<bool(const PeerTable::Neighbour&)>& is_valid_for) {
+  const PeerTable::Neighbour* const known = table.find(claimed);
+  if (known != nullptr && !known->peer.host.empty()) {
+    return is_valid_for(*known)
+               ? Result<void>()
+               : failure(ErrorCode::refused, fmt::format("{} is not valid for the host {} of server {}", credential,
+                                                         known->peer.host, raw(claimed)));
+  }
+  // We know no host for the claimed id. Accept the credential if it is valid for any known server, as a wildcard
+  // certificate would be.
+  const auto fits = [&](const auto& each) { return !each.second.peer.host.empty() && is_valid_for(each.second); };
+  return std::ranges::any_of(table.neighbours(), fits)
+             ? Result<void>()
+             : failure(ErrorCode::refused,
+                       fmt::format("there is no line for server {} to verify the host of {} against", raw(claimed),
+                                   credential));
+}
+
 }  // namespace
 
 void PeerAcceptor::accept(std::uint32_t listener) {
@@ -76,34 +96,28 @@ void PeerAcceptor::refuse(Link& link, std::string_view why) {
   table_.close(link, why);
 }
 
-// Checks that the peer's certificate is valid for the host of the server `claimed` (S-302). Reverse DNS is never used.
-Result<void> PeerAcceptor::check_certificate(const Link& link, NodeId claimed) const {
+// Checks that the peer's login and certificate are valid for the host of the server `claimed` (S-302, S-307). The
+// address that the connection comes from is never looked up in reverse DNS.
+Result<void> PeerAcceptor::check_credentials(const Link& link, NodeId claimed) const {
+  if (const std::optional<HostProof>& login = link.login) {
+    const auto is_valid_for = [&login](const PeerTable::Neighbour& each) {
+      return login->is_valid_for(each.peer.host);
+    };
+    if (Result<void> checked = check_host(table_, claimed, login->name, is_valid_for); !checked) {
+      return checked;
+    }
+  }
   const Connection& connection = link.pipe.connection();
   if (!connection.must_verify_host()) {
     return {};
   }
   const std::string source = link.address.host();
-  const auto is_valid_for = [&](const PeerTable::Neighbour& neighbour) {
+  return check_host(table_, claimed, "its certificate", [&](const PeerTable::Neighbour& neighbour) {
     const bool may_be_source =
         formats::is_wildcard(neighbour.peer.host) ||
         std::ranges::find(neighbour.addresses, source, &net::Address::host) != neighbour.addresses.end();
-    return !neighbour.peer.host.empty() &&
-           (connection.is_certified_for(neighbour.peer.host) || (may_be_source && connection.is_certified_for(source)));
-  };
-  const PeerTable::Neighbour* const known = table_.find(claimed);
-  if (known != nullptr && !known->peer.host.empty()) {
-    return is_valid_for(*known)
-               ? Result<void>()
-               : failure(ErrorCode::refused, fmt::format("its certificate is not valid for the host {} of server {}",
-                                                         known->peer.host, raw(claimed)));
-  }
-  // We know no host for the claimed id. Accept the certificate if it is valid for any known server, as a wildcard
-  // certificate would be.
-  return std::ranges::any_of(table_.neighbours(), [&](const auto& each) { return is_valid_for(each.second); })
-             ? Result<void>()
-             : failure(ErrorCode::refused,
-                       fmt::format("there is no line for server {} to verify the host of its certificate against",
-                                   raw(claimed)));
+    return connection.is_certified_for(neighbour.peer.host) || (may_be_source && connection.is_certified_for(source));
+  });
 }
 
 // Decides whether to accept a hello. If so, closes the sender's older inbound link on the same lane.
@@ -163,7 +177,7 @@ bool PeerAcceptor::read_hello(Link& link) {
     return false;
   }
   const formats::Hello& hello = (*greeting)->value;
-  if (const Result<void> certified = check_certificate(link, hello.sender.server); !certified) {
+  if (const Result<void> certified = check_credentials(link, hello.sender.server); !certified) {
     refuse(link, certified.error().message);
     return false;
   }

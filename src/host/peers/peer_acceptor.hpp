@@ -31,7 +31,7 @@ class PeerAcceptor {
 
  private:
   void limit_pending_links();
-  [[nodiscard]] Result<void> check_certificate(const Link& link, NodeId claimed) const;
+  [[nodiscard]] Result<void> check_credentials(const Link& link, NodeId claimed) const;
   [[nodiscard]] formats::Verdict admit(const formats::Hello& hello);
 
   const PeerPortConfig& config_;

@@ -29,6 +29,11 @@ std::uint64_t client_requests_in(const formats::PeerMessage& message) {
   return from_core != nullptr && raft::read_request_in(*from_core) ? 1 : 0;
 }
 
+// Whether the handshake waits for something that causes no event on its connection.
+bool needs_polling(const Handshake& handshake) {
+  return handshake.is_waiting() || handshake.is_computing();
+}
+
 }  // namespace
 
 std::size_t peer_descriptors(std::size_t peers) {
@@ -142,13 +147,16 @@ void PeerPort::read_link(Link& link) {
 bool PeerPort::secure_link(Link& link) {
   const Result<bool> is_done = link.handshake->advance(link.pipe, clock_.now);
   if (is_done && *is_done) {
+    link.login = link.handshake->login();
     link.handshake.reset();
     begin_greeting(link);
     return true;
   }
   if (is_done) {
-    if (link.handshake->is_waiting()) {
+    if (needs_polling(*link.handshake)) {
       clock_.tick_by(link.handshake->next_attempt(clock_.now));
+    }
+    if (link.handshake->is_waiting()) {
       table_.warn(
           NodeId{}, false,
           fmt::format("connections from {} to the peer port are delayed, because too many handshakes have failed",
@@ -400,7 +408,7 @@ void PeerPort::check_pending_link(Link& link) {
     table_.close(link, "connection timed out");
   } else if (link.deadline <= clock_.now) {
     acceptor_.refuse(link, "the handshake timed out");
-  } else if (link.handshake != nullptr && link.handshake->is_waiting()) {
+  } else if (link.handshake != nullptr && needs_polling(*link.handshake)) {
     table_.want_read(link);
   }
 }

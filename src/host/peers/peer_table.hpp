@@ -44,6 +44,7 @@ class PeerTable {
     bool is_outbound = false;
     Stage stage = Stage::greeting;
     std::unique_ptr<Handshake> handshake = {};  // TLS and SASL, while the stage is `securing`.
+    std::optional<HostProof> login = {};        // What the handshake has left to check against the hello.
     std::uint64_t connection = 0;               // The dialing server's sequence number for this connection.
     net::Address address = {};
     MonoTime deadline{};  // The link is closed unless its handshake has finished by this time.

@@ -5,7 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -60,17 +62,27 @@ class Connection {
   [[nodiscard]] virtual bool is_certified_for(const std::string& /*host*/) const { return false; }
 };
 
+// Something that a peer has proved, and that is valid only for certain hosts.
+struct HostProof {
+  std::string name;  // For messages, such as "its principal NAME".
+  std::function<bool(const std::string& host)> is_valid_for;
+};
+
 // Encrypts and authenticates a connection. The peer's hello is read only after this handshake has completed.
 class Handshake {
  public:
   virtual ~Handshake() = default;
   // Call this when the connection may be ready. It returns true when the handshake is done, and link.greeting() may
-  // then hold the beginning of the hello. After an error the link must be closed. Error messages never include text
-  // that the peer sent.
+  // then hold the beginning of the hello. After an error the link must be closed. Error messages include text
+  // from the peer only if it is short and printable.
   virtual Result<bool> advance(PeerLink& link, MonoTime now) = 0;
   // Returns whether a rate limit has postponed the last advance(). If so, call advance() again at next_attempt().
   [[nodiscard]] virtual bool is_waiting() const = 0;
+  // Returns whether another thread is computing the next message. If so, call advance() again at next_attempt().
+  [[nodiscard]] virtual bool is_computing() const { return false; }
   [[nodiscard]] virtual MonoTime next_attempt(MonoTime now) const = 0;
+  // After an inbound handshake, returns the peer's login if the caller must check it against the peer's host.
+  [[nodiscard]] virtual std::optional<HostProof> login() const { return std::nullopt; }
 };
 
 // A name lookup in progress. Destroying it discards the answer.

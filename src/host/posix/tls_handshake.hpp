@@ -33,10 +33,14 @@ class TlsHandshake : public Handshake {
 
   Result<bool> advance(PeerLink& link, MonoTime now) final;
   [[nodiscard]] bool is_waiting() const final { return ticket_.is_waiting; }
-  [[nodiscard]] MonoTime next_attempt(MonoTime now) const final { return net::tls::HandshakeLimit::next_turn(now); }
+  [[nodiscard]] MonoTime next_attempt(MonoTime now) const final {
+    return is_waiting() ? net::tls::HandshakeLimit::next_turn(now) : after_ms(now, 1);
+  }
 
  protected:
   [[nodiscard]] bool is_inbound() const { return limit_ != nullptr; }
+  // The host that an outbound connection goes to.
+  [[nodiscard]] const std::string& dialed_host() const { return host_; }
 
  private:
   enum class Step : std::uint8_t { opening, tls, login, done };
