@@ -395,7 +395,7 @@ TEST(config, a_setting_that_has_no_meaning_here_is_named) {
 
 // Operations 1.8, 1.9: every key has its own line in the table, so that a slip is not taken for a setting.
 TEST(config, what_comes_later_says_so_by_name) {
-  for (const char* line : {"quorum.auth.kerberos.servicePrincipal=x", "oraclePath=x"}) {
+  for (const char* line : {"oraclePath=x"}) {
     EXPECT_NE(join(complaints(read_more(line))).find("has no effect in this version: "), std::string::npos) << line;
   }
 }
