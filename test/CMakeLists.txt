@@ -5,11 +5,11 @@
 set(address_sample history top console_api console_cluster monitoring tls)
 set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
-  admin_http console_subtrees logins certificate_rules peer_security history_faults journal live_migration live_layouts client applications
+  admin_http console_subtrees logins certificate_rules peer_security peer_kerberos history_faults journal live_migration live_layouts client applications
   reconfig feed_waiters)
 set(thread_sample client golden_loops console_api console_cluster leader_dies sasl history)
 set(thread_tests ${thread_sample}
-  commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security links
+  commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security peer_kerberos links
   history_faults journal live_migration live_layouts applications reconfig names feed_waiters)
 string(REGEX MATCH "^[a-z]+" sanitizer "${QUORATE_SANITIZE} ")
 
@@ -57,6 +57,7 @@ quorate_process_test(journal journal ${loops})
 quorate_process_test(backup_restore backup_restore)
 quorate_process_test(restored_cluster restored_cluster ${loops})
 quorate_process_test(peer_security peer_security)
+quorate_process_test(peer_kerberos peer_kerberos)
 quorate_process_test(clones clones)
 quorate_process_test(hostile hostile ${loops})
 quorate_process_test(conduct conduct)

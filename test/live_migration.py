@@ -17,7 +17,7 @@ from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException
 from migration import JARS, derived_password, listing, run, says
 
-from harness import cases, certificates, java_systems, protocol, servers, waiting, web
+from harness import cases, certificates, java_systems, kdc, protocol, servers, waiting, web
 from harness.application import nothing_is_missing, reader
 from harness.cases import check, same
 from harness.cluster import figures, have_the_same_digests, synced
@@ -446,7 +446,8 @@ def emptied_ensemble(options):
 class ProtectedZooKeeper(ZooKeeper38):
     def command(self):
         java, *rest = super().command()
-        return [java, f"-Djava.security.auth.login.config={self.settings['java.security.auth.login.config']}", *rest]
+        properties = [f"-D{key}={value}" for key, value in self.settings.items() if key.startswith("java.security.")]
+        return [java, *properties, *rest]
 
 
 def protected_quorum(options, oracle):
@@ -467,6 +468,39 @@ def protected_quorum(options, oracle):
         server = move.quorate.members[1]
         for changes, phrase in (({"java.security.auth.login.config": move.folder / "wrong"}, "refused the user"),
                                 ({"sslQuorum": "false"}, "SASL login failed")):
+            move.write_source(**changes)
+            server.launch()
+            move.await_status(lambda status: phrase in link_text(status), f"status says {phrase!r}")
+            server.stop()
+        move.write_source()
+        server.launch()
+        move.switch()
+        move.finish()
+        same(synced(server).exists("/protected").error, 0, "the znode after the switch")
+
+
+def kerberos_quorum(options, oracle):
+    """ZooKeeper admits the principal of one of its hosts, and no other."""
+    move = Takeover(options, 2, oracle, same_ports=False, quorate_servers=1)
+    with move, kdc.running(move.folder, {}) as realm:
+        for host in ("localhost", "elsewhere"):
+            principal = f"zookeeper/{host}@{kdc.REALM}"
+            text = kdc.jaas(["QuorumServer", "QuorumLearner"], principal, realm.keytab(principal))
+            (move.folder / host).write_text(text)
+        for member in move.zookeeper:
+            member.settings.update({
+                **{key: line.replace("127.0.0.1", "localhost")
+                   for key, line in member.settings.items() if key.startswith("server.")},
+                **{f"quorum.auth.{name}": "true" for name in ("enableSasl", "learnerRequireSasl", "serverRequireSasl")},
+                "quorum.auth.kerberos.servicePrincipal": "zookeeper/_HOST",
+                "java.security.krb5.conf": move.folder / "krb5.conf",
+                "java.security.auth.login.config": move.folder / "localhost"})
+        move.start_zookeeper()
+        synced(move.zookeeper.leader(60)).create("/protected")
+        server = move.quorate.members[1]
+        for changes, phrase in (
+                ({"java.security.auth.login.config": move.folder / "elsewhere"}, "refused the principal"),
+                ({"quorum.auth.kerberos.servicePrincipal": "other/_HOST"}, "cannot get a Kerberos ticket")):
             move.write_source(**changes)
             server.launch()
             move.await_status(lambda status: phrase in link_text(status), f"status says {phrase!r}")
@@ -513,6 +547,7 @@ def main():
     report.run("a cluster with data of its own is left alone", used_cluster, options)
     report.run("following, the trial port, the reports and the seals", life_cycle, options)
     report.run("quorum TLS and DIGEST-MD5", protected_quorum, options, ProtectedZooKeeper)
+    report.run("Kerberos between ZooKeeper's servers", kerberos_quorum, options, ProtectedZooKeeper)
     if options.long:
         report.run("an observer, a reconfig, an abort and a lost voter", changing_ensemble, options)
         report.run("a backlog closes the link", backlog, options)

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "auth/gssapi_exchange.hpp"
 #include "base/text.hpp"
 #include "migrate/live/observer.hpp"
 #include "net/address.hpp"
@@ -19,6 +21,14 @@ namespace {
 constexpr std::int64_t quorum_connect_ms = 3000;
 constexpr std::int64_t quorum_sasl_magic = 0x5f2435013501edcc;
 constexpr std::size_t link_read_bytes = 256U << 10;
+
+// A SASL exchange of either mechanism, after its first step.
+struct QuorumLogin {
+  std::string first_token;
+  std::function<Result<std::string>(std::string_view token)> step;
+  std::function<bool()> is_complete;
+  std::string refusal;  // The message for a login that ZooKeeper refuses.
+};
 
 // One connection to one quorum port. ErrorCode::not_found means that no leader listens there.
 class QuorumConnection {
@@ -47,13 +57,17 @@ class QuorumConnection {
     return opened || is_connected ? opened : failure(ErrorCode::not_found, opened.error().message);
   }
 
-  // Performs the SASL login. The caller must prepare `exchange` before connecting, to keep the login short: ZooKeeper's
+  // Performs the SASL login. The caller must prepare it before connecting, to keep the login short: ZooKeeper's
   // leader accepts no other learner while a login is in progress (M-108).
-  Result<void> log_in(auth::SaslExchange& exchange) {
+  Result<void> log_in(const Result<QuorumLogin>& prepared) {
+    if (!prepared || !prepared->step) {
+      return prepared ? Result<void>() : std::unexpected(prepared.error());
+    }
+    const QuorumLogin& login = *prepared;
     constexpr int rounds_max = 3;
     constexpr std::size_t head_bytes = 16;
     constexpr std::int32_t token_bytes_max = 4096;
-    Result<std::string> token = std::string();
+    Result<std::string> token = login.first_token;
     for (int round = 0; token && round < rounds_max; ++round) {
       std::string message;
       wire::Writer writer(message);
@@ -72,14 +86,13 @@ class QuorumConnection {
         break;
       }
       token = exchange_bytes(empty_bytes, static_cast<std::size_t>(std::max(length, 0)));
-      token = token ? exchange.step(*token) : token;
-      if (status == 1 && token && exchange.is_complete()) {
+      // With Kerberos, this side has finished before ZooKeeper gives its verdict.
+      token = token && !login.is_complete() ? login.step(*token) : token;
+      if (status == 1 && token && login.is_complete()) {
         return {};
       }
     }
-    return failure(ErrorCode::refused, token
-                                           ? "ZooKeeper refused the user or password of the JAAS section QuorumLearner"
-                                           : "the SASL login failed: " + token.error().message);
+    return failure(ErrorCode::refused, token ? login.refusal : "the SASL login failed: " + token.error().message);
   }
 
   Error observe(const LinkRequest& request, const std::string& name, const std::function<void(LinkNews)>& tell) {
@@ -142,16 +155,50 @@ class QuorumConnection {
   bool has_answered_ = false;
 };
 
-Result<std::optional<auth::SaslExchange>> prepare_login(const QuorumAccess& access) {
+template <class Exchange>
+Result<QuorumLogin> begin_login(const std::shared_ptr<Exchange>& exchange, std::string refusal) {
+  Result<std::string> token = exchange->step("");
+  if (!token) {
+    return std::unexpected(std::move(token.error()));
+  }
+  return QuorumLogin{.first_token = *std::move(token),
+                     .step = [exchange](std::string_view next) { return exchange->step(next); },
+                     .is_complete = [exchange] { return exchange->is_complete(); },
+                     .refusal = std::move(refusal)};
+}
+
+Result<QuorumLogin> prepare_kerberos(const auth::QuorumPrincipals& principals, const std::string& host) {
+  const Result<std::string> name = principals.name_of(host);
+  Result<auth::ServiceTicket> ticket =
+      name ? auth::fetch_service_ticket(principals.learner, principals.service_at(*name))
+           : std::unexpected(name.error());
+  if (!ticket) {
+    return failure(ErrorCode::refused, std::move(ticket.error().message));
+  }
+  return begin_login(
+      std::make_shared<auth::GssapiExchange>(*std::move(ticket)),
+      fmt::format("ZooKeeper refused the principal {}; it admits only those of the hosts in its server lines",
+                  principals.learner.principal));
+}
+
+// The result has no steps if ZooKeeper needs no login.
+Result<QuorumLogin> prepare_login(const QuorumAccess& access, const std::string& host) {
+  if (access.principals) {
+    return prepare_kerberos(access.principals->with_realms(), host);
+  }
   if (!access.login) {
-    return std::nullopt;
+    return {};
   }
   Result<auth::SaslExchange> exchange = auth::SaslExchange::initiate(*access.login);
-  const Result<std::string> begun = exchange ? exchange->step("") : std::unexpected(exchange.error());
-  if (!begun) {
-    return std::unexpected(begun.error());
+  if (!exchange) {
+    return std::unexpected(std::move(exchange.error()));
   }
-  return std::move(*exchange);
+  Result<QuorumLogin> login = begin_login(std::make_shared<auth::SaslExchange>(*std::move(exchange)),
+                                          "ZooKeeper refused the user or password of the JAAS section QuorumLearner");
+  if (login) {
+    login->first_token.clear();  // Cyrus offers to resume an earlier login, which ZooKeeper cannot do.
+  }
+  return login;
 }
 
 }  // namespace
@@ -173,13 +220,14 @@ Error run_link(const LinkRequest& request, const QuorumAccess& access, const std
     const std::string name = host_and_port(server.host, server.quorum_port);
     for (const net::Address& address :
          net::resolve(server.host, server.quorum_port).value_or(std::vector<net::Address>())) {
-      Result<std::optional<auth::SaslExchange>> login = prepare_login(access);
-      if (!login || is_cancelled()) {
-        return login ? outcome : login.error();
+      const Result<QuorumLogin> login = prepare_login(access, server.host);
+      if (is_cancelled()) {
+        return outcome;
       }
       QuorumConnection connection(access, is_cancelled);
       Result<void> opened = connection.open(address, server.host, *tls);
-      opened = opened && *login ? connection.log_in(**login) : opened;
+      // A missing ticket matters only for the server that leads.
+      opened = opened ? connection.log_in(login) : opened;
       const Error end = opened ? connection.observe(request, name, tell_noting) : opened.error();
       if (end.code != ErrorCode::not_found) {
         outcome = {.code = end.code, .message = fmt::format("{}: {}", name, end.message)};

@@ -8,6 +8,7 @@
 #include <functional>
 #include <optional>
 
+#include "auth/quorum_principals.hpp"
 #include "auth/sasl.hpp"
 #include "migrate/live/link.hpp"
 #include "net/tls/context.hpp"
@@ -20,6 +21,7 @@ struct QuorumAccess {
   std::function<Result<net::tls::ContextPtr>()> tls = {};
   bool verifies_host = true;
   std::optional<auth::SaslClientOptions> login = {};
+  std::optional<auth::QuorumPrincipals> principals = {};  // With Kerberos, this replaces `login`.
   std::int64_t init_limit_ms = 20'000;
   std::int64_t sync_limit_ms = 10'000;
   std::size_t snapshot_bytes_max = SIZE_MAX;

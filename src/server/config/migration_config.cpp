@@ -130,6 +130,7 @@ Result<void> take_quorum_access(const ZooKeeperFile& file, const ConfigReading& 
   if (security != nullptr && has_sasl && security->sasl) {
     config.login = security->sasl->login;
     config.login->is_for_quorum = true;
+    config.principals = security->sasl->principals;
   }
   if (config.tls.has_value() != has_tls || config.login.has_value() != has_sasl) {
     return failure(ErrorCode::invalid, "its settings sslQuorum and quorum.auth cannot be used");
@@ -243,6 +244,11 @@ void check_migration_source(ConfigReading& reading) {
   if (config != nullptr && config->tls && config->trouble.empty()) {
     if (const Result<net::tls::ContextPtr> context = load_tls_context(*config->tls); !context) {
       reading.warn(source_key, "ZooKeeper cannot be followed: " + context.error().message);
+    }
+  }
+  if (config != nullptr && config->principals && config->trouble.empty()) {
+    if (const auto keys = auth::acceptor_credentials(config->principals->learner); !keys) {
+      reading.warn(source_key, "ZooKeeper cannot be followed: " + keys.error().message);
     }
   }
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "auth/quorum_principals.hpp"
 #include "auth/sasl.hpp"
 #include "base/result.hpp"
 #include "migrate/live/ensemble.hpp"
@@ -40,6 +41,7 @@ struct MigrationConfig {
   std::int64_t sync_limit_ms = 10'000;
   std::optional<TlsConfig> tls = {};
   std::optional<auth::SaslClientOptions> login = {};
+  std::optional<auth::QuorumPrincipals> principals = {};  // With Kerberos, this replaces `login`.
   std::vector<std::string> differences = {};  // Settings that clients would notice after the switch, as sentences.
 };
 

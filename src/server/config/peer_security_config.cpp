@@ -18,6 +18,47 @@ Result<void> check_peer_sasl(const PeerSaslConfig& config) {
   return begun ? auth::check_sasl_server(config.users) : std::unexpected(begun.error());
 }
 
+constexpr const char* service_principal_key = "quorum.auth.kerberos.servicePrincipal";
+
+// Warns if servers with the same settings would not recognise this one. They may have another line for it, so this is
+// no error.
+void judge_own_principals(const auth::QuorumPrincipals& principals, std::string accepted, ConfigReading& reading) {
+  const formats::ServerLine* const own = reading.config.cluster.find(reading.config.node);
+  if (own == nullptr || formats::is_wildcard(own->addresses.front().host) || principals.canonicalizes_hosts) {
+    return;
+  }
+  const std::string& host = own->addresses.front().host;
+  if (!accepted.empty() && !accepted.contains('@')) {
+    accepted += "@" + auth::default_realm();
+  }
+  if (!accepted.empty() && accepted != principals.service_at(host)) {
+    reading.warn(service_principal_key,
+                 fmt::format("the other servers will expect this one to be {}, but its JAAS file says {}; change {} or "
+                             "the host of server.{}",
+                             principals.service_at(host), accepted, service_principal_key, own->id));
+  }
+  if (!principals.admits(principals.learner.principal, host)) {
+    reading.warn("quorum.auth.learner.saslLoginContext",
+                 fmt::format("the other servers will refuse the principal {}, because server.{} has the host {}",
+                             principals.learner.principal, own->id, host));
+  }
+}
+
+Result<void> check_peer_kerberos(const auth::QuorumPrincipals& principals, const auth::KerberosLogin& keys,
+                                 ConfigReading& reading) {
+  // Only an acceptor's credentials can be had without the KDC, so they also stand in for the learner's.
+  for (const auth::KerberosLogin& login : {keys, principals.learner}) {
+    if (const Result<auth::KerberosCredentials> found = auth::acceptor_credentials(login); !found) {
+      return failure(ErrorCode::invalid,
+                     fmt::format("cannot use {} between servers: {}",
+                                 login.keytab.empty() ? "the default keytab" : "the keytab " + login.keytab,
+                                 found.error().message));
+    }
+  }
+  judge_own_principals(principals.with_realms(), keys.principal, reading);
+  return auth::check_replay_cache();
+}
+
 class PeerSecurityReader {
  public:
   PeerSecurityReader(const GivenValues& values, const ConfigInput& input, ConfigReading& reading)
@@ -103,42 +144,63 @@ class PeerSecurityReader {
     PeerSaslConfig& sasl = config_.sasl.emplace();
     sasl.is_used_outbound = values_.is_true(learner);
     sasl.is_required_inbound = values_.is_true(server);
-    read_users(sasl);
-    read_login(sasl);
-  }
-
-  void read_users(PeerSaslConfig& sasl) {
-    if (const auth::JaasSection* section = digest_section("quorum.auth.server.saslLoginContext")) {
-      sasl.users.passwords = section->users();
-      if (sasl.users.passwords.empty()) {
-        refuse_section(section->name, "has no option of the form user_NAME=\"PASSWORD\"");
-      }
+    const auth::JaasSection* const accepting = find_section("quorum.auth.server.saslLoginContext");
+    const auth::JaasSection* const connecting = find_section("quorum.auth.learner.saslLoginContext");
+    if (accepting == nullptr || connecting == nullptr) {
+      return;
+    }
+    if (accepting->kerberos() != nullptr || connecting->kerberos() != nullptr) {
+      read_kerberos(*accepting, *connecting, sasl);
+    } else {
+      read_passwords(*accepting, *connecting, sasl);
     }
   }
 
-  void read_login(PeerSaslConfig& sasl) {
-    if (const auth::JaasSection* section = digest_section("quorum.auth.learner.saslLoginContext")) {
-      const auth::JaasModule* const login = section->digest_login();
-      if (login == nullptr || login->option("username").empty() || login->option("password").empty()) {
-        refuse_section(section->name, "needs the options username and password");
-        return;
-      }
-      sasl.login.user = login->option("username");
-      sasl.login.password = login->option("password");
+  void read_passwords(const auth::JaasSection& accepting, const auth::JaasSection& connecting, PeerSaslConfig& sasl) {
+    sasl.users.passwords = accepting.users();
+    if (sasl.users.passwords.empty()) {
+      refuse_section(accepting.name, "has no option of the form user_NAME=\"PASSWORD\"");
     }
+    const auth::JaasModule* const login = connecting.digest_login();
+    if (login == nullptr || login->option("username").empty() || login->option("password").empty()) {
+      refuse_section(connecting.name, "needs the options username and password");
+      return;
+    }
+    sasl.login.user = login->option("username");
+    sasl.login.password = login->option("password");
+  }
+
+  void read_kerberos(const auth::JaasSection& accepting, const auth::JaasSection& connecting, PeerSaslConfig& sasl) {
+    const auth::JaasModule* const keys = accepting.kerberos();
+    const auth::JaasModule* const login = connecting.kerberos();
+    if (keys == nullptr || login == nullptr) {
+      refuse_section(accepting.name,
+                     fmt::format("and the section {} must both use Kerberos, or both use passwords", connecting.name));
+      return;
+    }
+    auth::QuorumPrincipals principals{.learner = auth::kerberos_login_of(*login),
+                                      .service = values_.text(service_principal_key),
+                                      .canonicalizes_hosts = values_.is_true("kerberos.canonicalizeHostNames")};
+    if (principals.learner.principal.empty() || principals.learner.keytab.empty()) {
+      refuse_section(
+          connecting.name,
+          "needs the options useKeyTab=true, keyTab and principal, with which the server renews its tickets");
+    }
+    const auth::PrincipalParts service = auth::PrincipalParts::of(principals.service);
+    if (service.name.empty() || service.realm.contains('@') || principals.service.ends_with('@')) {
+      refuse(service_principal_key,
+             fmt::format("{} is not a principal; write one such as zookeeper/_HOST", service_principal_key));
+    }
+    sasl.users.kerberos = auth::kerberos_login_of(*keys);
+    sasl.principals = std::move(principals);
   }
 
   // The JAAS section that the setting names; null after an error.
-  const auth::JaasSection* digest_section(std::string_view setting) {
+  const auth::JaasSection* find_section(std::string_view setting) {
     const std::string name = values_.text(setting);
     const auth::JaasSection* const section = reading_.config.jaas->find(name);
     if (section == nullptr) {
       refuse_section(name, fmt::format("is missing (see {})", setting));
-    } else if (section->kerberos() != nullptr) {
-      refuse_section(name,
-                     "uses Kerberos (Krb5LoginModule, GSSAPI), which is not supported between servers; use "
-                     "DigestLoginModule, sslQuorum or clusterSecretFile");
-      return nullptr;
     }
     return section;
   }
@@ -171,7 +233,11 @@ void check_peer_security(ConfigReading& reading) {
     check_tls_stores(*config->certificates, reading.findings);
   }
   if (config != nullptr && config->sasl && reading.is_usable()) {
-    if (const Result<void> usable = check_peer_sasl(*config->sasl); !usable) {
+    const PeerSaslConfig& sasl = *config->sasl;
+    const Result<void> usable = sasl.principals && sasl.users.kerberos
+                                    ? check_peer_kerberos(*sasl.principals, *sasl.users.kerberos, reading)
+                                    : check_peer_sasl(sasl);
+    if (!usable) {
       reading.error("quorum.auth.enableSasl", usable.error().message);
     }
   }

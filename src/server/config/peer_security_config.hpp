@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "auth/quorum_principals.hpp"
 #include "auth/sasl.hpp"
 #include "server/config/cluster_secrets.hpp"
 #include "server/config/tls_config.hpp"
@@ -16,12 +17,13 @@ class GivenValues;
 struct ConfigInput;
 struct ConfigReading;
 
-// DIGEST-MD5 between servers, with the credentials of the JAAS file.
+// SASL between servers, with the credentials of the JAAS file.
 struct PeerSaslConfig {
-  auth::SaslServerOptions users;     // The users that may connect to this server.
-  auth::SaslClientOptions login;     // The credentials with which this server connects to the others.
-  bool is_used_outbound = false;     // quorum.auth.learnerRequireSasl
-  bool is_required_inbound = false;  // quorum.auth.serverRequireSasl
+  auth::SaslServerOptions users;  // The users that may connect to this server, or its Kerberos keys.
+  auth::SaslClientOptions login;  // The password with which this server connects to the others.
+  std::optional<auth::QuorumPrincipals> principals = {};  // With Kerberos, this replaces `login`.
+  bool is_used_outbound = false;                          // quorum.auth.learnerRequireSasl
+  bool is_required_inbound = false;                       // quorum.auth.serverRequireSasl
 };
 
 // At most one of `secrets` and `certificates` is set.
@@ -38,8 +40,8 @@ struct PeerSecurityConfig {
 // be honoured. Call it after the server lines and the JAAS file have been read.
 void read_peer_security(const GivenValues& values, const ConfigInput& input, ConfigReading& reading);
 
-// Adds errors if the key stores or Cyrus SASL cannot be used. load_config() calls it. It also loads the SASL plugins,
-// so that no event loop has to wait for that later.
+// Adds errors if the key stores, the keytabs or Cyrus SASL cannot be used, and contacts no KDC. load_config() calls it.
+// It also loads the SASL plugins, so that no event loop has to wait for that later.
 void check_peer_security(ConfigReading& reading);
 
 }  // namespace quorate::server

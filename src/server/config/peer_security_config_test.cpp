@@ -165,7 +165,7 @@ TEST(PeerSecurityConfig, protection_that_cannot_be_honoured_stops_the_start) {
       {jaas + "no-learner", "QuorumLearner is missing"},
       {jaas + "no-users", "QuorumServer has no option"},
       {jaas + "no-password", "needs the options username and password"},
-      {jaas + "kerberos", "Kerberos"},
+      {jaas + "kerberos", "must both use Kerberos"},
       {jaas + "digest\nquorum.auth.server.saslLoginContext=Other", "Other is missing"}};
   for (const auto& [lines, expected] : cases) {
     const ConfigReading reading = read_member(lines);

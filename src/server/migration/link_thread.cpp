@@ -124,6 +124,7 @@ class LinkExchange : public std::enable_shared_from_this<LinkExchange> {
 
 migrate::QuorumAccess quorum_access(const MigrationConfig& config, std::size_t snapshot_bytes_max) {
   migrate::QuorumAccess access{.login = config.login,
+                               .principals = config.principals,
                                .init_limit_ms = config.init_limit_ms,
                                .sync_limit_ms = config.sync_limit_ms,
                                .snapshot_bytes_max = snapshot_bytes_max};

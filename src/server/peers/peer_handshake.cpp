@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/peers/peer_kerberos.hpp"
 #include "server/peers/peer_sasl.hpp"
 #include "server/peers/peer_security.hpp"
 
@@ -34,17 +35,38 @@ bool PeerHandshake::has_login() const {
   return static_cast<bool>(security_.config().sasl);
 }
 
+bool PeerHandshake::is_computing() const {
+  return sasl_ != nullptr && sasl_->is_computing();
+}
+
+std::optional<host::HostProof> PeerHandshake::login() const {
+  if (!is_inbound() || sasl_ == nullptr || security_.kerberos() == nullptr) {
+    return std::nullopt;
+  }
+  return security_.kerberos()->proof_of(sasl_->principal());
+}
+
+void PeerHandshake::begin_sasl(const PeerSaslConfig& config) {
+  const PeerSasl::Role role = is_inbound() ? PeerSasl::Role::accepting : PeerSasl::Role::connecting;
+  if (PeerKerberos* const kerberos = security_.kerberos()) {
+    sasl_ = std::make_unique<PeerSasl>(is_inbound() ? kerberos->accept() : kerberos->connect(dialed_host()), role);
+  } else {
+    sasl_ = std::make_unique<PeerSasl>(config, role);
+  }
+}
+
 Result<bool> PeerHandshake::advance_login(host::PeerLink& link) {
   const PeerSaslConfig& config = *security_.config().sasl;
   if (!is_inbound() && !config.is_used_outbound) {
     return true;
   }
   if (!is_inbound() && sasl_ == nullptr) {
-    sasl_ = std::make_unique<PeerSasl>(config, PeerSasl::Role::connecting, link.outgoing());
+    begin_sasl(config);
   }
-  constexpr int reads_max = 32;  // The most reads in one call. The longest message takes five.
+  constexpr int reads_max = 128;  // The most reads in one call. The longest message takes 65.
   for (int reads = 0; reads < reads_max; ++reads) {
-    const net::Transfer got = link.receive();
+    // Nothing is read while it is this side's turn, so that the peer cannot fill the buffer meanwhile.
+    const net::Transfer got = is_computing() ? net::Transfer{} : link.receive();
     Result<bool> is_done = take_sasl(link);
     (void)link.flush();  // The next read detects a broken connection.
     if (!is_done || *is_done) {
@@ -58,7 +80,7 @@ Result<bool> PeerHandshake::advance_login(host::PeerLink& link) {
               ? "the connection was closed during SASL authentication; check quorum.auth.enableSasl on both servers"
               : "the TLS handshake failed: " + why);
     }
-    if (got.bytes == 0 && got.blocked) {
+    if (is_computing() || (got.bytes == 0 && got.blocked)) {
       return false;
     }
   }
@@ -76,7 +98,7 @@ Result<bool> PeerHandshake::take_sasl(host::PeerLink& link) {
                  ? failure(ErrorCode::refused, "it does not use SASL, which quorum.auth.serverRequireSasl requires")
                  : Result<bool>(true);
     }
-    sasl_ = std::make_unique<PeerSasl>(config, PeerSasl::Role::accepting, link.outgoing());
+    begin_sasl(config);
   }
   ByteView input = link.greeting();
   Result<bool> is_done = sasl_->take(input, link.outgoing());

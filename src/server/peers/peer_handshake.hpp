@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/result.hpp"
@@ -16,6 +17,7 @@ namespace quorate::server {
 
 class PeerSasl;
 class PeerSecurity;
+struct PeerSaslConfig;
 
 class PeerHandshake final : public host::TlsHandshake {
  public:
@@ -27,10 +29,14 @@ class PeerHandshake final : public host::TlsHandshake {
   PeerHandshake(const PeerHandshake&) = delete;
   PeerHandshake& operator=(const PeerHandshake&) = delete;
 
+  [[nodiscard]] bool is_computing() const override;
+  [[nodiscard]] std::optional<host::HostProof> login() const override;
+
  private:
   [[nodiscard]] bool has_login() const override;
   [[nodiscard]] bool is_logging_in() const override { return sasl_ != nullptr; }
   Result<bool> advance_login(host::PeerLink& link) override;
+  void begin_sasl(const PeerSaslConfig& config);
   Result<bool> take_sasl(host::PeerLink& link);
 
   const PeerSecurity& security_;

@@ -21,8 +21,9 @@ TEST(PeerSasl, succeeds_on_both_sides_only_with_the_right_user_and_password) {
     const bool is_right = config.login.user == "peer" && config.login.password == "right";
     std::string there;
     std::string back;
-    PeerSasl connecting(config, PeerSasl::Role::connecting, there);
-    PeerSasl accepting(config, PeerSasl::Role::accepting, back);
+    PeerSasl connecting(config, PeerSasl::Role::connecting);
+    PeerSasl accepting(config, PeerSasl::Role::accepting);
+    ASSERT_FALSE(feed_sasl(connecting, back, there).value_or(true));
     EXPECT_FALSE(feed_sasl(accepting, there, back).value_or(true));
     EXPECT_FALSE(feed_sasl(connecting, back, there).value_or(true));
     EXPECT_EQ(feed_sasl(accepting, there, back).value_or(false), is_right);
@@ -35,8 +36,9 @@ TEST(PeerSasl, a_claim_of_success_without_proof_is_refused) {
   for (const bool has_challenge : {false, true}) {
     std::string there;
     std::string back;
-    PeerSasl connecting(config, PeerSasl::Role::connecting, there);
-    PeerSasl accepting(config, PeerSasl::Role::accepting, back);
+    PeerSasl connecting(config, PeerSasl::Role::connecting);
+    PeerSasl accepting(config, PeerSasl::Role::accepting);
+    ASSERT_FALSE(feed_sasl(connecting, back, there).value_or(true));
     if (has_challenge) {
       ASSERT_TRUE(feed_sasl(accepting, there, back) && feed_sasl(connecting, back, there));
     }

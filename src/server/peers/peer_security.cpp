@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/peers/peer_handshake.hpp"
+#include "server/peers/peer_kerberos.hpp"
 #include "server/process/logging.hpp"
 #include "server/tls/reloading_context.hpp"
 
@@ -34,6 +35,9 @@ Result<std::shared_ptr<const PeerSecurity>> PeerSecurity::open(PeerSecurityConfi
       return std::unexpected(std::move(certificates.error()));
     }
     security->certificates_ = std::move(*certificates);
+  }
+  if (const auto& sasl = security->config_.sasl; sasl && sasl->principals && sasl->users.kerberos) {
+    security->kerberos_ = std::make_unique<PeerKerberos>(*sasl->principals, *sasl->users.kerberos);
   }
   return std::shared_ptr<const PeerSecurity>(security);
 }

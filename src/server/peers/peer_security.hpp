@@ -15,6 +15,7 @@
 
 namespace quorate::server {
 
+class PeerKerberos;
 class ReloadingContext;
 
 class PeerSecurity final : public host::LinkSecurity {
@@ -34,6 +35,8 @@ class PeerSecurity final : public host::LinkSecurity {
   }
 
   [[nodiscard]] const PeerSecurityConfig& config() const { return config_; }
+  // Returns null unless SASL uses Kerberos.
+  [[nodiscard]] PeerKerberos* kerberos() const { return kerberos_.get(); }
   // Returns the TLS context for inbound connections, or null if TLS is not accepted.
   [[nodiscard]] net::tls::ContextPtr inbound_context() const;
   // There is at least one way to connect, and they are tried in order: each cluster secret, then plaintext if that is
@@ -49,6 +52,7 @@ class PeerSecurity final : public host::LinkSecurity {
   // One per secret. Each offers its own secret, and accepts all of them.
   std::vector<net::tls::ContextPtr> secret_contexts_;
   std::unique_ptr<ReloadingContext> certificates_;
+  std::unique_ptr<PeerKerberos> kerberos_;
 };
 
 // Logs how the peer port is protected, with a warning for whatever is left open. `security` is null if there is none.
