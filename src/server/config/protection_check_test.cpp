@@ -208,6 +208,7 @@ TEST(Protections, every_setting_that_sounds_like_one_is_marked) {
                                                            "audit.file",
                                                            "ssl.keyStore.location",
                                                            "ssl.quorum.keyStore.location",
+                                                           "quorum.auth.kerberos.servicePrincipal",
                                                            "quorum.auth.learner.saslLoginContext",
                                                            "quorum.auth.server.saslLoginContext"};
   const auto has_any = [](const std::string& name, std::initializer_list<const char*> parts) {
