@@ -11,6 +11,11 @@ void AclChange::start(zk::Callback<zk::Stat> done) {
     read_acls();
     return;
   }
+  // The sync keeps a lagging server from hiding znodes, which would keep their old ACL.
+  context_.prepare(then([this] { list_paths(); }));
+}
+
+void AclChange::list_paths() {
   walk_.emplace(context_, options_.root, WalkOptions{.skip = options_.skip});
   walk_->visit_all(
       [this](Visited& znode) -> zk::Result<bool> {

@@ -38,6 +38,7 @@ class AclChange : Machine<zk::Stat> {
   [[nodiscard]] bool has_written() const { return has_written_; }
 
  private:
+  void list_paths();
   void read_acls();
   zk::Result<void> take_acl(std::size_t position, const zk::Result<zk::NodeAcl>& found);
   void try_permissions();

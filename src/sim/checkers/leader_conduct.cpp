@@ -133,7 +133,9 @@ bool LeaderConduct::judge_refused(const raft::Core& core, NodeId from, const raf
   if (judges_->checks("R-305") && has_moved) {
     violate(core, "R-305", fmt::format("acts on a stale rejection from server {}", raw(from)));
   }
-  return flow_.state != raft::ProgressState::probe || flow_.is_open;
+  // The first probe after a rejection that counted may still be waiting for entries from the disk.
+  const bool has_probed = peer.sequence > peer.stale;
+  return flow_.state != raft::ProgressState::probe || flow_.is_open || !has_probed;
 }
 
 bool LeaderConduct::note_snapshot(NodeId from, const raft::SnapshotReply& reply) {

@@ -121,8 +121,15 @@ void Oracle::judge_service(const Machine& machine) {
   const auto are_quorum = [&](std::initializer_list<Fate> fates) {
     return quorums.is_quorum([&](NodeId id) { return std::ranges::count(fates, incident_.fates[raw(id) - 1]) > 0; });
   };
-  is_outdated_ = quorums.is_quorum(
-      [this](NodeId id) { return shown_[raw(id) - 1] != 0 && shown_[raw(id) - 1] < before_incident_; });
+  const auto is_old = [this](NodeId id) { return shown_[raw(id) - 1] != 0 && shown_[raw(id) - 1] < before_incident_; };
+  // If every quorum needs a server that was set back, its word convinces damaged members that their lost entries were
+  // never committed. They then vote as if they were merely behind.
+  const bool needs_old_copy =
+      !quorums.is_quorum([this](NodeId id) { return incident_.fates[raw(id) - 1] != Fate::old_copy; });
+  is_outdated_ = quorums.is_quorum([&](NodeId id) {
+    const Fate fate = incident_.fates[raw(id) - 1];
+    return is_old(id) || (needs_old_copy && (fate == Fate::damaged_in_middle || fate == Fate::damaged_at_end));
+  });
   is_restored_ =
       !has_intervened_ && restored > 0 && (are_quorum({Fate::restored}) || restored + empty == incident_.voters);
   is_unguarded_ = !has_intervened_ && !incident_.is_guarded && are_quorum({Fate::restored, Fate::unmounted});
