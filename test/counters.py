@@ -179,7 +179,7 @@ def doctors_advice(options):
         same(next_number(client, "/a"), EDGE + 1, "the number after the widening")
         client = synced(restart(server, {"wideSequenceCounters": "false"}))
         set_counter(client, "/a", TEN_DIGITS - 1)
-        same([next_number(client, "/a") for _ in range(2)], [TEN_DIGITS - 1, TEN_DIGITS], "numbers after turning it off")
+        same([next_number(client, "/a") for _ in range(2)], [TEN_DIGITS - 1, TEN_DIGITS], "numbers with it off")
         check("eleven digits" in findings(), findings())
         same(raise_counter(client, "/a", 2**63 - 1), BAD_ARGUMENTS, "a raise that leaves no numbers")
 
@@ -219,12 +219,12 @@ def commands_keep(options, counter):
 def own_recipes(options):
     with alone(options, WIDE) as server:
         client = wide_session(server)
-        address = ["--server", f"127.0.0.1:{server.port}"]
+        binary, address = os.path.abspath(options.quorate), ["--server", f"127.0.0.1:{server.port}"]
         for counter in (EDGE - 2, EDGE - 1, 2**32 - 1):
             for flags, below in (([], ""), (["--slots", "1"], "/leases")):
                 path = f"/lock{counter}-{len(flags)}"
                 set_counter(client, path + below, counter)
-                rival = [os.path.abspath(options.quorate), "lock", path, *flags, "--try", *address, "--", "echo", "rival"]
+                rival = [binary, "lock", path, *flags, "--try", *address, "--", "echo", "rival"]
                 said = run(options, server, "lock", path, *flags, "--", "sh", "-c", '"$@"; echo held', "sh", *rival)
                 same(said, "held\n", f"the holders at {counter}")
                 same(client.children(path + below).body[0], [], "the znodes that are left")

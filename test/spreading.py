@@ -45,7 +45,7 @@ def after_a_rolling_restart(options):
         sessions = [client.client_id[0] for client in clients]
         for server in cluster:
             server.stop()
-            waiting.until(lambda: sum(counts(cluster.followers(server))) == 300, 60, "the clients have moved", every=0.1)
+            waiting.until(lambda: sum(counts(cluster.followers(server))) == 300, 60, "all have moved", every=0.1)
             server.start()
         plan = spread(options, cluster.hosts())
         check("--yes" in plan.stdout and "ClickHouse opens a new session" in plan.stderr, plan)

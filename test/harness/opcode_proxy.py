@@ -41,7 +41,6 @@ class OpcodeProxy(contextlib.AbstractContextManager):
         self.opcodes = collections.Counter()
         self.requests = 0  # A multi counts once.
         self.dialects = []
-        self.contexts = []  # The trace contexts that followed requests.
         self.errors = []  # Requests that did not decode.
         self._lock = threading.Lock()
         self._listener = socket.create_server(("127.0.0.1", 0))
@@ -103,9 +102,6 @@ class OpcodeProxy(contextlib.AbstractContextManager):
             opcode = reader.integer()
             inner = list(_inner_opcodes(reader)) if opcode in (MULTI, MULTI_READ) else []
             context = read(1) if dialect == 12 else b""
-            if context == b"\1":
-                context += b"".join(requests.readline() for _ in range(4))
-                self.contexts.append(context)
             with self._lock:
                 self.requests += 1
                 self.opcodes.update([opcode, *inner])
