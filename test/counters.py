@@ -173,6 +173,8 @@ def doctors_advice(options):
         same(raise_counter(client, "/a", EDGE), BAD_ARGUMENTS, "a wide raise without the setting")
         same([next_number(client, "/a") for _ in range(2)], [EDGE - 1, -EDGE], "the numbers without the setting")
         check(all(words in findings() for words in ("wideSequenceCounters=true", "Solr", "32 bits")), findings())
+        check(f'"counter":{EDGE + 1}' in run(options, server, "dump", "/a"), "the dump has reset the wrapped counter")
+        check("wideSequenceCounters" in run(options, server, "mv", "/a", "/b", code=2), "a move resets the counter")
         client = wide_session(restart(server, WIDE))
         same((findings(), figures(server)["sequence_counters_high"]), ("[]", "0"), "the warnings afterwards")
         check(f'"counter":{EDGE + 1}' in run(options, server, "dump", "/a"), "the dump lacks the wrapped counter")
@@ -231,6 +233,7 @@ def own_recipes(options):
                 check(next_number(client, path + below) > counter, "the counter was reset")
         set_counter(client, "/long", TEN_DIGITS)
         check("used up" in run(options, server, "lock", "/long", "--", "true", code=125), "a lock with eleven digits")
+        run(options, server, "lock", "/long", "--", "true")  # The refused attempt has reset the counter.
         for counter in (EDGE, TEN_DIGITS):
             set_counter(client, "/queue/entries", counter - 2)
             for item in "abcd":

@@ -6,6 +6,7 @@
 
 #include "base/text.hpp"
 #include "history/net_changes.hpp"
+#include "tree/common/high_counter.hpp"
 
 namespace quorate::subtree {
 namespace {
@@ -25,7 +26,7 @@ struct Walk::Listing {
 };
 
 std::int64_t Visited::counter() const {
-  return std::max<std::int64_t>(wide_counter, history::counter_of(stat));
+  return std::max<std::int64_t>(static_cast<std::int64_t>(tree::creates_of(wide_counter)), history::counter_of(stat));
 }
 
 zk::ZnodeImage take_image(Visited& znode) {

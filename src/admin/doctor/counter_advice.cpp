@@ -36,11 +36,12 @@ std::string counter_remedy(const tree::HighCounter& counter) {
   if (!counter.is_visible) {
     return "Log in as the super user, or read the server's log, to see its path and the remedy.";
   }
-  const std::string widening =
-      counter.is_wide ? ""
-                      : "Set wideSequenceCounters=true on all servers and restart them one at a time, so that the "
-                        "numbers go on. That suits kazoo, Curator and ClickHouse. Solr, Hive's locks, Mesos and "
-                        "ZooKeeper's own lock recipe parse only 32 bits, and need a counter that starts again. ";
+  const std::string widening = counter.is_wide
+                                   ? ""
+                                   : "Set wideSequenceCounters=true on all servers and restart them one at a time, so "
+                                     "that the numbers go on. That cannot be taken back, and rules out a downgrade. It "
+                                     "suits kazoo, Curator and ClickHouse. Solr, Hive's locks, Mesos and ZooKeeper's "
+                                     "own lock recipe parse only 32 bits, and need a counter that starts again. ";
   if (counter.path == "/") {
     return widening +
            "The root cannot be created again, so make the applications keep their sequential znodes below another "

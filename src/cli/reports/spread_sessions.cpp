@@ -96,7 +96,9 @@ Result<void> ClientSpreader::open(const ConnectionOptions& connection) {
     ports_.push_back(std::move(*port));
     const Result<Json> trial = shed(ports_.size() - 1, 0);
     if (!trial) {
-      return std::unexpected(trial.error());
+      return failure(ErrorCode::refused, fmt::format("{}. Its admin port is {}; if that listens on loopback, use "
+                                                     "shed_connections on the server's host (docs/operations.md)",
+                                                     trial.error().message, ports_.back().name()));
     }
     clusters.insert(text_at(*trial, "cluster_id"));
     if (clusters.size() > 1 || !ids.insert(text_at(*trial, "server_id")).second) {

@@ -407,6 +407,8 @@ constexpr std::array sasl_rows = std::to_array<Setting>({
     {"requireKerberosConfig", "", Kind::lenient, "false", 0, 0, "", Effect::ignored,
      "A missing default realm does not prevent startup."},
     {"kerberos.minReLoginTimeMs", "", Kind::text, "60000", 0, 0, "ms", Effect::ignored, "The server renews its tickets from the keytab, at half of their life."},
+    {"java.security.krb5.conf", "", Kind::text, "", 0, 0, "path", Effect::ignored,
+     "It is a property of Java. Name the file in the environment variable KRB5_CONFIG, as the container image does for this JVM flag."},
     {"kinit", "", Kind::text, "", 0, 0, "path", Effect::ignored, "The server renews its tickets from the keytab, at half of their life."},
     {"security.auth_to_local", "", Kind::text, "DEFAULT", 0, 0, "", Effect::active, "[Rules](sasl.md#kerberos) that map Kerberos principals to short names."},
 });

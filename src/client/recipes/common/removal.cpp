@@ -23,6 +23,9 @@ class Remover : public std::enable_shared_from_this<Remover> {
       search();
     } else {
       remove(removal_.paths);
+      if (!done_) {
+        remove_worn_parent();  // Nobody waits for the reply, so the program may exit before it comes.
+      }
     }
   }
 
@@ -69,10 +72,14 @@ class Remover : public std::enable_shared_from_this<Remover> {
     finish(is_over ? zk::Result<void>() : std::unexpected(error));
   }
 
-  void finish(zk::Result<void> result) {
+  void remove_worn_parent() {
     if (!removal_.worn_parent.empty()) {
       scope_.remove(removal_.worn_parent, zk::any_version, {});
     }
+  }
+
+  void finish(zk::Result<void> result) {
+    remove_worn_parent();
     if (done_) {
       done_(std::move(result));
     }

@@ -236,7 +236,8 @@ tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHe
          .is_container = expiry.is_container,
          .ttl_ms = expiry.ttl_ms,
          .stat = znode->stat,
-         .counter = tree_.state_of(path).value_or(tree::ZnodeState{}).counter});
+         .counter =
+             static_cast<std::int64_t>(tree::creates_of(tree_.state_of(path).value_or(tree::ZnodeState{}).counter))});
     cost_ += out.size() - before > small_reply_bytes ? out.size() - before : 0;
   }
   return status;

@@ -96,6 +96,7 @@ void reply_with_dump(const ApiCall& call, history::Subtree& subtree, const std::
   }
   std::string text(dump::dump_header);
   for (auto& [path, image] : subtree) {
+    const auto counter = static_cast<std::int64_t>(tree::creates_of(image.wide_counter()));
     text += path == root ? "\n" : ",\n";
     text += dump::dump_record({.path = history::rebased(path, root, "/"),
                                .data = std::move(image.data),
@@ -104,7 +105,7 @@ void reply_with_dump(const ApiCall& call, history::Subtree& subtree, const std::
                                .is_ephemeral = image.kind == zk::ZnodeKind::ephemeral,
                                .is_container = image.kind == zk::ZnodeKind::container,
                                .ttl_ms = image.ttl_ms,
-                               .counter = image.wide_counter() > children[path] ? image.wide_counter() : 0});
+                               .counter = counter > children[path] ? counter : 0});
     if (text.size() > export_bytes_max) {
       call.fail(413, "TooLarge", "The export would have more than 8 MiB. Use quorate dump.");
       return;
