@@ -12,6 +12,7 @@
 #include "cli/history/commands.hpp"
 #include "cli/history/undo_command.hpp"
 #include "cli/past/history_reader.hpp"
+#include "cli/znodes/subtree.hpp"
 #include "history/entry_reader.hpp"
 #include "history/login_text.hpp"
 #include "history/undo/offers.hpp"

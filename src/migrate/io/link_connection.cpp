@@ -156,7 +156,7 @@ class QuorumConnection {
 };
 
 template <class Exchange>
-Result<QuorumLogin> begin_login(const std::shared_ptr<Exchange>& exchange, std::string refusal) {
+Result<QuorumLogin> begin_login(const std::shared_ptr<Exchange>& exchange, const std::string& refusal) {
   Result<std::string> token = exchange->step("");
   if (!token) {
     return std::unexpected(std::move(token.error()));
@@ -164,7 +164,7 @@ Result<QuorumLogin> begin_login(const std::shared_ptr<Exchange>& exchange, std::
   return QuorumLogin{.first_token = *std::move(token),
                      .step = [exchange](std::string_view next) { return exchange->step(next); },
                      .is_complete = [exchange] { return exchange->is_complete(); },
-                     .refusal = std::move(refusal)};
+                     .refusal = refusal};
 }
 
 Result<QuorumLogin> prepare_kerberos(const auth::QuorumPrincipals& principals, const std::string& host) {
