@@ -119,13 +119,14 @@ TEST(packing, scheme_codes_are_final) {
 }
 
 TEST(packing, unknown_switches_are_a_newer_versions) {  // R-121
-  for (unsigned bits = 0; bits < 64; ++bits) {
+  for (unsigned bits = 0; bits < 128; ++bits) {
     const tree::Switches switches{.skip_acl = (bits & 1) != 0,
                                   .enforce_quota = (bits & 2) != 0,
                                   .extended_types = (bits & 4) != 0,
                                   .reconfig_enabled = (bits & 8) != 0,
                                   .leases = (bits & 16) != 0,
-                                  .has_ff_sessions = (bits & 32) != 0};
+                                  .has_ff_sessions = (bits & 32) != 0,
+                                  .has_wide_counters = (bits & 64) != 0};
     std::string out;
     Packer packer(out);
     pack_switches(packer, switches);
@@ -133,7 +134,7 @@ TEST(packing, unknown_switches_are_a_newer_versions) {  // R-121
     Unpacker unpacker(out);
     EXPECT_EQ(unpack_switches(unpacker), switches);
   }
-  Unpacker unknown("@");
+  Unpacker unknown("\x80\x01");
   EXPECT_EQ(unpack_switches(unknown), tree::Switches{});
   EXPECT_EQ(undecodable(unknown, "x", "a field").error().code, ErrorCode::unsupported);
 }

@@ -20,6 +20,7 @@ constexpr auto further_examples = std::to_array<std::string_view>({
     "sessions --ended",
     "sessions show 0x100000000000002",
     "sessions end 0x100000000000002",
+    "sessions spread --server zk1:2181,zk2:2181,zk3:2181 --yes",
     "why session 0x100000000000002",
     "queue take /jobs -- ./process",
     "up start 2",

@@ -416,7 +416,7 @@ TEST(snapshot_items, every_cut_is_corrupt_and_the_unknown_is_unsupported) {
   scheme[4] = '\x08';
   EXPECT_EQ(decode_item(scheme, scratch, item).error().code, ErrorCode::unsupported);
   std::string switches = encoded(tree::SnapshotItem{tree::StateImage{}});
-  switches[3] = '\x40';
+  switches.replace(3, 1, "\x80\x01");
   EXPECT_EQ(decode_item(switches, scratch, item).error().code, ErrorCode::unsupported);
 }
 

@@ -261,7 +261,7 @@ TEST(command, term_starts_come_back) {
   };
   EXPECT_EQ(with(0, 2), ErrorCode::unsupported) << "version";
   EXPECT_EQ(with(2, static_cast<char>(formats::known_feature_level() + 1)), ErrorCode::unsupported) << "feature level";
-  EXPECT_EQ(with(3, 0x45), ErrorCode::unsupported) << "switch";
+  EXPECT_EQ(decode_term_start(bytes.replace(3, 1, "\x85\x01")).error().code, ErrorCode::unsupported) << "switch";
 }
 
 }  // namespace
