@@ -76,14 +76,35 @@ class Stores(library.Counters):
         return [self.ask(number, "status").split(",")[1] for number in MEMBERS]
 
     def newest_snapshot(self, number):
-        """Its size, and the sizes of its attachments by their inodes and checksums."""
+        """Its size, and the status of its attachments by their checksums."""
         self.insist([number], "snapshot")
         newest = max((self.folder / str(number) / "snapshots").glob("*.snapshot"))
         files = newest.parent.glob(f"{newest.stem}.*.attached")
-        return newest.stat().st_size, {(file.stat().st_ino, file.name[-25:]): file.stat().st_size for file in files}
+        return newest.stat().st_size, {file.name[-25:]: file.stat() for file in files}
 
     def snapshots_logged(self):
         return sum(log.read_text().count("is on disk") for log in self.folder.glob("*.log"))
+
+
+def snapshot_keeps_unchanged_files(stores, batches):
+    """Returns the bytes that a snapshot writes after so many more batches, and the bytes of the state.
+
+    A compaction may replace any number of files between two snapshots, so only the files of both are compared.
+    """
+    _, after = stores.newest_snapshot(1)
+    for _ in range(5):
+        with stores.growing_to(len(stores.acknowledged) + batches):
+            pass
+        before, (size, after) = after, stores.newest_snapshot(1)
+        if unchanged := before.keys() & after.keys():
+            break
+    check(unchanged, "no two snapshots had a file in common")
+    for file in unchanged:
+        old, new = before[file], after[file]
+        same((new.st_ino, new.st_mtime_ns), (old.st_ino, old.st_mtime_ns), f"the inode and time of {file}")
+    state = sum(file.st_size for file in after.values())
+    check(size < state / 10, f"the records of a snapshot have {size} of {state} bytes")
+    return size + sum(after[file].st_size for file in after.keys() - unchanged), state
 
 
 def holds_through_faults(folder, megabytes, kills):
@@ -109,15 +130,10 @@ def holds_through_faults(folder, megabytes, kills):
                     shutil.rmtree(stores.folder / str(victim))
                 stores.start(victim)
             stores.await_vote(victim)
-        _, before = stores.newest_snapshot(1)
-        with stores.growing_to(megabytes + max(1, megabytes // 100)):
-            pass
-        size, after = stores.newest_snapshot(1)
-        written, state = size + sum(after[file] for file in after.keys() - before.keys()), sum(after.values())
+        written, state = snapshot_keeps_unchanged_files(stores, max(1, megabytes // 100))
         for number, batch in itertools.product(MEMBERS, stores.acknowledged):
             stores.insist([number], f"check {batch * BATCH_KEYS} {BATCH_KEYS}")
     check(state > megabytes * 1_000_000, f"the state has only {state} bytes")
-    check(written < state / 10, f"a snapshot wrote {written} of {state} bytes")
     check(stores.peak_bytes <= MEMORY_BYTES_MAX, f"a process took {stores.peak_bytes} bytes")
     return (
         f"{state / 1e6:.0f} MB in at most {stores.peak_bytes / 1e6:.0f} MB; "
