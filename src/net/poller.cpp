@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <sys/epoll.h>
+#include <system_error>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -45,7 +46,9 @@ int timeout_ms(MonoTime now, std::optional<MonoTime> deadline) {
 }  // namespace
 
 Poller::Poller() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-  ensure(epoll_.is_open(), "a descriptor for epoll is available at startup");
+  if (!epoll_.is_open()) {
+    throw std::system_error(errno, std::generic_category(), "cannot create an epoll instance");
+  }
 }
 
 Result<void> Poller::add(int descriptor, Interest interest, Tag tag) {
@@ -54,6 +57,13 @@ Result<void> Poller::add(int descriptor, Interest interest, Tag tag) {
     return std::unexpected(system_error("cannot add a file descriptor to epoll", errno));
   }
   return {};
+}
+
+void Poller::watch(int descriptor, Tag tag) {
+  epoll_event event = event_of(Interest::input_level, tag);
+  if (::epoll_ctl(epoll_.number(), EPOLL_CTL_ADD, descriptor, &event) != 0) {
+    throw std::system_error(errno, std::generic_category(), "epoll cannot watch another descriptor");
+  }
 }
 
 void Poller::change(int descriptor, Interest interest, Tag tag) {

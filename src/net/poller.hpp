@@ -38,10 +38,13 @@ enum class Interest : std::uint8_t {
 
 class Poller {
  public:
+  // Throws std::system_error if the process has no descriptor left.
   Poller();
 
   // The caller keeps ownership of the descriptor. Closing it ends the registration.
   Result<void> add(int descriptor, Interest interest, Tag tag);
+  // For constructors: adds a descriptor with Interest::input_level, or throws std::system_error.
+  void watch(int descriptor, Tag tag);
   void change(int descriptor, Interest interest, Tag tag);
   void remove(int descriptor);
 

@@ -1,16 +1,18 @@
 #include "net/waker.hpp"
 
+#include <cerrno>
 #include <cstdint>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <system_error>
 #include <unistd.h>
-
-#include "base/ensure.hpp"
 
 namespace quorate::net {
 
 Waker::Waker() : event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  ensure(event_.is_open(), "a descriptor for an eventfd is available at startup");
+  if (!event_.is_open()) {
+    throw std::system_error(errno, std::generic_category(), "cannot create an eventfd");
+  }
 }
 
 void Waker::wake() {

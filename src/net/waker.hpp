@@ -8,6 +8,7 @@ namespace quorate::net {
 
 class Waker {
  public:
+  // Throws std::system_error if the process has no descriptor left.
   Waker();
 
   void wake();   // Any thread may call this.

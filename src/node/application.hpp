@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -76,6 +77,8 @@ class Application {
   virtual bool step_snapshot(std::size_t /*items*/) { return true; }
   // Whether step_snapshot() is waiting for another thread to produce items. That thread wakes the event loop.
   [[nodiscard]] virtual bool is_snapshot_waiting() const { return false; }
+  // Returns why the snapshot is incomplete although the state is intact. Called after the last step_snapshot().
+  [[nodiscard]] virtual std::optional<Error> snapshot_failure() const { return std::nullopt; }
   // Returns the files that belong to the snapshot. Called after the last step_snapshot().
   [[nodiscard]] virtual formats::AttachedFiles take_attachments() { return {}; }
   virtual void abandon_snapshot() {}

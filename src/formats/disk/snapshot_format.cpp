@@ -2,6 +2,7 @@
 
 #include <limits>
 #include <zstd.h>
+#include <zstd_errors.h>
 
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
@@ -295,6 +296,9 @@ Result<std::string> open_block(const BlockFrame& block) {
     taken = ZSTD_decompress(data, block.raw_bytes, block.compressed.data(), block.compressed.size());
     return ZSTD_isError(taken) != 0 ? std::size_t{0} : taken;
   });
+  if (ZSTD_getErrorCode(taken) == ZSTD_error_memory_allocation) {
+    return failure(ErrorCode::busy, "there is no memory to decompress a block");  // This is no damage.
+  }
   if (taken != block.raw_bytes) {
     return corrupt("a block does not decompress");
   }

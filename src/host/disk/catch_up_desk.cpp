@@ -219,8 +219,8 @@ void CatchUpDesk::install(Arrival&& arrival) {
   parts_.log.install(std::move(staged), point, [this, arrival = std::move(arrival)](const Result<void>& done) mutable {
     if (!done) {
       // The log's disk may stay full for a long time. Remove the file and delay the refusal, so that the leader does
-      // not keep resending the whole snapshot.
-      environment_.run_on(DiskThread::catch_up, [this] { receiver_.take_back(); });
+      // not keep resending the whole snapshot. The state is destroyed on the worker thread too.
+      environment_.run_on(DiskThread::catch_up, [this, unused = std::move(arrival.state)] { receiver_.take_back(); });
       put_off(arrival.id, done.error(), true);
       return;
     }

@@ -146,6 +146,8 @@ void Snapshotter::walk(MonoTime turn) {
   });
   if (done && !node_.confirm_state()) {
     abandon();  // A snapshot of a corrupt state would not load, and must not displace a good one.
+  } else if (const std::optional<Error> why = done ? node_.application().snapshot_failure() : std::nullopt) {
+    give_up(*why);
   } else if (done) {
     walking_ = false;
     writer_->end(node_.application().take_attachments());
@@ -195,6 +197,7 @@ void Snapshotter::drop() {
 
 void Snapshotter::installed(Index index) {
   newest_ = index;
+  setback_.reset();
   newest_time_ = environment_.wall_time();
   ++purges_;
   environment_.run_on(DiskThread::snapshots, [this, index, retain = kept()] {
@@ -247,6 +250,7 @@ void Snapshotter::took(const Result<bool>& more) {
   newest_ = point_.index;
   newest_time_ = environment_.wall_time();
   wait_ms_ = 0;
+  setback_.reset();
   ++stats_.taken;
   const std::int64_t took_us = elapsed_us(began_, environment_.now());
   stats_.took_us.record(static_cast<std::uint64_t>(took_us));
@@ -262,6 +266,7 @@ void Snapshotter::give_up(const Error& error) {
   not_before_ = after_ms(environment_.now(), wait_ms_);
   abandon();  // The snapshot is retried after the backoff.
   ++stats_.failed;
+  setback_ = error;
   if (error.code == ErrorCode::no_space) {
     make_room();
   }

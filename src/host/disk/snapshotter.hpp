@@ -45,6 +45,10 @@ class Snapshotter {
   [[nodiscard]] std::uint64_t progress() const { return jobs_done_; }
   [[nodiscard]] Index newest() const { return newest_; }  // The index of the newest usable snapshot.
   [[nodiscard]] WallTime newest_time() const { return newest_time_; }
+  // Why the latest attempt has failed. It is empty once a snapshot is on disk again.
+  [[nodiscard]] const std::optional<Error>& setback() const { return setback_; }
+  // Ends the backoff after a failure.
+  void retry_now() { not_before_ = {}; }
   // Cancels the running snapshot, for example because another server's snapshot is about to replace the state.
   void abandon();
   // Reports that a received snapshot is on disk under its final name, and that the log restarts after it.
@@ -108,6 +112,7 @@ class Snapshotter {
   std::int64_t wait_ms_ = 0;  // The retry delay, which doubles with each failure.
   std::optional<Index> release_;
   std::optional<Error> failed_;
+  std::optional<Error> setback_;
   SnapshotStats stats_;
   std::uint64_t disk_bytes_;
 };

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/ensure.hpp"
 #include "host/posix/loop_tags.hpp"
 #include "net/clock.hpp"
 
@@ -12,8 +11,7 @@ FoundingLane::FoundingLane(const PeerOptions& options, const storage::Identity& 
                            std::vector<net::Listener> listeners, const WaitHooks& hooks)
     : hooks_(hooks), transport_(poller_, std::move(listeners), options.security), port_(options, identity, transport_) {
   if (hooks_.stop_descriptor >= 0) {
-    ensure(poller_.add(hooks_.stop_descriptor, net::Interest::input_level, make_tag(TagKind::signals)).has_value(),
-           "a new poller can watch the stop descriptor");
+    poller_.watch(hooks_.stop_descriptor, make_tag(TagKind::signals));
   }
   hooks_.on_waiting();
 }

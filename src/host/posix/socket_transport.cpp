@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/ensure.hpp"
 #include "host/posix/loop_tags.hpp"
 #include "net/clock.hpp"
 #include "net/tls/session.hpp"
@@ -77,12 +76,9 @@ SocketTransport::SocketTransport(net::Poller& poller, std::vector<net::Listener>
                                  std::shared_ptr<const LinkSecurity> security, net::NameLookup::Resolve resolve)
     : poller_(poller), listeners_(std::move(listeners)), security_(std::move(security)), resolve_(std::move(resolve)) {
   for (std::uint32_t number = 0; number < listeners_.size(); ++number) {
-    const net::Tag tag = make_tag(TagKind::peer_listener, number);
-    ensure(poller_.add(listeners_[number].number(), net::Interest::input_level, tag).has_value(),
-           "the poller can watch a listener at startup");
+    poller_.watch(listeners_[number].number(), make_tag(TagKind::peer_listener, number));
   }
-  ensure(poller_.add(lookup_waker_->number(), net::Interest::input_level, make_tag(TagKind::peer_names)).has_value(),
-         "the poller can watch the lookup waker at startup");
+  poller_.watch(lookup_waker_->number(), make_tag(TagKind::peer_names));
 }
 
 TransportEvent SocketTransport::take_event(const net::Ready& ready) {

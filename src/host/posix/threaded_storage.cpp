@@ -26,9 +26,27 @@ void ThreadedStorage::stop_threads() {
   inbox_.take_all(dropped);
 }
 
+void ThreadedStorage::Threads::for_each(const std::function<void(Worker&)>& visit) {
+  for (Worker* worker : {&flusher, &housekeeper, &snapshots, &marker, &scrubber}) {
+    visit(*worker);
+  }
+  if (catch_up) {
+    visit(*catch_up);
+  }
+}
+
+void ThreadedStorage::catch_exceptions() {
+  threads_->for_each([this](Worker& worker) { worker.catch_exceptions(inbox_.waker()); });
+}
+
+void ThreadedStorage::rethrow() {
+  threads_->for_each([](const Worker& worker) { worker.rethrow(); });
+}
+
 void ThreadedStorage::flush_all() {
   std::vector<Task> tasks;
   log().flush_all([&] {
+    rethrow();
     inbox_.waker().wait();
     inbox_.take_all(tasks);
     for (Task& task : tasks) {

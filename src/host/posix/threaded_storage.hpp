@@ -2,6 +2,7 @@
 
 // A StorageService that uses real threads and clocks. Only the event loop that reads `inbox` may call it.
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -20,6 +21,10 @@ class ThreadedStorage : protected DiskEnvironment, public MemberEnvironment, pub
 
   // Blocks until the log is durable or has failed, and runs the inbox's tasks meanwhile.
   void flush_all() final;
+  // From now on, an exception on a disk thread wakes the inbox instead of ending the process. rethrow() and flush_all()
+  // then throw it, after which this object may only be destroyed.
+  void catch_exceptions();
+  void rethrow();
 
  protected:
   // Waits for the threads to end, and drops all tasks in the inbox. Nothing else may be called afterwards.
@@ -34,6 +39,8 @@ class ThreadedStorage : protected DiskEnvironment, public MemberEnvironment, pub
     Worker marker{"mark", Worker::Priority::normal};
     Worker scrubber{"scrub", Worker::Priority::background};
     std::optional<Worker> catch_up;
+
+    void for_each(const std::function<void(Worker&)>& visit);
   };
 
   [[nodiscard]] MonoTime now() const final;

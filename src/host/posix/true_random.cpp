@@ -1,15 +1,18 @@
 #include "host/posix/true_random.hpp"
 
+#include <cerrno>
 #include <sys/random.h>
-
-#include "base/ensure.hpp"
+#include <system_error>
 
 namespace quorate::host {
 
 std::uint64_t true_random() {
   std::uint64_t value = 0;
-  ensure(::getrandom(&value, sizeof(value), 0) == static_cast<ssize_t>(sizeof(value)),
-         "the operating system supplies random bytes");
+  while (::getrandom(&value, sizeof(value), 0) != static_cast<ssize_t>(sizeof(value))) {
+    if (errno != EINTR) {  // A signal can interrupt the wait for entropy after a boot.
+      throw std::system_error(errno, std::generic_category(), "cannot get random bytes");
+    }
+  }
   return value;
 }
 

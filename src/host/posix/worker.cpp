@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <string>
 #include <sys/resource.h>
+#include <system_error>
 #include <unistd.h>
 
 namespace quorate::host {
@@ -25,33 +26,66 @@ void run_tasks(Inbox& inbox, std::vector<Task>& buffer) {
   buffer.clear();
 }
 
+std::thread start_thread(const char* name, Task body) {
+  try {
+    return std::thread([name = std::string(name), body = std::move(body)]() mutable {
+      (void)::pthread_setname_np(::pthread_self(), name.c_str());
+      body();
+    });
+  } catch (const std::system_error& trouble) {
+    throw std::system_error(trouble.code(), "cannot start a thread, for the limit on threads or for lack of memory");
+  }
+}
+
 Worker::Worker(const char* name, Priority priority)
-    : thread_([this, name = std::string(name), priority] {
-        (void)::pthread_setname_np(::pthread_self(), name.c_str());
+    : thread_(start_thread(name, [this, priority] {
         if (priority == Priority::background) {
           // On Linux, this sets the priority of the calling thread only, not of the whole process.
           (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), background_niceness);
         }
         work();
-      }) {}
+      })) {}
 
+// This allocates nothing, because a lack of memory may be the reason for it.
 Worker::~Worker() {
-  post(Task{});  // An empty task ends the thread.
+  must_end_ = true;
+  tasks_.waker().wake();
   thread_.join();
+}
+
+void Worker::rethrow() const {
+  if (has_thrown_) {
+    std::rethrow_exception(thrown_);
+  }
+}
+
+void Worker::run(Task& task) {
+  net::Waker* const alarm = alarm_;
+  if (alarm == nullptr) {
+    return task();
+  }
+  try {
+    task();
+  } catch (...) {
+    thrown_ = std::current_exception();
+    has_thrown_ = true;
+    alarm->wake();
+  }
 }
 
 void Worker::work() {
   std::vector<Task> batch;
-  for (;;) {
+  for (bool is_last = false; !is_last;) {
+    is_last = must_end_;
     tasks_.take_all(batch);
     for (Task& task : batch) {
-      if (!task) {
-        return;
+      run(task);
+      if (has_thrown_) {
+        return;  // The later tasks may rely on this one.
       }
-      task();
       task = Task{};  // Free the task's captures now, instead of at the next batch.
     }
-    if (batch.empty()) {
+    if (batch.empty() && !is_last) {
       tasks_.waker().wait();
     }
   }

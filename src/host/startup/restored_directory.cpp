@@ -50,6 +50,9 @@ Result<void> write_first_snapshot(storage::DataDirectory& directory, node::Node&
       return failure(ErrorCode::refused, "the state is not intact");
     }
     if (is_written) {
+      if (const std::optional<Error> why = node.application().snapshot_failure()) {
+        return std::unexpected(*why);
+      }
       writer.end(node.application().take_attachments());
     }
     while (is_written || !writer.has_room()) {

@@ -6,8 +6,8 @@
 #include <openssl/err.h>
 #include <openssl/hmac.h>
 #include <openssl/ssl.h>
+#include <system_error>
 
-#include "base/ensure.hpp"
 #include "base/text.hpp"
 #include "net/tls/key_manager.hpp"
 #include "net/tls/trust_manager.hpp"
@@ -29,9 +29,11 @@ const unsigned char* octets_of(std::string_view text) {
 
 std::string hmac_of(std::string_view secret, std::string_view label) {
   std::string mac(32, '\0');
-  ensure(::HMAC(::EVP_sha256(), secret.data(), static_cast<int>(secret.size()), octets_of(label), label.size(),
-                reinterpret_cast<unsigned char*>(mac.data()), nullptr) != nullptr,
-         "OpenSSL has HMAC-SHA256");
+  if (::HMAC(::EVP_sha256(), secret.data(), static_cast<int>(secret.size()), octets_of(label), label.size(),
+             reinterpret_cast<unsigned char*>(mac.data()), nullptr) == nullptr) {
+    throw std::system_error(std::make_error_code(std::errc::not_supported),
+                            "OpenSSL lacks HMAC-SHA256, or the memory for it");
+  }
   return mac;
 }
 

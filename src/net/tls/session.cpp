@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstring>
 #include <memory>
+#include <new>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
@@ -38,11 +39,14 @@ class Session final : public StreamLayer {
  public:
   explicit Session(ContextPtr context) : context_(std::move(context)), ssl_(::SSL_new(context_->native())) {
     BIO* bio = ::BIO_new(method());
-    ensure(ssl_ != nullptr && bio != nullptr, "there is memory for a connection");
+    if (ssl_ == nullptr || bio == nullptr || ::SSL_set_ex_data(ssl_, verification_index(), &verification_) != 1) {
+      ::BIO_free(bio);
+      ::SSL_free(ssl_);
+      throw std::bad_alloc();
+    }
     ::BIO_set_data(bio, this);
     ::BIO_set_init(bio, 1);
     ::SSL_set_bio(ssl_, bio, bio);
-    ensure(::SSL_set_ex_data(ssl_, verification_index(), &verification_) == 1, "there is memory for a connection");
   }
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;

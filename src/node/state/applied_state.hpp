@@ -45,15 +45,20 @@ class AppliedState {
       advance_by_control_entry(entry);
       return;
     }
-    formats::Unpacker unpacker(entry.command.view());
-    formats::read_command_header(unpacker, into.command);
-    into.body = unpacker.read_raw(unpacker.remaining());
-    // Before the first configuration entry, no server can have been removed.
-    const bool is_member = raw(configuration_entry_.index) == 0 || is_of_member(configuration_, into.command.stream);
-    into.is_void = !is_member || streams_.judge(into.command.stream, into.command.number) != StreamVerdict::execute;
+    into.is_void = !read_command(entry, into) ||
+                   streams_.judge(into.command.stream, into.command.number) != StreamVerdict::execute;
     if (into.command.kind == formats::raise_level_kind && !into.is_void) [[unlikely]] {
       advance_by_control_entry(entry);
     }
+  }
+  // Returns what advance() would find, and changes nothing.
+  [[nodiscard]] Committed preview(const raft::Entry& entry) const {
+    Committed found;
+    found.entry = &entry;
+    found.is_void =
+        entry.kind == raft::EntryKind::command && (!read_command(entry, found) || found.command.number == 0 ||
+                                                   found.command.number != streams_.next(found.command.stream));
+    return found;
   }
   // Replaces this state with the one in a snapshot's header.
   void load(const formats::SnapshotHeader& header);
@@ -86,6 +91,14 @@ class AppliedState {
   [[nodiscard]] const formats::ContentFormat& format() const { return *format_; }
 
  private:
+  // Fills in the header and the body, and returns whether the command comes from a member.
+  bool read_command(const raft::Entry& entry, Committed& into) const {
+    formats::Unpacker unpacker(entry.command.view());
+    formats::read_command_header(unpacker, into.command);
+    into.body = unpacker.read_raw(unpacker.remaining());
+    // Before the first configuration entry, no server can have been removed.
+    return raw(configuration_entry_.index) == 0 || is_of_member(configuration_, into.command.stream);
+  }
   void advance_by_control_entry(const raft::Entry& entry);
 
   const formats::ContentFormat* format_;

@@ -287,7 +287,8 @@ void Server::schedule_turn() {
   constexpr std::int64_t wait_us_max = 200'000;  // Waits are limited, because the clock's rate may change.
   Process& process = *process_;
   std::int64_t wait_us = elapsed_us(now(), process.member->next_turn(now()));
-  if (std::exchange(process.has_missed_turn, false) || process.node->has_output() || peers().has_work()) {
+  const bool has_output = is_in_slow_call() ? process.node->has_batch() : process.node->has_output();
+  if (std::exchange(process.has_missed_turn, false) || has_output || peers().has_work()) {
     wait_us = busy_turn_us;
   } else if (wait_us <= 0) {
     wait_us = snapshot_turn_us;
