@@ -328,6 +328,7 @@ def finished_locks_take_no_memory(at):
     peak = int(re.search(r"^\d+$", at.shell(f"{sys.executable} -c '{measure}' {undo}"), re.MULTILINE)[0])
     same(at.client.get("/busy").body[0], b"top", "the value")
     check(peak < 50_000 or servers.SANITIZED, f"the undo took {peak} KiB")
+    return f"{peak} KiB"
 
 
 def a_delete_whose_beginning_is_lost(options):
@@ -335,8 +336,15 @@ def a_delete_whose_beginning_is_lost(options):
         at = Operator(options, server)
         at.fill("/huge", 1500, size=9000)
         at("rm -r /huge")
-        waiting.until(lambda: "may be incomplete" in at("history /huge -n 1"), 60, "the listing warns", every=0.2)
-        check("may be only a part" in at.shell(printed("to undo", at("history /huge -n 1"))), "the plan warns too")
+
+        def plan():
+            """While the journal is being written it drops old files, and so outdates what has just been read."""
+            listed = at("history /huge -n 1 || true")
+            is_cut = "may be incomplete" in listed and "deleted 1501" not in listed
+            found = at.shell(printed("to undo", listed) + " || true") if is_cut else ""
+            return "to apply this plan" in found and found
+
+        check("may be only a part" in waiting.until(plan, 60, "the listing warns", every=0.2), "the plan warns too")
 
 
 def main():
