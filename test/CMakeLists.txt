@@ -6,11 +6,11 @@ set(address_sample history top console_api console_cluster monitoring tls)
 set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
   admin_http console_subtrees logins certificate_rules peer_security peer_kerberos history_faults journal live_migration live_layouts client applications
-  reconfig feed_waiters)
+  reconfig feed_waiters access grants)
 set(thread_sample client golden_loops console_api console_cluster leader_dies sasl history)
 set(thread_tests ${thread_sample}
   commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security peer_kerberos links
-  history_faults journal live_migration live_layouts applications reconfig names feed_waiters)
+  history_faults journal live_migration live_layouts applications reconfig names feed_waiters access)
 string(REGEX MATCH "^[a-z]+" sanitizer "${QUORATE_SANITIZE} ")
 
 function(quorate_process_test name label)
@@ -92,6 +92,8 @@ quorate_process_test(far_clients far_clients ${loops})
 quorate_process_test(sites sites ${loops})
 quorate_process_test(quorums quorums)
 quorate_process_test(counters counters)
+quorate_process_test(grants grants)
+quorate_process_test(access access)
 quorate_process_test(habits habits)
 quorate_process_test(spreading spreading)
 quorate_process_test(resume resume ${loops})
@@ -189,7 +191,7 @@ endforeach()
 # ./check --long differential runs them.
 set(long everyday_zookeeper wrappers_zookeeper large_directories_zookeeper ensemble_auth_zookeeper history_zookeeper
   commands_zookeeper differential_loops differential_cluster certificate_rules live_layouts scaling examples connecting
-  large_directories client_zookeeper live_migration public_alerts_zookeeper products_all)
+  large_directories client_zookeeper live_migration public_alerts_zookeeper products_all library_fetch)
 foreach(label IN LISTS long)
   set_property(TEST process_${label} APPEND PROPERTY LABELS long)
 endforeach()

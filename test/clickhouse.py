@@ -13,6 +13,7 @@ import shutil
 import subprocess
 import tempfile
 
+from console_api import digest_entry
 from harness import cases, keeper, protocol, servers
 from harness.cases import check, same
 from harness.cluster import Cluster, have_the_same_digests, running, synced
@@ -209,6 +210,20 @@ class Comparison:
         finally:
             server.destroy()
 
+    def with_a_grant(self, settings, chroot):
+        """A-105: ClickHouse makes its paths below a closed root, and below an ancestor for which it has no grant."""
+        server = servers.tested(self.options, {**SETTINGS, **settings}).start()
+        try:
+            grant = ("access", "grant", "digest:" + digest_entry("house:pw")[2], "write")
+            tops = [chroot] if chroot else ["/maps/kv", "/functions", "/collections"]
+            for words in (("create", "-p", chroot or "/maps", ""), ("access", "close", "/"),
+                          *((*grant, top) for top in tops)):
+                subprocess.run([self.options.quorate, *words, "--server", f"127.0.0.1:{server.port}",
+                                "--auth", "super:secret"], check=True, capture_output=True)
+            run_queries(self.options, server.port, f"<identity>house:pw</identity><root>{chroot}</root>", QUERIES[:4])
+        finally:
+            server.destroy()
+
     def wide_xids_at_a_follower(self):
         with running(Cluster(self.options, 3, {**SETTINGS, **keeper.ON})) as cluster:
             follower, other = cluster.followers(cluster.leader())
@@ -235,6 +250,8 @@ def main():
     if not options.zookeeper:
         report.run("with the extensions", comparison.on)
         report.run("a KeeperMap of 70,000 rows", comparison.large_map)
+        report.run("with a grant", comparison.with_a_grant, {}, "")
+        report.run("with a grant, a chroot and the extensions", comparison.with_a_grant, keeper.ON, "/teams/house")
         report.run("with tracing", comparison.tracing)
         report.run("with 64-bit xids at a follower", comparison.wide_xids_at_a_follower)
     report.finish()

@@ -165,7 +165,7 @@ def kerberos_logins(site):
         site.all_succeed(["--server", f"localhost:{server.port}", *keytab])
         # The client port has TLS, and the admin port has none.
         site.succeeds("backup", site.tls(server, "other") + keytab)
-        site.fails("admin.needClientAuth", "backup", site.tls(server, "admin"))
+        site.fails("admin.wantClientAuth", "backup", site.tls(server, "admin"))
         server.destroy()
 
 

@@ -383,11 +383,24 @@ def groups_that_every_quorum_needs(options):
         finds(options, cluster.leader(), "indispensable_group", "warning", "group 1 .* or group 2")
 
 
+def teams_in_an_open_tree(options):
+    with alone(options, {}) as server:
+        for team in ("super", "ann", "bob"):
+            check("shared_open_tree" not in doctor(options, server).stdout, f"a warning before {team} has written")
+            client = protocol.opened(server.port)
+            client.auth("digest", f"{team}:secret")
+            client.create(f"/{team}")
+        finds(options, server, "shared_open_tree", "warning", "digest:ann and digest:bob", "--auth", "super:secret")
+        subprocess.run([options.quorate, "access", "close", "/", "--server", f"127.0.0.1:{server.port}",
+                        "--auth", "super:secret"], check=True, capture_output=True)
+        check("shared_open_tree" not in doctor(options, server).stdout, "a warning after the root was closed")
+
+
 def every_finding_is_provoked():
     page = (servers.ROOT / "docs/doctor.md").read_text()
     sources = "".join(path.read_text() for path in (servers.ROOT / "src/admin/doctor").glob("*.cpp"))
     same(set(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE)) - {"id"}, PROVOKED, "the findings of the manual")
-    same(set(re.findall(r'"([a-z]+_[a-z]+)"', sources)) - {"next_step"}, PROVOKED, "the findings of the code")
+    same(set(re.findall(r'"([a-z]+(?:_[a-z]+)+)"', sources)) - {"next_step"}, PROVOKED, "the findings of the code")
 
 
 def main():
@@ -400,7 +413,7 @@ def main():
                           (large_znodes_and_little_memory, True), (sessions_that_keep_expiring, True),
                           (a_journal_that_is_too_small, True), (groups_that_every_quorum_needs, True),
                           (a_history_that_was_off, True), (sequence_counters_near_their_limit, True),
-                          (a_cap_that_is_reached, True), (a_damaged_member, True),
+                          (a_cap_that_is_reached, True), (a_damaged_member, True), (teams_in_an_open_tree, True),
                           (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),
                           (three_hosts_and_one_file_server, has_mounts), (unprotected_ports, has_network)):
         name = case.__name__.replace("_", " ")

@@ -14,6 +14,7 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --servers 3 --damaged   with marks, and a member that waits for a repair
     python3 test/landings.py --make NAME --recycled    with a log that ends in a recycled segment, and a packed journal
     python3 test/landings.py --make NAME --servers 3 --wide   with groups and wide counters, at feature level 11
+    python3 test/landings.py --make NAME --access             with grants and revocations, at feature level 12
 """
 
 import base64
@@ -115,6 +116,17 @@ def fill_wide(options, server, root):
     command = [options.quorate, "load", root, "--server", f"127.0.0.1:{server.port}"]
     waiting.until(lambda: subprocess.run(command, input=dump, text=True).returncode == 0, 20, "the counters are wide")
     protocol.opened(server.port).create(root + "/n-", flags=2)
+
+
+def access(options, server, *words):
+    return subprocess.check_output([options.quorate, "access", *words, "--server", f"127.0.0.1:{server.port}",
+                                    "--auth", "super:secret"], text=True)
+
+
+def fill_access(options, server, name):
+    for words in (("grant", f"sasl:{name}", "read", f"/{name}"), ("grant", "anyone", "write", f"/{name}/all"),
+                  ("close", f"/{name}-closed"), ("operator", f"x509:CN={name}"), ("revoke", f"sasl:{name}")):
+        access(options, server, *words)
 
 
 def fill_imports(options, server, root):
@@ -225,6 +237,8 @@ def make(options, name, stack):
             fill_imports(options, members[0], "/in-snapshot")
         if options.wide:
             fill_wide(options, members[0], "/wide-in-snapshot")
+        if options.access:
+            fill_access(options, members[0], "in-snapshot")
         owner = fill(members[0])
     server = members[0]
     if options.keeper:
@@ -233,6 +247,8 @@ def make(options, name, stack):
         fill_loopback(server)
     if options.wide:
         fill_wide(options, server, "/wide-in-log")
+    if options.access:
+        fill_access(options, server, "in-log")
     if options.counters:
         fill_counters(options, server)
     if options.imported:
@@ -251,6 +267,8 @@ def make(options, name, stack):
     # A sample is opened with the extensions off, and the discovery znodes are not stored.
     expected["znodes"] = {path: znode for path, znode in expected["znodes"].items() if not path.startswith("/keeper")}
     expected["history"] = history_of(options, server, expected["last_zxid"])
+    if options.access:
+        expected["access"] = json.loads(access(options, server, "list", "--json"))
     if options.corrected:
         expected["is_time_corrected"] = True
     for member in members:
@@ -293,6 +311,8 @@ def opens(options, name):
             cases.same(found[path], wanted, path)
         if "history" in expected:
             cases.same(history_of(options, server, expected["last_zxid"]), expected["history"], "the history")
+        if "access" in expected:
+            cases.same(json.loads(access(options, server, "list", "--json")), expected["access"], "the access rules")
         if expected.get("is_time_corrected"):
             # A sample may be opened on a machine whose clock is earlier than that of the one that made it.
             now = max(time.time() * 1000, found["/shifted"]["stat"][3])
@@ -327,6 +347,7 @@ def main():
     parser.add_argument("--corrected", action="store_true", help="with --make: correct the time twice")
     parser.add_argument("--recycled", action="store_true", help="with --make: write until a segment is used again")
     parser.add_argument("--wide", action="store_true", help="with --make and --servers 3: use feature levels 10 and 11")
+    parser.add_argument("--access", action="store_true", help="with --make: use feature level 12 too")
     options = parser.parse_args()
     if options.make:
         with contextlib.ExitStack() as stack:

@@ -124,6 +124,8 @@ def znodes_and_subtrees(api, _):
     api.post("znode/set", path="/app", data="new", version=0, czxid=czxid)
     acl = f"world:anyone:r\ndigest:{api.post('acl/digest', user='ann', password='pw')['id']}:cdrwa"
     api.post("acl/preview", acl=acl)
+    api.get("access")
+    api.get("access/check", identity="anyone", path="/app")
     api.post("znode/acl", path="/app", acl=acl, version=-1, recursive=True)
     api.post("subtree/import", path="/imported", dump=json.dumps(api.get("subtree/export", path="/app")))
     api.post("subtree/copy", path="/imported", to="/copied")

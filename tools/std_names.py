@@ -30,7 +30,7 @@ NAMES = {
     "exception": "exception_ptr",
     "stdexcept": "runtime_error",
     "system_error": "error_code",
-    "functional": "function move_only_function less greater hash invoke",
+    "functional": "function move_only_function less equal_to greater hash invoke",
     "queue": "priority_queue",
     "future": "future promise",
     "initializer_list": "initializer_list",
@@ -58,7 +58,7 @@ NAMES = {
     "unordered_map": "unordered_map",
     "unordered_set": "unordered_set",
     "variant": "variant variant_size_v visit get_if holds_alternative monostate",
-    "vector": "vector",
+    "vector": "vector erase_if",
 }
 HEADER_OF = {name: header for header, names in NAMES.items() for name in names.split()}
 # What every standard header brings.

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { launch, open } from "./browser.js";
-import { startCluster } from "./cluster.js";
+import { logIn, startCluster } from "./cluster.js";
 
 test("every page asks for a login, and offers the enforced scheme first", async (context) => {
   const directory = mkdtempSync(join(tmpdir(), "quorate-login-"));
@@ -43,5 +43,23 @@ test("every page asks for a login, and offers the enforced scheme first", async 
   await page.evaluate('sessionStorage.removeItem("token")');
   await page.getByRole("link", { name: "Locks" }).click();
   await prompt.waitFor({ timeout: 30_000 });
+  assert.deepEqual(page.problems, []);
+});
+
+test("an operator sees the grants, and why an identity is refused", async (context) => {
+  const cluster = await startCluster({ servers: 1 });
+  context.after(() => cluster.stop());
+  await cluster.run("access", "grant", "sasl:<b>ann", "read", "/team", "--data-dir", cluster.directory);
+  const browser = await launch();
+  context.after(() => browser.close());
+  const page = await open(browser, cluster.url());
+  await page.getByRole("link", { name: "Access" }).click();
+  await page.getByText("Only an operator can list").waitFor();
+  await logIn(page, "super", cluster.password);
+  await page.getByRole("row", { name: "May read sasl:<b>ann /team" }).waitFor();
+  await page.getByLabel("Identity").fill("sasl:bob");
+  await page.getByLabel("Path").fill("/team/a");
+  await page.getByRole("button", { name: "Check" }).click();
+  await page.getByText("The subtree /team is guarded").waitFor();
   assert.deepEqual(page.problems, []);
 });

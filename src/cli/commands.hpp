@@ -22,6 +22,7 @@ void add_sim(CLI::App& app, int& exit_code);
 void add_up(CLI::App& app, int& exit_code);
 void add_members(CLI::App& app, int& exit_code);
 void add_limit(CLI::App& app, int& exit_code);
+void add_access(CLI::App& app, int& exit_code);
 void add_report_commands(CLI::App& app, int& exit_code);  // sessions, locks, why and doctor.
 void add_generate(CLI::App& app, int& exit_code);
 void add_client_commands(CLI::App& app, int& exit_code);  // get, set, ls and the like, status and shell.

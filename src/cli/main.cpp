@@ -97,6 +97,7 @@ int run(int count, char** arguments) {
   quorate::cli::guard::add_wrappers(app, wrapped.value_or(std::vector<std::string>{}), exit_code);
   quorate::cli::add_members(app, exit_code);
   quorate::cli::add_limit(app, exit_code);
+  quorate::cli::add_access(app, exit_code);
   quorate::cli::add_report_commands(app, exit_code);
   quorate::cli::add_check_config(app, exit_code);
   quorate::cli::add_bench(app, exit_code);

@@ -5,7 +5,7 @@
 namespace quorate::formats {
 
 std::uint32_t known_feature_level() {
-  return wide_counters_level;
+  return access_level;
 }
 
 }  // namespace quorate::formats

@@ -46,14 +46,16 @@ inline constexpr std::uint32_t groups_level = 10;
 
 // Log entries may widen the sequence counters, and snapshots and the journal may hold counters beyond 31 bits (S-250).
 inline constexpr std::uint32_t wide_counters_level = 11;
+// Log entries may hold changeAccess, and snapshots may hold access rules.
+inline constexpr std::uint32_t access_level = 12;
 
 // Returns whether the cluster is raised to this level only when a request first needs it.
 constexpr bool is_raised_on_demand(std::uint32_t level) {
-  return level >= local_addresses_level && level <= wide_counters_level;
+  return level >= local_addresses_level && level <= access_level;
 }
 
 // Returns the level to raise a cluster to when all its members can read level `common`. A raise rules out a downgrade
-// to the previous version, so a cluster moves to levels 2 to 4 only if it uses their features. Levels 5 to 11 are never
+// to the previous version, so a cluster moves to levels 2 to 4 only if it uses their features. Levels 5 to 12 are never
 // chosen here, because they are raised on demand.
 constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids, bool has_acl_schemes = false,
                                      bool has_keeper_extensions = false) {

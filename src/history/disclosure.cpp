@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "history/paths.hpp"
+#include "tree/access/access_table.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::history {
@@ -23,8 +24,13 @@ class Viewer {
         credentials_(credentials),
         tree_(tree),
         recorder_(recorder),
-        sees_all_(tree.switches().skip_acl ||
-                  std::ranges::any_of(credentials, [](const auto& each) { return each.scheme == "super"; })) {}
+        sees_all_(tree.switches().skip_acl || tree.access().is_operator(credentials)) {}
+
+  // The permissions that the present grants leave at `path`.
+  [[nodiscard]] std::int32_t left_by_grants(std::string_view path) const {
+    const auto has = [&](tree::Right right) { return tree_.access().permits(credentials_, path, right); };
+    return has(tree::Right::write) ? may::all : has(tree::Right::read) ? may::read : 0;
+  }
 
   [[nodiscard]] std::int32_t granted_by(const zk::Acl& acl) const {
     std::int32_t granted = sees_all_ ? may::all : 0;
@@ -186,10 +192,11 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
   };
   Viewer viewer(request, credentials, tree, recorder);
   for (zk::Change& change : std::exchange(page.changes, {})) {
+    const std::int32_t left = viewer.left_by_grants(change.path);
     std::int32_t granted_then = 0;
     for (std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
       if (*side) {
-        granted_then |= (*side)->granted = viewer.granted_by((*side)->acl);
+        granted_then |= (*side)->granted = viewer.granted_by((*side)->acl) & left;
       }
     }
     if ((granted_then & may::read) == 0 || !viewer.may_know_of(change.path)) {

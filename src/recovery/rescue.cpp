@@ -11,6 +11,7 @@
 #include "storage/recovery/decide.hpp"
 #include "storage/recovery/explain.hpp"
 #include "storage/recovery/loss_review.hpp"
+#include "tree/access/access_table.hpp"
 #include "wire/disk/content_format.hpp"
 
 namespace quorate::recovery {
@@ -149,7 +150,16 @@ struct Written {
   std::size_t znodes = 0;
   std::size_t sessions = 0;
   WallTime time{};
+  std::size_t access_rules = 0;
 };
+
+// The journal does not hold these rules, so a replay does not bring later ones back.
+std::string describe_access(const Written& written) {
+  return fmt::format(
+      "access: {} rules of quorate access are kept. Grants and revocations that came after this backup or log are "
+      "lost; repeat them\n",
+      written.access_rules);
+}
 
 // Ends the sessions, because a lost entry may have given their locks to others. Without a target, nothing is written.
 Result<Written> go_on(const Environment& environment, SavedState& state, Target* target, NodeId node) {
@@ -164,8 +174,10 @@ Result<Written> go_on(const Environment& environment, SavedState& state, Target*
   if (!done) {
     return std::unexpected(done.error());
   }
-  return Written{
-      .znodes = survivor.tree().znode_count(), .sessions = *sessions, .time = survivor.tree().last_cluster_time()};
+  return Written{.znodes = survivor.tree().znode_count(),
+                 .sessions = *sessions,
+                 .time = survivor.tree().last_cluster_time(),
+                 .access_rules = survivor.tree().access().size()};
 }
 
 // The report of a rescue. `repair` has its own words for the first part.
@@ -200,7 +212,7 @@ Result<RescueText> rescue_into(const Environment& environment, const RescueOptio
                               remains->files, written->znodes, raw(end.index),
                               end.term == Term{} ? "the journal" : fmt::format("term {}", raw(end.term)), end.zxid,
                               describe_time(written->time), raw(remains->committed), remains->lost),
-      .effects = describe_closed(written->sessions),
+      .effects = describe_closed(written->sessions) + (written->access_rules > 0 ? describe_access(*written) : ""),
       .node = node};
   // Once the data is set aside, the command in that line no longer fits.
   text.effects += options.act && options.to.sets_aside && !remains->journal.empty()
@@ -264,7 +276,8 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
                                         "run this command again with --history {}/damaged/history --to 0x{:x}\n",
                                         path, longest.zxid);
   return fmt::format("restored: {} znodes, as of {}\n{}{}{}", written->znodes, point,
-                     describe_closed(written->sessions), journal, describe_next(options.to, options.node));
+                     describe_closed(written->sessions) + describe_access(*written), journal,
+                     describe_next(options.to, options.node));
 }
 
 Result<storage::RepairReport> repair(const Environment& environment, const storage::Paths& paths, bool act,

@@ -9,6 +9,7 @@
 #include "replica/front/front_exchange.hpp"
 #include "replica/members/reconfig_driver.hpp"
 #include "replica/sessions/session_expirer.hpp"
+#include "replica/sessions/session_logins.hpp"
 #include "replica/state/completeness.hpp"
 #include "replica/writes/migration_proposer.hpp"
 #include "replica/writes/write_admission.hpp"
@@ -77,9 +78,13 @@ Replica::Replica(ReplicaConfig config, Restored restored, Prng prng)
       queue_(std::make_unique<WriteQueue>(node_.writes())),
       admission_(std::make_unique<WriteAdmission>(config_, node_, tree(), *queue_, stats_)),
       expirer_(std::make_unique<SessionExpirer>(config_, node_, tree(), *queue_)),
+      logins_(std::make_unique<SessionLogins>(tree())),
       reconfig_(std::make_unique<ReconfigDriver>(node_, *machine_, *queue_, *router_, config_.audit)),
       migration_steps_(std::make_unique<MigrationProposer>(node_, *queue_)) {
-  machine_->before_session_end([this](const wire::Command& end, bool is_own) { expirer_->record_end(end, is_own); });
+  machine_->before_session_end([this](const wire::Command& end, bool is_own) {
+    expirer_->record_end(end, is_own);
+    logins_->forget(end.session);
+  });
   machine_->slice_session_ends(config_.ephemerals_a_slice);
   completeness_->update(node_);
 }
@@ -100,6 +105,9 @@ void Replica::record_changes(tree::ChangeSink& sink) {
 void Replica::take(std::uint32_t front, const FrontOutput& output, FrontNews& news) {
   for (const SessionTouch& each : output.touches) {
     touch(each.session, each.at);
+  }
+  for (const SessionLogin& each : output.logins) {
+    logins_->note(each.session, each.credentials.view());
   }
   for (const Submission& write : output.writes) {
     if (!submit(front, write)) {
@@ -166,6 +174,14 @@ bool Replica::close_for_operator(SessionId session, tree::CredentialsView creden
                         .request = {}};
   queue_->enqueue(command, Origin{});
   return true;
+}
+
+void Replica::end_revoked_sessions() {
+  if (logins_->has_revoked() && node_.leader() != NodeId{} && takes_operators_write(0)) [[unlikely]] {
+    for (const SessionId session : logins_->take_due(node_.clock().now())) {
+      (void)close_for_operator(session, {});
+    }
+  }
 }
 
 bool Replica::correct_time(WallTime time, WallTime since) {
@@ -236,6 +252,7 @@ bool Replica::apply(std::size_t entries) {
   machine_->reclaim();
   removal_work_ = 0;
   const bool has_more = node_.apply(entries);
+  end_revoked_sessions();
   if (completeness_->update(node_)) {
     router_->publish_completeness(true);
   }
@@ -260,6 +277,12 @@ bool Replica::execute(const node::Committed& committed) {
   const wire::Command& command = outcome.command;
   router_->route(outcome, origin);
   if (outcome.kind == Outcome::Kind::write) {
+    if (command.credentials.size() > 1) {  // Every client has its address.
+      logins_->note_write(command.session, command.credentials, command.opcode != wire::Opcode::set_data);
+    }
+    if (command.opcode == wire::Opcode::change_access) [[unlikely]] {
+      logins_->find_revoked();
+    }
     if (!is_own && outcome.status == tree::Status::ok) {
       stats_.newest_foreign_write = committed.entry->index;
     } else if (is_own && config_.audit && tree().sessions().find(command.session) != nullptr) {
@@ -347,11 +370,13 @@ void Replica::install(const formats::SnapshotHeader& header, node::DetachedState
   reconfig_->on_installed();
   queue_->on_installed();
   expirer_->load_sessions();
+  logins_->prune();
   router_->on_installed();
 }
 
 void Replica::on_tick(std::int64_t interval_us, bool is_ready_leader) {
   tree().trim_memory();
+  end_revoked_sessions();
   expirer_->begin_tick(interval_us);
   if (is_ready_leader) {
     expirer_->tick_as_leader(service().expires_sessions());

@@ -29,6 +29,7 @@ class MigrationProposer;
 class ReconfigDriver;
 class ReplyRouter;
 class SessionExpirer;
+class SessionLogins;
 class StateMachine;
 class WriteAdmission;
 class WriteQueue;
@@ -54,6 +55,7 @@ class Replica final : private node::Application {
   // Returns false while the tree may lack data that this server once had. Neither the tree nor its history may be
   // served then, on any port.
   [[nodiscard]] bool is_complete() const;
+  [[nodiscard]] const SessionLogins& logins() const { return *logins_; }
 
   // ---- Clients.
   // Registers a Front. Fronts are numbered from 0. The front's replies and events go to `mailbox`, and applied entries
@@ -136,6 +138,7 @@ class Replica final : private node::Application {
   [[nodiscard]] bool takes_operators_write(std::size_t bytes) const;
   [[nodiscard]] bool propose_correction(wire::CommandKind kind, ByteView request);
   void widen_counters();
+  void end_revoked_sessions();
 
   // Each member refers only to members declared above it. The helper objects are held by pointer, so that users of this
   // class need not include their headers.
@@ -148,6 +151,7 @@ class Replica final : private node::Application {
   std::unique_ptr<WriteQueue> queue_;
   std::unique_ptr<WriteAdmission> admission_;
   std::unique_ptr<SessionExpirer> expirer_;
+  std::unique_ptr<SessionLogins> logins_;
   std::unique_ptr<ReconfigDriver> reconfig_;
   std::unique_ptr<MigrationProposer> migration_steps_;
   std::int64_t removal_work_ = 0;  // An upper bound on the znodes that deletes have visited in this apply().

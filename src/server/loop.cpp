@@ -115,6 +115,9 @@ ExitCode Loop::run(LoopLink& link) {
     link.attach(view());
     for (MonoTime next_vitals{}; !is_over();) {
       member_.turn(wait());
+      if (replica_.is_complete()) {
+        link.access().publish(replica_.tree().access());
+      }
       if (now_ >= next_vitals) {
         next_vitals = after_ms(now_, vitals_interval_ms);
         link.report(view());

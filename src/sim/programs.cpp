@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "sim/access/access_workload.hpp"
 #include "sim/bootstrap/founding_program.hpp"
 #include "sim/incidents/recovery_program.hpp"
 #include "sim/journal/history_workload.hpp"
@@ -16,6 +17,9 @@ namespace quorate::sim {
 namespace {
 
 std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& around) {
+  if (plan.knobs.has_grants) {
+    return std::make_unique<AccessWorkload>(around, plan.seed);
+  }
   if (plan.program == ProgramKind::replica) {
     return std::make_unique<ReplicaWorkload>(around, plan.seed);
   }

@@ -34,7 +34,7 @@ void TreeState::announce(EventType type, std::string_view path, AclId acl, AclId
 void TreeState::fire(const Change& change) {
   for (WatchTable* table : watch_tables) {
     if (!table->empty()) {
-      table->fire(change, acls, switches.skip_acl);
+      table->fire(change, acls, switches.skip_acl, access.empty() ? nullptr : &access);
     }
   }
 }

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.hpp"
 #include "tree/state.hpp"
 #include "tree/store/child_order.hpp"
 #include "tree/tree.hpp"
@@ -52,6 +53,12 @@ void visit_child_slots(const ZnodeStore& znodes, const Extra& family, const Visi
   for (SlotNumber child = family.first_child; child != no_slot && visit(child);) {
     child = znodes.at(child).next;
   }
+}
+
+// ClickHouse reads /keeper when it connects. That is open to all, unless somebody stores real znodes there.
+[[gnu::noinline]] bool is_discovery_read(const TreeState& state, std::string_view path, Right right) {
+  return right != Right::write && (path == "/keeper" || path.starts_with("/keeper/")) &&
+         state.find("/keeper").slot == no_slot;
 }
 
 inline ZnodeView view_at(const TreeState& state, SlotNumber slot) {
@@ -151,6 +158,28 @@ Expiry Tree::expiry_of(std::string_view path) const {
   return {.is_container = owner == container_owner, .ttl_ms = state_->is_ttl(owner) ? owner & ttl_bits : 0};
 }
 
+bool Tree::permits(CredentialsView credentials, std::string_view path, Right right) const {
+  return state_->access.permits(credentials, path, right) || is_discovery_read(*state_, path, right);
+}
+
+const AccessTable& Tree::access() const {
+  return state_->access;
+}
+
+bool may_read_child(const Tree& tree, CredentialsView credentials, std::string_view parent, std::string_view name,
+                    AclId acl) {
+  return (tree.access().empty() || tree.permits(credentials, child_path(parent, name), Right::read)) &&
+         tree.allows(acl, permission::read, credentials);
+}
+
+std::int64_t count_hidden(const Tree& tree, CredentialsView credentials, std::string_view path) {
+  std::int64_t hidden = 0;
+  for (const std::string_view top : tree.access().hidden_below(credentials, path)) {
+    hidden += tree.count_descendants(top).value_or(0);
+  }
+  return hidden;
+}
+
 bool Tree::allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const {
   return state_->allows(acl, wanted, credentials);
 }
@@ -211,7 +240,7 @@ std::vector<HighCounter> Tree::high_counters(CredentialsView credentials) const 
     if (is_ephemeral_owner(state.owner_of(slot))) {
       continue;  // Only imported ephemerals have counters. After the session ends, their parent may be gone.
     }
-    bool is_visible = true;
+    bool is_visible = permits(credentials, state.path_of(slot), Right::read);
     for (SlotNumber at = slot; is_visible && at != state.root;) {
       at = state.znodes.at(at).parent;
       is_visible = allows(state.znodes.at(at).acl, permission::read, credentials);
@@ -250,7 +279,7 @@ std::size_t Tree::memory_bytes() const {
 
 std::uint64_t Tree::digest() const {
   const TreeState& state = *state_;
-  std::uint64_t sum = state.znode_digest + state.session_digest +
+  std::uint64_t sum = state.znode_digest + state.session_digest + state.access.digest() +
                       clock_term(state.last_zxid, state.time.last, state.switches) + state.time.corrections.digest();
   for (const UnlinkedEphemerals& leftover : state.leftovers) {
     sum -= leftover.remaining_terms(state);
@@ -265,7 +294,7 @@ std::uint64_t Tree::recompute_digest() const {
     sum += state.terms_of(slot, state.key_of(slot));
   }
   state.sessions.for_each([&](const Session& session) { sum += session_term(session); });
-  return sum;
+  return sum + state.access.digest();
 }
 
 }  // namespace quorate::tree

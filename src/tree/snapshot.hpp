@@ -9,6 +9,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "tree/common/access_rule.hpp"
 #include "tree/common/time_corrections.hpp"
 #include "tree/common/types.hpp"
 
@@ -61,6 +62,6 @@ struct StateImage {
   std::uint64_t sessions = 0;
 };
 
-using SnapshotItem = std::variant<StateImage, AclImage, SessionImage, ZnodeImage, TimeCorrection>;
+using SnapshotItem = std::variant<StateImage, AclImage, SessionImage, ZnodeImage, TimeCorrection, AccessRule>;
 
 }  // namespace quorate::tree

@@ -10,6 +10,12 @@
 namespace quorate::tree {
 
 Status SubtreeRemoval::prepare(std::uint32_t limit, CredentialsView credentials, RemovalBudget& budget) {
+  // This precedes the limit, which would otherwise tell how many znodes are hidden.
+  const auto exists = [this](std::string_view path) { return state_.find(path).slot != no_slot; };
+  if (state_.access.has_guards() &&
+      std::ranges::any_of(state_.access.hidden_below(credentials, state_.path_of(top_)), exists)) {
+    return Status::no_auth;
+  }
   const Extra* family = state_.znodes.find_extra(top_);
   const std::size_t count = std::size_t{1} + (family == nullptr ? 0 : family->descendants);
   if (count > limit || count > budget.znodes) {
@@ -65,7 +71,8 @@ bool SubtreeRemoval::is_permitted(CredentialsView credentials) const {
   boost::unordered_flat_set<AclId> searched;  // A subtree has few distinct ACLs, and a search can be long.
   return std::ranges::all_of(znodes_, [&](const Listed& znode) {
     const AclId acl = state_.znodes.at(znode.slot).acl;
-    return !searched.insert(acl).second || state_.allows(acl, permission::remove, credentials);
+    return state_.access.permits(credentials, znode.path, Right::write) &&
+           (!searched.insert(acl).second || state_.allows(acl, permission::remove, credentials));
   });
 }
 

@@ -109,6 +109,10 @@ OperationResult Tree::raise_counter(const ApplyContext& context, const RaiseCoun
   return state_->raise_counter(context, operation);
 }
 
+Status Tree::change_access(const ApplyContext& context, const AccessChange& change) {
+  return state_->access.is_operator(context.credentials) ? state_->access.change(change) : Status::no_auth;
+}
+
 Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
   TreeState& state = *state_;
   const bool is_bad_ttl = wanted.kind == ZnodeKind::ttl && (wanted.owner_or_ttl < 1 || wanted.owner_or_ttl > ttl_bits);

@@ -1,7 +1,8 @@
 #pragma once
 
-// The replicated state: znodes, sessions and their ephemerals, ACLs, quotas, the clock and the switches. Results depend
-// only on the state and the operation. There is one writer thread, and readers may call only const functions.
+// The replicated state: znodes, sessions and their ephemerals, ACLs, grants, quotas, the clock and the switches.
+// Results depend only on the state and the operation. There is one writer thread, and readers may call only
+// const functions.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,6 +20,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "tree/acl/acl.hpp"
+#include "tree/common/access_rule.hpp"
 #include "tree/common/change_sink.hpp"
 #include "tree/common/high_counter.hpp"
 #include "tree/common/status.hpp"
@@ -83,6 +85,7 @@ struct ChildView {
 // The znode from which clients read the membership. They change it with reconfig (protocol 12).
 inline constexpr std::string_view members_path = "/zookeeper/config";
 
+class AccessTable;
 struct TreeState;  // Defined in tree/state.hpp, which is private to this module.
 
 class Tree {
@@ -101,6 +104,8 @@ class Tree {
   OperationResult set_data(const ApplyContext& context, const SetData& operation);
   OperationResult set_acl(const ApplyContext& context, const SetAcl& operation);
   OperationResult raise_counter(const ApplyContext& context, const RaiseCounter& operation);
+  // Returns no_auth unless an operator asks, and otherwise the result of AccessTable::change().
+  Status change_access(const ApplyContext& context, const AccessChange& change);
   // Applies all operations or none, and gives one result for each. On failure no watch fires, and the results hold the
   // codes of protocol 3.14. Result paths are valid until the next change.
   void multi(const ApplyContext& context, std::span<const Operation> operations, std::vector<OperationResult>& results);
@@ -162,7 +167,10 @@ class Tree {
   // Returns the number of descendants at any depth, excluding the znode itself (protocol 3.19). It needs no traversal.
   [[nodiscard]] std::optional<std::int64_t> count_descendants(std::string_view path) const;
   [[nodiscard]] Expiry expiry_of(std::string_view path) const;
-  // Returns true if skipACL is set or AclTable::allows() grants the permission.
+  // Whether the grants let these credentials use `path`. A read must pass this before it looks for the znode.
+  [[nodiscard]] bool permits(CredentialsView credentials, std::string_view path, Right right) const;
+  [[nodiscard]] const AccessTable& access() const;
+  // Checks only the ACL. Returns true if skipACL is set, AclTable::allows() grants the permission, or for an operator.
   [[nodiscard]] bool allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const;
   [[nodiscard]] const AclTable& acls() const;
   // Visits the paths of the session's ephemerals, until `visit` returns false.
@@ -253,5 +261,16 @@ class Tree {
 
   std::unique_ptr<TreeState> state_;
 };
+
+// Whether both the grants and the ACL of the znode at `path` allow one of the `wanted` permissions.
+[[nodiscard]] inline bool may_use(const Tree& tree, CredentialsView credentials, std::string_view path, AclId acl,
+                                  std::int32_t wanted) {
+  return tree.permits(credentials, path, right_for(wanted)) && tree.allows(acl, wanted, credentials);
+}
+// The same for reading a child. Its path is built only if there are grants.
+[[nodiscard]] bool may_read_child(const Tree& tree, CredentialsView credentials, std::string_view parent,
+                                  std::string_view name, AclId acl);
+// Returns how many descendants of the readable `path` lie below a znode that the grants hide.
+[[nodiscard]] std::int64_t count_hidden(const Tree& tree, CredentialsView credentials, std::string_view path);
 
 }  // namespace quorate::tree

@@ -90,6 +90,33 @@ std::int64_t owner_for(const Create& operation, SessionId session) {
   return has_ttl(operation.mode) ? ttl_owner(operation.ttl) : 0;
 }
 
+[[gnu::noinline]] bool is_operator(const AccessTable& access, CredentialsView credentials) {
+  return access.is_operator(credentials);
+}
+
+// Whether the grants let a create go on to its other checks.
+[[gnu::noinline]] bool may_try_create(const TreeState& state, CredentialsView credentials, const Create& operation) {
+  const AccessTable& access = state.access;
+  if (is_sequential(operation.mode)) {  // A grant for /a does not cover /a0000000001.
+    return access.permits(credentials, written_parent(operation.path), Right::write);
+  }
+  // Some clients create every ancestor of their path, and expect NodeExists.
+  return access.permits(credentials, operation.path, Right::write) ||
+         (access.has_grant_below(credentials, operation.path) && !access.is_revoked(credentials) &&
+          state.find(operation.path).slot != no_slot);
+}
+
+// Checks the grants, that the parent exists, and its ACL.
+Status admit_create(const TreeState& state, CredentialsView credentials, const Create& operation, SlotNumber parent) {
+  if (!state.access.empty() && !may_try_create(state, credentials, operation)) {
+    return Status::no_auth;
+  }
+  if (parent == no_slot) {
+    return Status::no_node;
+  }
+  return state.allows(state.znodes.at(parent).acl, permission::create, credentials) ? Status::ok : Status::no_auth;
+}
+
 bool version_matches(std::int32_t expected, std::int32_t actual) {
   return expected == -1 || expected == actual;
 }
@@ -108,7 +135,7 @@ bool stat_matches(const Stat& expected, const Stat& actual) {
 }  // namespace
 
 bool TreeState::allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const {
-  return switches.skip_acl || acls.allows(acl, wanted, credentials);
+  return switches.skip_acl || acls.allows(acl, wanted, credentials) || is_operator(access, credentials);
 }
 
 void TreeState::report(const ApplyContext& context, SlotNumber slot, ZnodeChange&& change) const {
@@ -152,17 +179,17 @@ AclId TreeState::take_acl(bool open) {
   const PathHint* hint = hint_for(context, operation.path);
   const std::string_view above = hint ? operation.path.substr(0, hint->parent_bytes) : written_parent(operation.path);
   const Located parent = hint ? find_by_key(above, hint->parent_key) : find(above);
-  if (parent.slot == no_slot) {
-    return refused(Status::no_node);
-  }
-  if (!allows(znodes.at(parent.slot).acl, permission::create, context.credentials)) {
-    return refused(Status::no_auth);
+  if (const Status status = admit_create(*this, context.credentials, operation, parent.slot); status != Status::ok) {
+    return refused(status);
   }
   result_path.clear();
   result_path += operation.path;
   const Extra* family = znodes.find_extra(parent.slot);
   if (is_sequential(operation.mode)) {
     append_sequence(result_path, family == nullptr ? 0 : next_number(*family));
+    if (!access.permits(context.credentials, result_path, Right::write)) {
+      return refused(Status::no_auth);
+    }
   }
   if (!is_valid_path(result_path)) {
     return refused(Status::bad_arguments);
@@ -210,6 +237,9 @@ OperationResult TreeState::remove(const ApplyContext& context, const Delete& ope
   }
   if (!has_slash_and_no_nul(operation.path) || is_protected(operation.path)) {
     return refused(Status::bad_arguments);
+  }
+  if (!access.permits(context.credentials, operation.path, Right::write)) {
+    return refused(Status::no_auth);
   }
   const std::string_view above = written_parent(operation.path);
   const Located parent = find(above);
@@ -272,6 +302,9 @@ void TreeState::remove_checked(SlotNumber slot, std::uint64_t key, const Located
   if (!is_valid_path(operation.path)) {
     return refused(Status::bad_arguments);
   }
+  if (!access.permits(context.credentials, operation.path, Right::write)) {
+    return refused(Status::no_auth);
+  }
   const PathHint* hint = hint_for(context, operation.path);
   const Located znode = hint ? find_by_key(operation.path, hint->key) : find(operation.path);
   if (znode.slot == no_slot) {
@@ -323,6 +356,9 @@ OperationResult TreeState::set_acl(const ApplyContext& context, const SetAcl& op
   if (const Status status = judge_acl(operation.acl, context.credentials, open); status != Status::ok) {
     return refused(status);
   }
+  if (!access.permits(context.credentials, operation.path, Right::write)) {
+    return refused(Status::no_auth);
+  }
   const Located znode = find(operation.path);
   if (znode.slot == no_slot) {
     return refused(Status::no_node);
@@ -349,6 +385,9 @@ OperationResult TreeState::raise_counter(const ApplyContext& context, const Rais
   const std::int64_t counter_max = switches.has_wide_counters ? RaiseCounter::wide_max : INT32_MAX;
   if (!is_valid_path(operation.path) || operation.counter < 0 || operation.counter > counter_max) {
     return refused(Status::bad_arguments);
+  }
+  if (!access.permits(context.credentials, operation.path, Right::write)) {
+    return refused(Status::no_auth);
   }
   const Located znode = find(operation.path);
   if (znode.slot == no_slot) {
@@ -380,6 +419,9 @@ OperationResult TreeState::check(const ApplyContext& context, const Check& opera
 Status TreeState::evaluate(CredentialsView credentials, const Check& operation) const {
   if (!is_valid_path(operation.path)) {
     return Status::bad_arguments;
+  }
+  if (!access.permits(credentials, operation.path, Right::exists)) {
+    return Status::no_auth;
   }
   const SlotNumber slot = find(operation.path).slot;
   if (slot == no_slot) {

@@ -1,6 +1,8 @@
 // The workload of bench/instructions: three replicas in one process, which callgrind counts.
 //
-//   replica_instructions set|create|get|multi      prints the number of requests that were counted
+//   replica_instructions set|create|get|multi [GRANTS]     prints the number of requests that were counted
+//
+// With GRANTS, which may be 0, each client has a certificate, and the cluster has that many grants.
 //
 // A server's turn is what the real loop does, less the system calls: requests arrive as bytes, entries are encoded for
 // the log, and messages cross the links as frames. Each server has a third of the connections.
@@ -9,10 +11,12 @@
 #include <array>
 #include <cstdio>
 #include <deque>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "base/text.hpp"
 #include "formats/entry/batch.hpp"
 #include "formats/peer/peer_payload.hpp"
 #include "replica/testing/harness.hpp"
@@ -174,10 +178,25 @@ std::string request_of(std::string_view kind, std::size_t number) {
                        : request_frame(1, wire::Opcode::set_data, set_body(key_path(number), value));
 }
 
+std::string team_subject(std::size_t number) {
+  return "CN=team" + std::to_string(number) + ",O=Example";
+}
+
+// Each client has a grant for /bench, and the other grants are those of absent teams.
+void add_grants(tree::Tree& tree, std::size_t count) {
+  const tree::Identity super{.scheme = "super", .id = ""};
+  for (std::size_t at = 0; at < count; ++at) {
+    const std::string subject = team_subject(at);
+    const std::string path = at < servers * connections_a_server ? "/bench" : "/team" + std::to_string(at);
+    const tree::AccessRule rule{.kind = tree::AccessRule::Kind::writes, .identity = {"x509", subject}, .target = path};
+    ensure(tree.change_access({.credentials = {&super, 1}}, {.rule = rule}) == tree::Status::ok, "the grants fit");
+  }
+}
+
 // Three nodes with their sessions and znodes.
 class Workload {
  public:
-  Workload() {
+  explicit Workload(std::optional<std::size_t> grants) {
     ServerOptions options;
     options.snapshot_entries = 100'000'000;
     for (std::uint64_t id = 1; id <= servers; ++id) {
@@ -195,9 +214,18 @@ class Workload {
     Requests handshakes;
     for (std::size_t at = 0; at < servers * connections_a_server; ++at) {
       nodes_[at % servers].connections.push_back(nodes_[at % servers].server.open());
+      if (grants) {
+        Node& node = nodes_[at % servers];
+        const VerifiedIdentity login{
+            .scheme = "x509", .id = team_subject(at), .permit = "cert:" + std::string(32, '0')};
+        ensure(node.server.front.add_identity(node.connections.back(), login), "one login fits");
+      }
       handshakes[at % servers].push_back(connect_frame(40'000));
     }
     run(handshakes, false);
+    for (Node& node : nodes_) {
+      add_grants(node.server.replica.tree(), grants.value_or(0));
+    }
     run({{{request_of("fill", 0)}, {}, {}}}, false);
     for (next_ = 1; next_ <= keys;) {
       run_round("fill", false);
@@ -265,12 +293,12 @@ class Workload {
 }  // namespace quorate::replica::testing
 
 int main(int count, char** arguments) {
-  const std::string_view kind = count == 2 ? arguments[1] : "";
+  const std::string_view kind = count == 2 || count == 3 ? arguments[1] : "";
   if (kind != "set" && kind != "create" && kind != "get" && kind != "multi") {
-    std::fputs("usage: replica_instructions set|create|get|multi\n", stderr);
+    std::fputs("usage: replica_instructions set|create|get|multi [GRANTS]\n", stderr);
     return 2;
   }
-  quorate::replica::testing::Workload workload;
+  quorate::replica::testing::Workload workload(quorate::parse_number<std::size_t>(count == 3 ? arguments[2] : ""));
   workload.run_round(kind, false);  // The buffers grow to their size.
   (void)workload.take_reply_bytes();
   std::size_t requests = 0;

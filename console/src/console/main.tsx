@@ -4,6 +4,7 @@ import { type JSX, render } from "preact";
 import { useEffect } from "preact/hooks";
 import { Header } from "../common/header";
 import "./shell/shell.css";
+import { AccessPage } from "./access/page";
 import { DataPage } from "./data/page";
 import { LocksPage } from "./locks/page";
 import { ClusterLabel } from "./shell/label";
@@ -27,6 +28,8 @@ const PAGES: Record<string, { title: string; Page: () => JSX.Element }> = {
   locks: { title: "Locks", Page: LocksPage },
 
   traffic: { title: "Traffic", Page: TrafficPage },
+
+  access: { title: "Access", Page: AccessPage },
 };
 
 function LoginRequired(): JSX.Element {

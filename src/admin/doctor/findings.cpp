@@ -77,6 +77,22 @@ Diagnoses diagnose_rows(const formats::ServerRows& rows) {
            fmt::format("Clients are not known to be served by {}.", servers_text(ailing)), follow_the_step}};
 }
 
+void check_open_tree(const OpenTree& open, Diagnoses& findings) {
+  if (open.path.empty() || open.identities.size() < 2) {
+    return;
+  }
+  const std::string examples =
+      open.shows_identities ? fmt::format(", such as {} and {},", open.identities[0], open.identities[1]) : "";
+  findings.push_back({warning,
+                      "shared_open_tree",
+                      {},
+                      fmt::format("Several identities{} share this cluster, and every client may change {}. An ACL "
+                                  "does not protect the znodes below it.",
+                                  examples, open.path),
+                      "First give every application its subtrees with quorate access grant IDENTITY write PATH, which "
+                      "shuts out all who have no grant there. Then run quorate access close /."});
+}
+
 void check_sizes(const LargeZnodes& large, Diagnoses& findings) {
   const auto others = [](const LargeZnodes::Kind& kind) {
     return kind.count == 1 ? ""
@@ -202,7 +218,7 @@ Inquiry doctor_inquiry() {
   return {.wants_member = true, .load_seconds = LoadHistory::seconds_max, .ended = 100, .wants_checkup = true};
 }
 
-Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters) {
+Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters, const OpenTree& open) {
   Diagnoses findings;
   check_members(survey, findings);
   check_quorums(survey, findings);
@@ -211,6 +227,7 @@ Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCou
   check_history(survey, findings);
   check_sizes(large, findings);
   check_counters(counters, findings);
+  check_open_tree(open, findings);
   check_expiries(survey, findings);
   check_holds(survey, findings);
   // Clang does not compile the std::stable_sort of libstdc++ 12 without a warning.

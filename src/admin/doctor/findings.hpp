@@ -51,11 +51,19 @@ struct HighCounters {
   std::size_t count = 0;
 };
 
+// Evidence that several identities share znodes that every client may change.
+struct OpenTree {
+  std::string path{};                     // One such znode, or empty if there is none.
+  std::vector<std::string> identities{};  // Some that have written, or that ACLs name.
+  bool shows_identities = false;
+};
+
 // Returns the inquiry to send to the members to get a survey for diagnose().
 [[nodiscard]] Inquiry doctor_inquiry();
 
 // Returns the findings, the most severe first.
-[[nodiscard]] Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters = {});
+[[nodiscard]] Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters = {},
+                                 const OpenTree& open = {});
 // Returns the findings that the rows alone show, for when no running member can be asked.
 [[nodiscard]] JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& rows);
 [[nodiscard]] JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings);

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::uint16_t standard_admin_port = 8080;
 constexpr const char* certificate_advice =
-    "the admin port takes certificates only with admin.forceHttps=true and admin.needClientAuth=true";
+    "the admin port takes certificates only with admin.forceHttps=true and admin.wantClientAuth=true";
 
 bool names_admin_ports(const ClusterTarget& target) {
   return !target.admin_ports().empty() || target.source() == ClusterTarget::Source::standard_port;

@@ -81,7 +81,8 @@ bool Coordinator::turn(MonoTime now) {
 bool Coordinator::begin() {
   if (!replica::ZooKeeperCopy::is_unused(replica_.tree())) {
     obstacle_ =
-        "this cluster has znodes or sessions of its own: remove migration.source, or start with empty directories";
+        "this cluster has znodes or sessions of its own, or access rules: remove migration.source, or start with empty "
+        "directories";
     return false;
   }
   obstacle_ = "waiting until all servers have connected with a version that can follow ZooKeeper";

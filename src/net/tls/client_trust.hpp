@@ -2,6 +2,8 @@
 
 #include <span>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "net/tls/context.hpp"
 
@@ -10,5 +12,16 @@ namespace quorate::net::tls {
 // Whether a handshake with `context` would accept a client that presents `chain`, which is a result of client_chain().
 // It does not show that the client has the private key; the handshake that the chain comes from has done that.
 [[nodiscard]] bool trusts_client(const Context& context, std::span<const std::string> chain);
+
+// Returns 32 hexadecimal digits that identify the certificate `der`. They hash only its signed part, because the holder
+// can alter an ECDSA signature, and with it the usual fingerprint, and the certificate stays valid.
+[[nodiscard]] std::string certificate_id(std::string_view der);
+
+struct CertificateName {
+  std::string subject;
+  std::string id;
+};
+// Names the certificates in a PEM text that have not issued another one of them.
+[[nodiscard]] std::vector<CertificateName> name_leaves(std::string_view pem);
 
 }  // namespace quorate::net::tls

@@ -6,13 +6,11 @@
 #include <utility>
 #include <variant>
 
+#include "replica/common/access_reports.hpp"
+#include "tree/access/access_table.hpp"
+
 namespace quorate::replica {
 namespace {
-
-// The hash in a digest id can be attacked offline, so only the user's name is logged.
-std::string_view audited_id(const tree::Identity& identity) {
-  return identity.scheme == "digest" ? identity.id.substr(0, identity.id.find(':')) : identity.id;
-}
 
 std::string audited_acl(tree::AclView acl) {
   namespace may = tree::permission;
@@ -21,12 +19,27 @@ std::string audited_acl(tree::AclView acl) {
   std::string text;
   for (const tree::AclEntry& entry : acl) {
     text.append(text.empty() ? "" : ",").append(entry.identity.scheme).append(":");
-    text.append(audited_id(entry.identity)).append(":");
+    text.append(public_id(entry.identity)).append(":");
     for (const auto& [permission, letter] : letters) {
       text.append((entry.permissions & permission) != 0 ? 1 : 0, letter);
     }
   }
   return text;
+}
+
+void audit_access_change(const AuditSink& sink, AuditEvent event, const tree::AccessChange& change,
+                         tree::Status status) {
+  const tree::AccessRule& rule = change.rule;
+  event.operation = change.removes ? "access:remove:" : "access:add:";
+  event.operation += change.removes && rule.is_grant() ? "grant" : name_of(rule.kind);
+  event.acl = rule.identity.scheme.empty() ? "" : public_name(rule.identity);
+  if (rule.kind != tree::AccessRule::Kind::revoked) {
+    event.znode = rule.target;
+  } else if (!rule.target.empty()) {
+    event.operation.append(":").append(rule.target);
+  }
+  event.result = status == tree::Status::ok ? "success" : "failure";
+  sink(event);
 }
 
 // `Operations` is a single request or an element of a multi. Reads, checks and no-ops yield no event.
@@ -72,8 +85,8 @@ AuditEvent audit_event_of(SessionId session, tree::CredentialsView credentials) 
   for (const tree::Identity& credential : credentials) {
     if (credential.scheme == "ip") {
       event.ip = credential.id;
-    } else if (credential.scheme == "digest" || credential.scheme == "sasl" || credential.scheme == "x509") {
-      event.user.append(audited_id(credential)).append(",");
+    } else if (is_login(credential)) {
+      event.user.append(public_id(credential)).append(",");
     }
   }
   event.user.append(event.ip);
@@ -83,7 +96,9 @@ AuditEvent audit_event_of(SessionId session, tree::CredentialsView credentials) 
 void audit_write(const AuditSink& sink, const AuditEvent& who, const wire::Request& request,
                  std::span<const tree::OperationResult> results) {
   const auto* multi = std::get_if<wire::MultiRequest>(&request);
-  if (multi == nullptr) {
+  if (const auto* change = std::get_if<tree::AccessChange>(&request)) {
+    audit_access_change(sink, who, *change, results.front().status);
+  } else if (multi == nullptr) {
     audit_operation(sink, who, request, results.front());
   } else if (std::ranges::all_of(results, [](const auto& result) { return result.status == tree::Status::ok; })) {
     for (std::size_t i = 0; i < results.size(); ++i) {

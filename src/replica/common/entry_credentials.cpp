@@ -2,6 +2,7 @@
 
 #include "formats/feature_level.hpp"
 #include "tree/acl/scheme_ids.hpp"
+#include "tree/common/access_rule.hpp"
 
 namespace quorate::replica {
 
@@ -11,6 +12,9 @@ tree::CredentialsView with_scheme_permits(const Submission& write, std::span<con
     return write.credentials;
   }
   storage.assign(write.credentials.begin(), write.credentials.end());
+  if (feature_level < formats::access_level) {
+    std::erase_if(storage, tree::is_certificate_mark);  // Only a revocation looks at it, so save the bytes.
+  }
   if (feature_level < formats::acl_schemes_level) {
     // Older releases let the SASL user "super" match every sasl ACL entry, so they would apply a write that newer
     // members refuse. Drop that identity while such a release may be in the cluster.

@@ -15,7 +15,7 @@ tree::Status answer_data(const ReadingClient& client, const tree::Tree& tree, co
                          const wire::PathWatchRequest& wanted) {
   const std::string_view path = named(wanted.path);
   const auto znode = tree.find(path);
-  if (const tree::Status status = read_access(tree, client.credentials, znode); status != tree::Status::ok) {
+  if (const tree::Status status = read_access(tree, client.credentials, path, znode); status != tree::Status::ok) {
     return status;
   }
   if (wanted.watch && !client.watches.add(client.watcher, path, tree::WatchKind::data)) {
@@ -32,7 +32,7 @@ tree::Status answer_exists(const ReadingClient& client, const tree::Tree& tree, 
   if (!znode && path.contains('\0')) {
     return tree::Status::bad_arguments;
   }
-  const tree::Status status = read_access(tree, client.credentials, znode);
+  const tree::Status status = read_access(tree, client.credentials, path, znode, tree::Right::exists);
   // Unlike getData, exists also sets a watch on a missing znode (gotcha 9).
   if (wanted.watch && status != tree::Status::no_auth &&
       !client.watches.add(client.watcher, path, tree::WatchKind::data)) {
@@ -47,8 +47,8 @@ tree::Status answer_exists(const ReadingClient& client, const tree::Tree& tree, 
 tree::Status answer_acl(const ReadingClient& client, const tree::Tree& tree, const wire::ReplyHeader& header,
                         std::string_view path) {
   const auto znode = tree.find(named(path));
-  const bool is_admin = znode && tree.allows(znode->acl, tree::permission::admin, client.credentials);
-  const tree::Status status = is_admin ? tree::Status::ok : read_access(tree, client.credentials, znode);
+  const bool is_admin = znode && tree::may_use(tree, client.credentials, path, znode->acl, tree::permission::admin);
+  const tree::Status status = is_admin ? tree::Status::ok : read_access(tree, client.credentials, path, znode);
   if (status == tree::Status::ok) {
     wire::encode_acl_reply(client.out, header, tree.acls().entries(znode->acl), znode->stat, !is_admin);
   }
@@ -57,15 +57,19 @@ tree::Status answer_acl(const ReadingClient& client, const tree::Tree& tree, con
 
 tree::Status answer_count(const ReadingClient& client, const tree::Tree& tree, const wire::ReplyHeader& header,
                           std::string_view path) {
-  const tree::Status status = read_access(tree, client.credentials, tree.find(path));
+  const tree::Status status = read_access(tree, client.credentials, path, tree.find(path));
   if (status == tree::Status::ok) {
-    wire::encode_int_reply(client.out, header, static_cast<std::int32_t>(tree.count_descendants(path).value_or(0)));
+    const std::int64_t count = tree.count_descendants(path).value_or(0) - count_hidden(tree, client.credentials, path);
+    wire::encode_int_reply(client.out, header, static_cast<std::int32_t>(count));
   }
   return status;
 }
 
-tree::Status answer_add_watch(const ReadingClient& client, const wire::ReplyHeader& header,
+tree::Status answer_add_watch(const ReadingClient& client, const tree::Tree& tree, const wire::ReplyHeader& header,
                               const wire::AddWatchRequest& wanted) {
+  if (!tree.permits(client.credentials, wanted.path, tree::Right::read)) {
+    return tree::Status::no_auth;
+  }
   if (!client.watches.add(client.watcher, wanted.path, wanted.kind)) {
     return too_many_watches;
   }
@@ -85,8 +89,11 @@ tree::Status answer_watch_check(const ReadingClient& client, const wire::ReplyHe
 
 }  // namespace
 
-tree::Status read_access(const tree::Tree& tree, tree::CredentialsView credentials,
-                         const std::optional<tree::ZnodeView>& znode) {
+tree::Status read_access(const tree::Tree& tree, tree::CredentialsView credentials, std::string_view path,
+                         const std::optional<tree::ZnodeView>& znode, tree::Right right) {
+  if (!tree.permits(credentials, path, right)) {
+    return tree::Status::no_auth;
+  }
   if (!znode) {
     return tree::Status::no_node;
   }
@@ -105,7 +112,7 @@ tree::Status answer_simple_read(const ReadingClient& client, const tree::Tree& t
     case wire::Opcode::get_all_children_number:
       return answer_count(client, tree, header, std::get<wire::PathRequest>(request).path);
     case wire::Opcode::add_watch:
-      return answer_add_watch(client, header, std::get<wire::AddWatchRequest>(request));
+      return answer_add_watch(client, tree, header, std::get<wire::AddWatchRequest>(request));
     case wire::Opcode::check_watches:
     case wire::Opcode::remove_watches:
       return answer_watch_check(client, header, std::get<wire::WatcherRequest>(request),

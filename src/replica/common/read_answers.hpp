@@ -36,9 +36,10 @@ struct ReadingClient {
   tree::WatcherId watcher{};
 };
 
-// Checks that the znode exists and is readable. Returns ok, no_node or no_auth.
-[[nodiscard]] tree::Status read_access(const tree::Tree& tree, tree::CredentialsView credentials,
-                                       const std::optional<tree::ZnodeView>& znode);
+// Checks that the znode at `path` is readable and exists. Returns ok, no_node or no_auth.
+[[nodiscard]] tree::Status read_access(const tree::Tree& tree, tree::CredentialsView credentials, std::string_view path,
+                                       const std::optional<tree::ZnodeView>& znode,
+                                       tree::Right right = tree::Right::read);
 
 // Answers getData, exists, getACL, getAllChildrenNumber, addWatch, checkWatches, removeWatches, sync or a ping. It
 // appends the reply and returns ok, or appends nothing and returns the error. A read whose watch exceeds the limits

@@ -75,6 +75,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
   mail.reply_bytes_max = config_->sizes.multi_read_bytes_max;
   barriers_->force_read_only(mail.serves_reads_only);
   barriers_->set_tree_complete(mail.is_tree_complete);
+  authenticator_->close_revoked();
   // The mailbox comes first, so that an event is sent before any read can show the change that it announces.
   if (!delivery_->drain(mail)) {
     answer_pings(delivery_->next_zxid(mail));
@@ -226,6 +227,7 @@ void Front::take_output(FrontOutput& into, FrontOutput::Wanted wanted) {
   }
   into.words = reader_->take_words();
   into.history_requests = history_->take_requests();
+  into.logins = authenticator_->take_logins();
   into.wanted_leader = authenticator_->take_wanted_leader();
   into.sasl_tokens.clear();
   into.actions.clear();

@@ -12,6 +12,7 @@ FrontOutput FrontOutput::detach() {
   FrontOutput copy;
   copy.writes = std::exchange(writes, {});
   copy.touches = std::exchange(touches, {});
+  copy.logins = std::exchange(logins, {});
   copy.barrier = std::exchange(barrier, std::nullopt);
   copy.words = std::exchange(words, {});
   copy.history_requests = std::exchange(history_requests, {});

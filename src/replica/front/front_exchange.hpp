@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "replica/common/credentials.hpp"
 #include "replica/common/submission.hpp"
 #include "replica/front/auth/identity.hpp"
 #include "replica/front/common/front_output.hpp"
@@ -29,6 +30,7 @@ class FrontOutput {
   // These fields are handled by the replica's event loop.
   std::vector<Submission> writes;  // In submission order.
   std::vector<SessionTouch> touches;
+  std::vector<SessionLogin> logins;
   // A request to call node::Node::read_index(), once for all the reads that are waiting.
   std::optional<ReadBarrier> barrier;
   std::vector<FourLetterWord> words;
@@ -39,8 +41,8 @@ class FrontOutput {
   std::vector<ConnectionAction> actions;  // At most one per connection.
 
   [[nodiscard]] bool concerns_replica() const {
-    return !writes.empty() || !touches.empty() || barrier || !words.empty() || !history_requests.empty() ||
-           wanted_leader;
+    return !writes.empty() || !touches.empty() || !logins.empty() || barrier || !words.empty() ||
+           !history_requests.empty() || wanted_leader;
   }
   // Moves the fields for the replica's loop into a new output. That output owns copies of the writes' bytes, so the
   // front can reuse its buffers.

@@ -389,6 +389,8 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
     }
     tree_.multi(context_, multi->operations, outcome_.results);
     return tree::Status::ok;  // A multi reports its failures in the body of the reply (protocol 3.14).
+  } else if (const auto* change = std::get_if<tree::AccessChange>(&request)) {
+    outcome_.result = {.status = tree_.change_access(context_, *change), .path = {}, .stat = {}};
   } else {
     return tree::Status::unimplemented;
   }
@@ -475,7 +477,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   // The ACL is normally checked after parsing. But parsing a long request takes seconds on every server, so reject an
   // unauthorized long request first.
   constexpr std::size_t long_bytes = 4096;
-  const bool may_change = tree_.allows(znode->acl, tree::permission::write, command.credentials);
+  const bool may_change = may_use(tree_, command.credentials, tree::members_path, znode->acl, tree::permission::write);
   if (!may_change && command.request.size() > long_bytes) {
     return rejected(tree::Status::no_auth);
   }

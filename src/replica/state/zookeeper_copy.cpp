@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.hpp"
+#include "tree/access/access_table.hpp"
 #include "tree/common/path.hpp"
 #include "tree/mirror.hpp"
 #include "tree/quota.hpp"
@@ -37,7 +38,7 @@ Zxid first_zxid_after(std::int64_t zxid) {
 
 bool ZooKeeperCopy::is_unused(const tree::Tree& tree) {
   constexpr std::size_t system_znodes = 4;
-  return tree.znode_count() == system_znodes && tree.sessions().size() == 0;
+  return tree.access().empty() && tree.znode_count() == system_znodes && tree.sessions().size() == 0;
 }
 
 ZooKeeperCopy::Effect ZooKeeperCopy::apply(const wire::MigrationStep& step, NodeId leader, WallTime time) {

@@ -30,7 +30,7 @@ class ZooKeeperCopy {
 
   explicit ZooKeeperCopy(tree::Tree& tree) : tree_(tree) {}
 
-  // Whether the tree has no user znodes or sessions, so that a migration may replace it.
+  // Whether the tree has no user znodes, sessions or access rules, so that a migration may replace it.
   [[nodiscard]] static bool is_unused(const tree::Tree& tree);
 
   void load(const wire::MigrationState& state) { state_ = state; }

@@ -15,6 +15,7 @@ void add_all_routes(AdminRouter& router) {
     ConsoleApi& api = ConsoleApi::install(router);
     add_cluster_routes(api);
     add_doctor_route(api);
+    add_access_routes(api);
     add_znode_reads(api);
     add_znode_changes(api);
     add_subtree_routes(api);

@@ -13,6 +13,7 @@
 #include "server/config/client_tls_config.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
+#include "server/tls/certificate_login.hpp"
 
 namespace quorate::server {
 
@@ -153,11 +154,9 @@ void HandshakeWorker::finish_handshake(Position position) {
     return;
   }
   shared_.limit.refund(client.host, position->second.ticket);
-  // The subject may be empty if a certificate has only alternative names. Such clients get no identity, because they
-  // would all share it.
-  if (facts.subject && !facts.subject->empty()) {
-    client.identity = {
-        .scheme = "x509", .id = *facts.subject, .is_super = *facts.subject == shared_.config->super_user};
+  if (facts.subject) {
+    client.identity =
+        certificate_login(*facts.subject, net::tls::client_chain(client.stream), shared_.config->super_user);
   }
   log_debug(fmt::format("TLS with {}:{}: {}, {}, {}", client.host, client.port, facts.protocol, facts.cipher_suite,
                         facts.subject.value_or("no certificate")));

@@ -81,6 +81,11 @@ class AdminConfigReader {
       TlsConfig tls = read_tls_config("ssl.quorum.", needed_by, values_, findings_);
       tls.client_auth =
           values_.is_true("admin.needClientAuth") ? net::tls::ClientAuth::need : net::tls::ClientAuth::none;
+      if (tls.client_auth == net::tls::ClientAuth::none && values_.is_true("admin.wantClientAuth")) {
+        std::vector<Finding> of_client_port;
+        tls.trust_store = read_tls_config("ssl.", needed_by, values_, of_client_port).trust_store;
+        tls.client_auth = tls.trust_store.path.empty() ? net::tls::ClientAuth::none : net::tls::ClientAuth::want;
+      }
       config_.tls = std::move(tls);
     }
   }
@@ -112,6 +117,11 @@ class AdminConfigReader {
   void read_admin_port() {
     HttpPortConfig& port = add_port("admin.serverAddress", "admin.serverPort", read_admin_security());
     port.has_commands = true;
+    if (values_.is_true("admin.wantClientAuth") &&
+        (!config_.tls || config_.tls->client_auth == net::tls::ClientAuth::none)) {
+      report(Finding::Severity::warning, "admin.wantClientAuth",
+             " has no effect without admin.forceHttps=true and ssl.trustStore.location");
+    }
     if (values_.text("admin.serverAddress").empty()) {
       port.host = "127.0.0.1";  // An empty value, as from an unset template variable, must not expose the port.
     }

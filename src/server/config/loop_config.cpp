@@ -6,10 +6,13 @@
 
 #include "admin/four_letter_words.hpp"
 #include "host/posix/true_random.hpp"
+#include "net/tls/client_trust.hpp"
 #include "server/config/auth_config.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/process_facts.hpp"
 #include "storage/posix_disk.hpp"
+#include "tree/access/access_table.hpp"
 
 namespace quorate::server {
 
@@ -110,6 +113,26 @@ int client_backlog(const Config& config) {
   return config.listen_backlog <= 0 ? standard : config.listen_backlog;
 }
 
+replica::Owners owners_of(const Config& config) {
+  replica::Owners owners;
+  const auto add = [](std::vector<std::string>& names, std::string_view scheme, std::string_view id) {
+    if (!id.empty()) {
+      names.push_back(tree::public_name({.scheme = scheme, .id = id}));
+    }
+  };
+  add(owners.super_users, "digest", config.super_digest);
+  add(owners.super_users, "x509", config.admin.x509_super_user);
+  for (const std::string& user : config.sasl ? config.sasl->super_users : std::vector<std::string>()) {
+    add(owners.super_users, "sasl", user);
+  }
+  if (config.client_tls) {
+    for (const auto& own : net::tls::name_leaves(auth::load_key_store(config.client_tls->tls.key_store).value_or(""))) {
+      add(owners.servers, "x509", own.subject);
+    }
+  }
+  return owners;
+}
+
 replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
   replica::FrontConfig made;
   static const std::string shared = draw_secret();
@@ -131,6 +154,7 @@ replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
   // Stay below Raft's limit, beyond which writes would be refused instead of waiting for a leader.
   made.outstanding_max = std::min(config.outstanding_max, raft::Limits{}.uncommitted_entries_max / 2);
   made.super_digest = config.super_digest;
+  made.owners = owners_of(config);
   made.digest_enabled = config.digest_enabled;
   made.digest_algorithm = config.digest_algorithm;
   made.enforced_schemes = config.enforced_schemes;

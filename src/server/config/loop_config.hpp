@@ -23,4 +23,7 @@ namespace quorate::server {
 // Returns the configuration for one of `fronts` client loops. Server-wide limits are divided among the loops.
 [[nodiscard]] replica::FrontConfig front_config(const Config& config, std::size_t fronts = 1);
 
+// It reads the key store of the client port.
+[[nodiscard]] replica::Owners owners_of(const Config& config);
+
 }  // namespace quorate::server

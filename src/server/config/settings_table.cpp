@@ -157,6 +157,8 @@ constexpr std::array admin_rows = std::to_array<Setting>({
      "true: accept [HTTPS](monitoring.md#https) as well as HTTP."},
     {"admin.forceHttps", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: accept only HTTPS.", false, Protection::when_true},
+    {"admin.wantClientAuth", "", Kind::lenient, "false", 0, 0, "", Effect::active,
+     "true: HTTPS clients may log in with a certificate that ssl.trustStore.location trusts, and may connect without one."},
     {"admin.needClientAuth", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: HTTPS clients need a certificate that ssl.quorum.trustStore.location trusts.", false, Protection::when_true},
     {"admin.snapshot.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::active,

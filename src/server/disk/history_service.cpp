@@ -13,6 +13,7 @@
 #include "node/state/clock_keeper.hpp"
 #include "paxos/cluster.hpp"
 #include "server/process/logging.hpp"
+#include "tree/access/access_table.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::server {
@@ -119,6 +120,8 @@ void HistoryService::ask(replica::HistoryRequest asked, Receiver done) {
     done(std::unexpected(tree::Status::unimplemented));
   } else if (!request || !tree::is_valid_path(request->path)) {
     done(std::unexpected(tree::Status::bad_arguments));
+  } else if (!replica_.tree().access().permits(asked.credentials(), request->path, tree::Right::exists)) {
+    done(std::unexpected(tree::Status::no_auth));
   } else if (new_queries_.size() >= history_queries_max) {
     done(std::unexpected(tree::Status::operation_timeout));
   } else {

@@ -12,6 +12,7 @@
 #include "server/startup/stored_state.hpp"
 #include "storage/recovery/explain.hpp"
 #include "storage/whole_file.hpp"
+#include "tree/access/access_table.hpp"
 #include "wire/disk/content_format.hpp"
 
 namespace quorate::server {
@@ -98,8 +99,12 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
       "next: make ZooKeeper's user the owner of {}, and start ZooKeeper with it as dataDir and with an empty "
       "dataLogDir\n"
       "      for an ensemble, give every server the export with the highest term and, among those, the highest entry\n"
-      "      set extendedTypesEnabled=true if there are TTL znodes; ZooKeeper deletes them otherwise\n",
-      state.tree().znode_count(), state.tree().sessions().size(), raw(last.index), raw(last.term), to, name, to);
+      "      set extendedTypesEnabled=true if there are TTL znodes; ZooKeeper deletes them otherwise\n{}",
+      state.tree().znode_count(), state.tree().sessions().size(), raw(last.index), raw(last.term), to, name, to,
+      state.tree().access().empty()
+          ? ""
+          : "warning: ZooKeeper will not enforce the grants and revocations of quorate access, and the export does not "
+            "hold them. Only ACLs protect these znodes there\n");
 }
 
 }  // namespace quorate::server

@@ -456,8 +456,10 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
     draw_cluster(prng, plan);
     draw_membership_scenario(plan);
     draw_quorum_scenario(plan, options.may_have_groups);
-    plan.knobs.has_wide_counters = plan.program == ProgramKind::history && plan.seed % 3 == 0 &&
+    plan.knobs.has_wide_counters = options.program == ProgramKind::history && plan.seed % 3 == 0 &&
                                    !plan.knobs.has_groups && plan.knobs.scenario != Scenario::upgrade;
+    plan.knobs.has_grants = options.program == ProgramKind::replica && plan.seed % 5 == 2 && !plan.knobs.has_groups &&
+                            plan.knobs.scenario == Scenario::none && !plan.knobs.has_old_server;
     plan.program = options.program;
   }
   std::ranges::sort(plan.faults, {},

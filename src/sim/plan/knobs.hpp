@@ -59,6 +59,7 @@ struct Knobs {
   // Every server has keeperExtensions=true, and the clients send ClickHouse Keeper's extra request types.
   bool has_keeper_extensions = false;
   bool has_wide_counters = false;  // The servers with odd ids have wideSequenceCounters (S-250).
+  bool has_grants = false;         // Some clients change the access rules, and use the paths that those guard.
   bool has_old_server = false;     // Server 1 starts with a binary that is too old to support keeperExtensions.
 
   bool has_groups = false;       // the voters get groups and weights, which change during the run.

@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
 #include "formats/feature_level.hpp"
+#include "replica/sessions/ended_sessions.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::sim {
@@ -223,7 +224,8 @@ void Chronicle::request(const wire::Command& command, Written& written) {
     return;  // The write was sent before the session's latest reconnect, so it has no effect.
   }
   written.is_void = false;
-  if (session != nullptr) {
+  // The entry with which a server ends the session of a revoked identity is no write of that client, and has no xid.
+  if (session != nullptr && std::ranges::count(command.credentials, replica::operator_mark) == 0) {
     judge_order(command);
   }
   if (command.opcode == wire::Opcode::close_session) {
@@ -274,6 +276,12 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
     written.is_void = written.status == Status::ok;  // An accepted reconfig is answered when the change ends.
     return;
   }
+  const tree::testing::AccessModel& rules = access(context_.zxid);
+  if (const auto* change = std::get_if<tree::AccessChange>(&request_)) {
+    written.status =
+        rules.is_operator(command.credentials) ? (access_[context_.zxid] = rules).change(*change) : Status::no_auth;
+    return;
+  }
   if (const auto* multi = std::get_if<wire::MultiRequest>(&request_)) {
     written.results = tree_.multi(context_, multi->operations);
     written.opcodes.assign(multi->opcodes.begin(), multi->opcodes.end());
@@ -282,6 +290,10 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
   std::visit(
       [&](const auto& operation) {
         if constexpr (std::is_constructible_v<tree::Operation, decltype(operation)>) {
+          if (!rules.permits(command.credentials, operation.path, tree::Right::write)) {
+            written.status = Status::no_auth;  // Only Tenants use guarded paths, and they send no multi.
+            return;
+          }
           written.results.push_back(tree_.apply(context_, operation));
           written.status = written.results.front().status;
         }

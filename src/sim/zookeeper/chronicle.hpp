@@ -18,6 +18,7 @@
 #include "raft/common/entry.hpp"
 #include "sim/checkers/judges.hpp"
 #include "sim/zookeeper/members_model.hpp"
+#include "tree/testing/access_model.hpp"
 #include "tree/testing/tree_model.hpp"
 #include "wire/entry/command.hpp"
 #include "wire/zookeeper/requests.hpp"
@@ -92,6 +93,8 @@ class Chronicle {
   // The highest feature level that an entry has raised the cluster to, or 0 if there was no raise.
   [[nodiscard]] std::uint32_t level() const { return level_; }
   [[nodiscard]] Zxid last() const { return Zxid{static_cast<std::int64_t>(written_.size()) - 1}; }
+  // Returns the access rules as of the zxid `at`.
+  [[nodiscard]] const tree::testing::AccessModel& access(Zxid at) const { return (--access_.upper_bound(at))->second; }
   // Returns null if no entry with this zxid is committed.
   [[nodiscard]] const Written* find(Zxid zxid) const;
   // Returns the znode as of the zxid `at`, or null if it did not exist then.
@@ -140,6 +143,7 @@ class Chronicle {
   Judges& judges_;
   tree::testing::TreeModel tree_;
   MembersModel members_;
+  std::map<Zxid, tree::testing::AccessModel> access_{{Zxid{}, {}}};
   std::map<NodeId, Stream> streams_;
   std::map<std::string, Past, std::less<>> past_;
   std::vector<Written> written_;                              // The result of each entry, by log index.

@@ -186,7 +186,8 @@ void MembershipChecker::check_feature_level() const {
                               self_.keeps_history();
   if (around_.judges.checks("R-121") && level > level_due(formats::known_feature_level()) && !is_for_history &&
       !(level == formats::groups_level && around_.knobs.has_groups) &&
-      !(level == formats::wide_counters_level && around_.knobs.has_wide_counters)) {
+      !(level == formats::wide_counters_level && around_.knobs.has_wide_counters) &&
+      !(level == formats::access_level && around_.knobs.has_grants)) {
     around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));
   }
   counters_.held_level_rounds +=

@@ -20,7 +20,7 @@
 
 namespace quorate::sim {
 
-class ReplicaWorkload final : public Workload {
+class ReplicaWorkload : public Workload {
  public:
   ReplicaWorkload(const Surroundings& around, std::uint64_t seed);
   ~ReplicaWorkload() override;
@@ -41,6 +41,9 @@ class ReplicaWorkload final : public Workload {
   void judge() override;
   void go_on_after_loss(bool is_needed, const std::function<void(std::int64_t)>& run_for) override;
   void add_to(Report& report) const override;
+
+ protected:
+  [[nodiscard]] const Society& society() const { return society_; }
 
  private:
   void judge_expiry(Term term, const Written& written);

@@ -12,6 +12,7 @@
 #include "base/ensure.hpp"
 #include "tree/acl/address.hpp"
 #include "tree/acl/scheme_ids.hpp"
+#include "tree/common/access_rule.hpp"
 
 namespace quorate::tree {
 namespace {
@@ -28,11 +29,6 @@ bool is_world_anyone(const Identity& identity) {
 
 bool is_super(CredentialsView credentials) {
   return std::ranges::any_of(credentials, [](const Identity& one) { return one.scheme == "super"; });
-}
-
-// Returns whether the scheme `auth` expands to this credential (protocol 6.4). An IP address does not count.
-bool is_authenticated(const Identity& credential) {
-  return credential.scheme == "digest" || credential.scheme == "sasl" || credential.scheme == "x509";
 }
 
 // Orders ACL entries, and distinguishes null from empty strings as the wire format does.
@@ -75,7 +71,7 @@ bool expand_auth(std::int32_t permissions, CredentialsView credentials, std::siz
                  std::vector<AclEntry>& into) {
   const std::size_t before = into.size();
   for (const Identity& credential : credentials) {
-    if (!is_authenticated(credential)) {
+    if (!is_login(credential)) {
       continue;
     }
     expanded_bytes += 12 + credential.scheme.size() + credential.id.size();
@@ -114,7 +110,7 @@ bool matches(const Identity& acl_identity, const Identity& credential) {
            acl_identity.id == credential.id.substr(any_sasl_user_prefix.size());
   }
   // Unlike in ZooKeeper, a SASL user named `super` is a user like any other.
-  if (is_authenticated(credential)) {
+  if (is_login(credential)) {
     return acl_identity.id == credential.id;
   }
   if (scheme == "ip") {

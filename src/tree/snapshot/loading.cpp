@@ -76,6 +76,14 @@ class Loader {
     return {};
   }
 
+  Result<void> take(const AccessRule& rule) {
+    const std::size_t before = state_.access.size();
+    if (state_.access.change({.rule = rule}) != Status::ok || state_.access.size() == before) {
+      return corrupt("an access rule is doubled or impossible");
+    }
+    return {};
+  }
+
   Result<void> take(const AclImage& image) {
     if (!state_.acls.restore(image.id, image.acl)) {
       return corrupt("ACL " + std::to_string(std::to_underlying(image.id)) + " is doubled or impossible");

@@ -131,6 +131,7 @@ void Tree::begin_snapshot(std::function<void(const SnapshotItem&)> write) {
   for (const TimeCorrection& correction : state.time.corrections.all()) {
     walk.write(correction);
   }
+  state.access.for_each([&](const AccessRule& rule) { walk.write(rule); });
   state.acls.for_each([&](AclId id, AclView acl) { walk.write(AclImage{.id = id, .acl = acl}); });
 }
 

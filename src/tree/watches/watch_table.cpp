@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/scratch.hpp"
+#include "tree/access/access_table.hpp"
 #include "tree/watches/watch_registry.hpp"
 
 namespace quorate::tree {
@@ -54,8 +55,9 @@ struct WatchTable::Step {
   Zxid zxid{};
   std::uint64_t number = 0;  // Stored in each watcher that this step handles, to prevent duplicate events.
   const AclTable& acls;
+  const AccessTable* access = nullptr;
   AclId acl{};
-  bool open_to_all = false;  // Anyone may read the znode, so no credentials are checked.
+  bool open_to_all = false;  // The ACL lets anyone read the znode.
   bool announced = false;    // The event is in events_. It is added for its first recipient.
 };
 
@@ -114,7 +116,7 @@ bool WatchTable::remove(WatcherId watcher, std::string_view path, WatcherType ty
   return registrations_ < before;
 }
 
-void WatchTable::fire(const Change& change, const AclTable& acls, bool skip_acl) {
+void WatchTable::fire(const Change& change, const AclTable& acls, bool skip_acl, const AccessTable* access) {
   if (empty()) {
     return;
   }
@@ -125,6 +127,7 @@ void WatchTable::fire(const Change& change, const AclTable& acls, bool skip_acl)
                 .zxid = change.zxid,
                 .number = ++steps_,
                 .acls = acls,
+                .access = access,
                 .acl = acl,
                 .open_to_all = skip_acl || acls.allows(acl, permission::read, {}),
                 .announced = false};
@@ -206,16 +209,18 @@ std::size_t WatchTable::bytes() const {
          (events_.watchers.capacity() * sizeof(WatcherId)) + events_.paths.capacity();
 }
 
-void WatchTable::deliver(Step& step, std::uint32_t watcher) {
+void WatchTable::deliver(Step& step, std::uint32_t watcher, Right needed) {
   auto& receiver = registry_->watcher(watcher);
   if (receiver.step == step.number) {
     return;
   }
   receiver.step = step.number;
-  if (!step.open_to_all) {
+  if (!step.open_to_all || step.access != nullptr) {
     const CredentialsView credentials =
         receiver.credentials == nullptr ? CredentialsView{} : CredentialsView{receiver.credentials->list};
-    if (!step.acls.allows(step.acl, permission::read, credentials)) {
+    const bool is_allowed = step.open_to_all || step.acls.allows(step.acl, permission::read, credentials) ||
+                            (step.access != nullptr && step.access->is_operator(credentials));
+    if (!is_allowed || (step.access != nullptr && !step.access->permits(credentials, step.path, needed))) {
       return;
     }
   }
@@ -240,7 +245,7 @@ void WatchTable::fire_data(Step& step) {
   if (registry_->has_exact()) {
     const std::uint32_t path = registry_->find_path(step.path, step.hash);
     if (path != no_watch) {
-      registry_->for_each(path, WatchKind::data, to);
+      registry_->for_each(path, WatchKind::data, [&](std::uint32_t watcher) { deliver(step, watcher, Right::exists); });
       registry_->for_each(path, WatchKind::persistent, to);
       registrations_ -= registry_->consume(path, WatchKind::data);
     }

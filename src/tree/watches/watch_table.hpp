@@ -14,6 +14,7 @@
 
 #include "base/ids.hpp"
 #include "tree/acl/acl.hpp"
+#include "tree/common/access_rule.hpp"
 #include "tree/common/types.hpp"
 
 namespace quorate::tree {
@@ -71,6 +72,7 @@ struct WatchEvents {
   [[nodiscard]] std::span<const WatcherId> watchers_of(const Event& event) const;
 };
 
+class AccessTable;
 class WatchRegistry;
 
 class WatchTable {
@@ -100,8 +102,8 @@ class WatchTable {
   // The tree calls this for each change. It runs the steps of protocol 7.4 in order, and a watcher gets at most one
   // event per step. Within a step, one-shot watches fire first, then persistent ones, then recursive ones from the root
   // down, each in registration order. A one-shot watch is consumed even if the ACL hides its event. `skip_acl` is
-  // Switches::skip_acl.
-  void fire(const Change& change, const AclTable& acls, bool skip_acl);
+  // Switches::skip_acl. `access` is null if there are no access rules.
+  void fire(const Change& change, const AclTable& acls, bool skip_acl, const AccessTable* access = nullptr);
 
   // Moves the events fired since the last call to `into`, whose old buffers are reused.
   void take_events(WatchEvents& into);
@@ -130,7 +132,7 @@ class WatchTable {
   // The state of delivering one event, which is one step of protocol 7.4.
   struct Step;
 
-  void deliver(Step& step, std::uint32_t watcher);
+  void deliver(Step& step, std::uint32_t watcher, Right needed = Right::read);
   void fire_data(Step& step);
   void fire_child(Step& step);
 

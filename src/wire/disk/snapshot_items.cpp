@@ -16,7 +16,7 @@ namespace quorate::wire {
 
 namespace {
 
-enum class Tag : std::uint8_t { state = 1, acl = 2, session = 3, znode = 4, time_correction = 5 };
+enum class Tag : std::uint8_t { state = 1, acl = 2, session = 3, znode = 4, time_correction = 5, access_rule = 6 };
 
 constexpr std::uint64_t migration_tag = 2;  // The tags of the snapshot header's extensions.
 constexpr std::uint64_t erasure_tag = 4;
@@ -59,6 +59,14 @@ void pack(Packer& packer, const tree::TimeCorrection& correction) {
   for (const std::int64_t field :
        {raw(correction.zxid), raw(correction.at), raw(correction.since), correction.shift_ms}) {
     packer.write_zigzag(field);
+  }
+}
+
+void pack(Packer& packer, const tree::AccessRule& rule) {
+  packer.write_byte(std::to_underlying(Tag::access_rule));
+  packer.write_byte(std::to_underlying(rule.kind));
+  for (const std::string_view text : {rule.identity.scheme, rule.identity.id, rule.target}) {
+    packer.write_sized(text);
   }
 }
 
@@ -225,6 +233,11 @@ Result<std::size_t> decode_item(ByteView bytes, std::vector<tree::AclEntry>& scr
       break;
     case Tag::znode:
       into = read_znode(unpacker);
+      break;
+    case Tag::access_rule:
+      into = tree::AccessRule{.kind = tree::AccessRule::Kind{unpacker.read_byte()},
+                              .identity = {.scheme = unpacker.read_sized(), .id = unpacker.read_sized()},
+                              .target = unpacker.read_sized()};
       break;
     case Tag::time_correction:
       into = tree::TimeCorrection{.zxid = Zxid{unpacker.read_zigzag()},

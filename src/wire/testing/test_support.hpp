@@ -116,6 +116,12 @@ inline std::string text_of(const ReconfigRequest& request) {
   return "joining=" + quoted(request.joining) + " leaving=" + quoted(request.leaving) +
          " members=" + quoted(request.new_members) + " config=" + std::to_string(request.current_config);
 }
+inline std::string text_of(const AccessQuery& query) {
+  return "target=" + quoted(query.target) + " id=" + quoted(query.identity.id);
+}
+inline std::string text_of(const tree::AccessChange& change) {
+  return text_of(AccessQuery{.target = change.rule.target, .identity = change.rule.identity});
+}
 inline std::string text_of(const Request& request) {
   return std::visit([](const auto& one) { return text_of(one); }, request);
 }

@@ -64,6 +64,8 @@ constexpr auto quorate_opcodes = std::to_array<OpcodeInfo>({
     {Opcode::get_children_page, "getChildrenPage", "GETC", OpClass::read, true},
     {Opcode::get_znode, "getZnode", "GETD", OpClass::read, true},
     {Opcode::import_znode, "importZnode", "CREA", OpClass::write, false},
+    {Opcode::change_access, "changeAccess", "SETAC", OpClass::write, true},
+    {Opcode::get_access, "getAccess", "GETAC", OpClass::read, true},
 });
 
 constexpr std::int32_t lowest = -11;

@@ -47,12 +47,14 @@ enum class Opcode : std::int32_t {
   try_remove = 505,
   list_with_data = 506,
   list_recursive = 507,
-  // Quorate's extensions (H-401, H-506, S-225, U-202, U-205).
+  // Quorate's extensions (H-401, H-506, S-225, U-202, U-205, A-301, A-304).
   get_changes = 7001,
   raise_counter = 7002,
   get_children_page = 7003,
   get_znode = 7004,
   import_znode = 7005,  // Only in a multi.
+  change_access = 7006,
+  get_access = 7007,
   create_session = -10,
   close_session = -11,
   error = -1,

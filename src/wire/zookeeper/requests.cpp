@@ -8,6 +8,7 @@
 #include "base/ensure.hpp"
 #include "formats/feature_level.hpp"
 #include "tree/acl/acl.hpp"
+#include "wire/zookeeper/access_requests.hpp"
 #include "wire/zookeeper/jute.hpp"
 #include "wire/zookeeper/replies.hpp"
 
@@ -476,6 +477,10 @@ Status decode_multi_read(Reader& reader, Dialect dialect, DecodeScratch& scratch
     case Opcode::raise_counter:
       into = read_raise_counter(reader);
       return verdict(reader);
+    case Opcode::change_access:
+    case Opcode::get_access:
+      into = read_access_request(reader, opcode);
+      return verdict(reader);
     case Opcode::multi_read:
       return decode_multi_read(reader, dialect, scratch, into);
     case Opcode::get_acl:
@@ -573,7 +578,9 @@ std::optional<ConnectRequest> decode_connect(ByteView frame) {
 std::uint32_t level_needed_by(const Request& request) {
   const auto* multi = std::get_if<MultiRequest>(&request);
   if (multi == nullptr) {
-    return std::holds_alternative<tree::RaiseCounter>(request) ? formats::counters_level : 0;
+    return std::holds_alternative<tree::RaiseCounter>(request)   ? formats::counters_level
+           : std::holds_alternative<tree::AccessChange>(request) ? formats::access_level
+                                                                 : 0;
   }
   std::uint32_t level = 0;
   for (const tree::Operation& operation : multi->operations) {

@@ -12,6 +12,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "tree/common/access_rule.hpp"
 #include "tree/common/status.hpp"
 #include "tree/common/types.hpp"
 #include "tree/tree.hpp"
@@ -94,12 +95,16 @@ struct ReconfigRequest {
   std::string_view new_members;
   std::int64_t current_config = -1;
 };
+struct AccessQuery {  // getAccess. It lists the rules if `target` is empty, and otherwise explains a decision there.
+  std::string_view target;
+  tree::Identity identity;
+};
 struct EmptyRequest {};  // ping, closeSession, whoAmI
 
-using Request =
-    std::variant<EmptyRequest, tree::Create, tree::Delete, tree::SetData, tree::SetAcl, PathRequest, PathWatchRequest,
-                 WatcherRequest, AddWatchRequest, SetWatchesRequest, AuthRequest, SaslRequest, MultiRequest,
-                 MultiReadRequest, ReconfigRequest, tree::Check, ReadOperation, tree::RaiseCounter>;
+using Request = std::variant<EmptyRequest, tree::Create, tree::Delete, tree::SetData, tree::SetAcl, PathRequest,
+                             PathWatchRequest, WatcherRequest, AddWatchRequest, SetWatchesRequest, AuthRequest,
+                             SaslRequest, MultiRequest, MultiReadRequest, ReconfigRequest, tree::Check, ReadOperation,
+                             tree::RaiseCounter, tree::AccessChange, AccessQuery>;
 
 // Storage for the decoded lists of a request: ACLs, multi operations and paths. The caller owns and reuses it. A
 // decoded request is valid until the next decode with the same scratch.
@@ -134,7 +139,7 @@ struct DecodeScratch {
 [[nodiscard]] tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into,
                                           Dialect dialect = Dialect::zookeeper);
 
-// The feature level that Quorate's own operations in the request need, or 0 if it has none (H-506, U-205).
+// The feature level that Quorate's own operations in the request need, or 0 if it has none (H-506, U-205, A-303).
 [[nodiscard]] std::uint32_t level_needed_by(const Request& request);
 
 }  // namespace quorate::wire

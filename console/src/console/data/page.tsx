@@ -75,7 +75,7 @@ function Unreadable({ error }: { error: ApiError }): JSX.Element {
   if (error.code !== "NoAuth") return <ErrorNotice error={error} />;
   return (
     <div class="card empty">
-      <p>The ACL of this znode does not allow {login?.user ?? "anonymous users"} to read it.</p>
+      <p>The ACL of this znode does not allow {login?.user ?? "anonymous users"} to read it, or a grant is missing. To reach a subtree below it, enter its path.</p>
       <button onClick={askForLogin}>{login?.user ? "Log in as another user" : "Log in"}</button>
     </div>
   );

@@ -8,6 +8,7 @@
 #include "base/utf8.hpp"
 #include "replica/front/auth/digest.hpp"
 #include "replica/front/common/amplification.hpp"
+#include "tree/access/access_table.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -77,7 +78,8 @@ void Authenticator::request_leader(Connection& connection, std::int32_t xid, Byt
   const auto id = parse_number<std::uint64_t>(server);
   const bool is_number = id && *id <= server_id_max;
   tree::Status status = is_number ? tree::Status::ok : tree::Status::bad_arguments;
-  if (!members || !tree_.allows(members->acl, tree::permission::write, connection.credentials())) {
+  if (!members ||
+      !may_use(tree_, connection.credentials(), tree::members_path, members->acl, tree::permission::write)) {
     status = tree::Status::no_auth;
   } else if (is_number) {
     wanted_leader_ = node_id(*id);
@@ -117,8 +119,14 @@ void Authenticator::handle_digest(Connection& connection, std::int32_t xid, Byte
     connection.auth.awaits_login = true;
     held_logins_.hold({.connection = connection.self, .turn = *turn, .outcome = std::move(login)});
   } else {
-    reply_to_auth(connection, xid, try_add(connection, login.identity), CloseReason::too_many_credentials);
+    finish_digest(connection, login);
   }
+}
+
+void Authenticator::finish_digest(Connection& connection, const HeldLogins::Digest& login) {
+  const bool fits = try_add(connection, login.identity);
+  reply_to_auth(connection, login.xid, fits && !tree_.access().is_revoked(connection.credentials()),
+                fits ? CloseReason::revoked : CloseReason::too_many_credentials);
 }
 
 void Authenticator::handle_sasl(Connection& connection, std::int32_t xid, ByteView body) {
@@ -173,7 +181,12 @@ void Authenticator::finish_sasl_step(Connection& connection, const SaslAnswer& a
       reply_to_sasl(connection, tree::Status::ok, answer.token);
       break;
     case SaslAnswer::Kind::accepted:
-      if (add_identity(connection, answer.identity)) {
+      if (!add_identity(connection, answer.identity)) {
+        break;
+      }
+      if (tree_.access().is_revoked(connection.credentials())) {
+        reply_to_auth(connection, connection.auth.sasl_xid, false, CloseReason::revoked);
+      } else {
         // The Java client treats a null token as the end of a GSSAPI exchange.
         reply_to_sasl(connection, tree::Status::ok, answer.token.empty() ? null_bytes : ByteView(answer.token));
       }
@@ -210,7 +223,7 @@ void Authenticator::finish_due_logins() {
     }
     connection->auth.awaits_login = false;
     if (const auto* held = std::get_if<HeldLogins::Digest>(&login->outcome)) {
-      reply_to_auth(*connection, held->xid, try_add(*connection, held->identity), CloseReason::too_many_credentials);
+      finish_digest(*connection, *held);
     } else {
       finish_sasl_step(*connection, std::get<SaslAnswer>(login->outcome));
     }
@@ -263,9 +276,34 @@ bool Authenticator::try_add(Connection& connection, const VerifiedIdentity& iden
   return true;
 }
 
+void Authenticator::report_login(const Connection& connection) {
+  if (!connection.is_serving() || connection.session.is_read_only || connection.credentials().size() == 1) {
+    return;
+  }
+  // Credentials only grow, so a flood of logins needs only its last report.
+  if (!logins_.empty() && logins_.back().session == connection.session.id) {
+    logins_.pop_back();
+  }
+  logins_.push_back({.session = connection.session.id, .credentials = connection.auth.credentials});
+}
+
+void Authenticator::close_revoked() {
+  const tree::AccessTable& access = tree_.access();
+  if (std::exchange(checked_rules_, access.logins_digest()) == access.logins_digest()) {
+    return;
+  }
+  for (const auto& connection : table_.slots()) {
+    if (connection->is_client() && access.is_revoked(connection->credentials())) {
+      report_login(*connection);
+      closer_.close(*connection, CloseReason::revoked);
+    }
+  }
+}
+
 void Authenticator::apply_credentials(Connection& connection) {
   watches_.set_credentials(connection.watcher(), connection.credentials());
   replies_.sample().note_login(connection);
+  report_login(connection);
   const auto has_scheme = [&](const std::string& scheme) { return connection.auth.credentials.has_scheme(scheme); };
   connection.auth.is_authenticated =
       config_.enforced_schemes.empty() || std::ranges::any_of(config_.enforced_schemes, has_scheme);

@@ -42,6 +42,10 @@ class Authenticator {
   // Passes the connection's credentials to the watch table, and checks them against the enforced schemes. Call it when
   // the session begins.
   void apply_credentials(Connection& connection);
+  // Closes the connections of identities that have been revoked since the last call.
+  void close_revoked();
+  // The replica needs these to end the sessions of revoked identities.
+  [[nodiscard]] std::vector<SessionLogin> take_logins() { return std::exchange(logins_, {}); }
 
   void limit_digest_logins(DigestLimit limit) { digest_limit_ = std::move(limit); }
   // Completes the delayed logins that are due.
@@ -54,6 +58,8 @@ class Authenticator {
 
  private:
   [[nodiscard]] bool try_add(Connection& connection, const VerifiedIdentity& identity);
+  void report_login(const Connection& connection);
+  void finish_digest(Connection& connection, const HeldLogins::Digest& login);
   void fail(Connection& connection, CloseReason reason);
   void reply_to_auth(Connection& connection, std::int32_t xid, bool is_accepted, CloseReason otherwise);
   void handle_digest(Connection& connection, std::int32_t xid, ByteView secret);
@@ -75,6 +81,8 @@ class Authenticator {
   DigestLimit digest_limit_;
   HeldLogins held_logins_;
   std::optional<NodeId> wanted_leader_;
+  std::vector<SessionLogin> logins_;
+  std::uint64_t checked_rules_ = 0;  // AccessTable::logins_digest() at the last close_revoked().
 };
 
 }  // namespace quorate::replica

@@ -135,7 +135,7 @@ CapTable::Positions CapTable::of_new_session(std::string_view ip) const {
 
 bool CapTable::is_administrator(tree::CredentialsView credentials) const {
   const std::optional<tree::ZnodeView> parent = tree_.find(tree::members_path);
-  return parent && tree_.allows(parent->acl, tree::permission::remove, credentials);
+  return parent && may_use(tree_, credentials, tree::members_path, parent->acl, tree::permission::remove);
 }
 
 }  // namespace quorate::replica

@@ -22,8 +22,9 @@ inline constexpr std::size_t acl_entries_max = 256;
 inline constexpr std::size_t credentials_max = 32;
 // The limit on the ACL searches of one multi: the number of operations times the number of credentials.
 inline constexpr std::size_t searches_max = 1U << 19;
-// A multiRead is exempt from searches_max with up to this many credentials: an address, a certificate and two logins.
-inline constexpr std::size_t usual_credentials_max = 4;
+// A multiRead is exempt from searches_max with up to this many credentials: an address, two for a certificate, and two
+// logins.
+inline constexpr std::size_t usual_credentials_max = 5;
 // The limit on the total size of a request's `auth` ACL entries, once they are expanded to the client's identities.
 inline constexpr std::size_t expansion_bytes_max = 16U << 20;
 // A request cannot exceed any limit if it and its credentials are within these sizes, so it needs no check.

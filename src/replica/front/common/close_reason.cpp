@@ -44,6 +44,7 @@ std::string_view describe(CloseReason reason) {
       ("a multi, or the reply to a batch of reads, exceeds this server's limits; the session stays, and the client has "
        "to send smaller batches"),
       "an operator has shed it, so that the client chooses a server again",
+      "its identity or certificate is revoked (quorate access list)",
   });
   static_assert(words.size() == close_reasons);
   const auto position = static_cast<std::size_t>(std::to_underlying(reason));

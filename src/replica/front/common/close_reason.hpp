@@ -43,8 +43,9 @@ enum class CloseReason : std::uint8_t {
   session_lost,         // The client's zxid was ahead of the whole cluster for a session timeout.
   batch_too_large,      // A multi or multiRead exceeds a limit as a whole (S-241).
   shed,                 // An operator spreads the clients over the servers (S-251).
+  revoked,              // An operator has revoked one of its logins.
 };
-inline constexpr std::size_t close_reasons = 33;
+inline constexpr std::size_t close_reasons = 34;
 
 // Returns the text that follows "connection closed: " in the log, such as "its session expired".
 [[nodiscard]] std::string_view describe(CloseReason reason);

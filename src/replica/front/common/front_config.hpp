@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/limits.hpp"
+#include "replica/common/owners.hpp"
 #include "replica/front/common/connection_throttle.hpp"
 #include "replica/front/common/read_level.hpp"
 #include "replica/front/common/size_limits.hpp"
@@ -116,6 +117,7 @@ struct FrontConfig {
   // The cluster names that the auth scheme `ensemble` accepts (ensembleAuthName). An empty list accepts every name, and
   // nullopt disables the scheme.
   std::optional<std::vector<std::string>> ensemble_names = {};
+  Owners owners = {};
 };
 
 }  // namespace quorate::replica

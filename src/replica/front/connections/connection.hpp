@@ -13,6 +13,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/ring.hpp"
+#include "replica/common/credentials.hpp"
 #include "replica/common/mailbox.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/common/submission.hpp"
@@ -26,34 +27,6 @@
 #include "wire/zookeeper/requests.hpp"
 
 namespace quorate::replica {
-
-// A connection's (scheme, id) pairs. They are never removed, and duplicates are stored once (protocol 6.5).
-class Credentials {
- public:
-  Credentials() = default;
-  // The views point into this object's strings, so a copy must rebuild them.
-  Credentials(const Credentials& other) : owned_(other.owned_) { view_again(); }
-  Credentials& operator=(Credentials other) noexcept {
-    owned_.swap(other.owned_);
-    views_.swap(other.views_);
-    return *this;
-  }
-
-  // Returns false if the pair was already present.
-  bool add(std::string_view scheme, std::string_view id);
-  [[nodiscard]] tree::CredentialsView view() const { return views_; }
-  [[nodiscard]] bool has_scheme(std::string_view scheme) const;
-
- private:
-  struct Owned {
-    std::string scheme;
-    std::string id;
-  };
-  void view_again();
-
-  std::vector<Owned> owned_;
-  std::vector<tree::Identity> views_;
-};
 
 // A queue of bytes in one string: appended at the end, taken from the front.
 class ByteQueue {

@@ -101,11 +101,12 @@ bool KeeperRequest::answer_path_request(wire::Opcode opcode, std::string_view pa
     return false;
   }
   const auto znode = view_.find(path);
-  if (const tree::Status status = read_access(view_.stored(), connection_.credentials(), znode);
+  if (const tree::Status status = read_access(view_.stored(), connection_.credentials(), path, znode);
       status != tree::Status::ok) {
     answer_status(status);
   } else if (counts) {
-    const auto count = static_cast<std::int32_t>(view_.count_descendants(named(path)));
+    const auto count = static_cast<std::int32_t>(view_.count_descendants(named(path)) -
+                                                 count_hidden(view_.stored(), connection_.credentials(), path));
     wire::encode_int_reply(connection_.output.bytes(), header_, count);
   } else {
     const tree::AclEntry reading{.permissions = tree::permission::read,

@@ -45,10 +45,6 @@ void ReadBatch::answer(const wire::ReplyHeader& header, std::span<const wire::Re
   }
 }
 
-bool ReadBatch::may_read(const tree::ZnodeView& znode) const {
-  return view_.stored().allows(znode.acl, tree::permission::read, client_.credentials);
-}
-
 tree::Status ReadBatch::watch(const wire::ReadOperation& operation, tree::WatchKind kind) {
   const bool fits = !operation.watch || client_.watches.add(client_.watcher, operation.path, kind);
   return fits ? tree::Status::ok : status_of(Refusal::lasting);
@@ -60,12 +56,13 @@ tree::Status ReadBatch::read(wire::KeeperReadReply& reply, const wire::ReadOpera
     return tree::Status::bad_arguments;
   }
   const auto znode = view_.find(operation.path);
+  const tree::Right right = is_exists ? tree::Right::exists : tree::Right::read;
+  if (read_access(view_.stored(), client_.credentials, operation.path, znode, right) == tree::Status::no_auth) {
+    return tree::Status::no_auth;
+  }
   if (!znode) {  // Only exists sets a watch on a missing znode.
     const tree::Status status = is_exists ? watch(operation, tree::WatchKind::data) : tree::Status::ok;
     return status == tree::Status::ok ? tree::Status::no_node : status;
-  }
-  if (!may_read(*znode)) {
-    return tree::Status::no_auth;
   }
   if (operation.opcode == wire::Opcode::list_recursive) {
     list_recursively(reply, operation);
@@ -98,7 +95,7 @@ tree::Status ReadBatch::list(wire::KeeperReadReply& reply, const wire::ReadOpera
     }
     std::int32_t count = 0;
     view_.visit_children(operation.path, [&](std::string_view name, const tree::ZnodeView& child) {
-      is_denied = needs_read && !may_read(child);
+      is_denied = needs_read && !may_read_child(view_.stored(), client_.credentials, operation.path, name, child.acl);
       if (!is_denied && passes_filter(operation.filter, child.stat)) {
         ++count;
         write_element(name, child);

@@ -30,7 +30,6 @@ class ReadBatch {
   tree::Status list(wire::KeeperReadReply& reply, const wire::ReadOperation& operation, const tree::Stat& stat) const;
   void list_recursively(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) const;
 
-  [[nodiscard]] bool may_read(const tree::ZnodeView& znode) const;
   // Sets the watch if the operation asks for one. Returns an error if the limit on watches is reached.
   tree::Status watch(const wire::ReadOperation& operation, tree::WatchKind kind);
 

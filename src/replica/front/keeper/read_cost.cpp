@@ -36,7 +36,7 @@ std::size_t cost_of_list(const KeeperTree& view, const wire::ReadOperation& list
 std::size_t cost_of_read(const KeeperTree& view, tree::CredentialsView credentials,
                          const wire::ReadOperation& operation, std::size_t limit) {
   const auto znode = operation.opcode == wire::Opcode::exists ? std::nullopt : view.find(operation.path);
-  if (!znode || !view.stored().allows(znode->acl, tree::permission::read, credentials)) {
+  if (!znode || !may_use(view.stored(), credentials, operation.path, znode->acl, tree::permission::read)) {
     return 0;
   }
   if (operation.opcode == wire::Opcode::get_data) {
@@ -85,7 +85,7 @@ void visit_descendants(const KeeperTree& view, tree::CredentialsView credentials
     const std::string_view path = parents.front();
     const std::string_view parent = path == "/" ? std::string_view() : path;
     view.visit_children(path, [&](std::string_view name, const tree::ZnodeView& child) {
-      const bool is_readable = view.stored().allows(child.acl, tree::permission::read, credentials);
+      const bool is_readable = may_read_child(view.stored(), credentials, path, name, child.acl);
       count += is_readable ? 1U : 0U;
       goes_on = visit({.parent = parent, .name = name, .is_readable = is_readable}) && count < list.limit;
       if (goes_on && is_readable && child.stat.num_children > 0) {

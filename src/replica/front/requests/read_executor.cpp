@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "replica/common/access_reports.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/front/keeper/keeper_requests.hpp"
 #include "replica/front/keeper/read_cost.hpp"
@@ -112,6 +113,8 @@ tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeade
     case wire::Opcode::get_children:
     case wire::Opcode::get_children2:
       return get_children(connection, header, opcode == wire::Opcode::get_children2);
+    case wire::Opcode::get_access:
+      return get_access(connection, header);
     case wire::Opcode::get_znode:
       return get_znode(connection, header);
     case wire::Opcode::multi:
@@ -142,7 +145,8 @@ tree::Status ReadExecutor::get_children(Connection& connection, const wire::Repl
   if (!znode && !with_stat && path == wire::extensions_path) {
     return list_extensions(connection, header);
   }
-  if (const tree::Status status = read_access(tree_, connection.credentials(), znode); status != tree::Status::ok) {
+  if (const tree::Status status = read_access(tree_, connection.credentials(), path, znode);
+      status != tree::Status::ok) {
     return status;
   }
   const auto children = static_cast<std::size_t>(znode->stat.num_children);
@@ -205,7 +209,8 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
     return tree::Status::bad_arguments;
   }
   const auto znode = view_.find(wanted->path);
-  if (const tree::Status status = read_access(tree_, connection.credentials(), znode); status != tree::Status::ok) {
+  if (const tree::Status status = read_access(tree_, connection.credentials(), wanted->path, znode);
+      status != tree::Status::ok) {
     return status;
   }
   if (wanted->watch && !watches_.add(connection.watcher(), wanted->path, tree::WatchKind::child)) {
@@ -223,7 +228,7 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
 tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHeader& header) {
   const std::string_view path = named(std::get<wire::PathRequest>(decoder_.request()).path);
   const auto znode = view_.find(path);
-  const tree::Status status = read_access(tree_, connection.credentials(), znode);
+  const tree::Status status = read_access(tree_, connection.credentials(), path, znode);
   if (status == tree::Status::ok) {
     const tree::Expiry expiry = tree_.expiry_of(path);
     std::string& out = connection.output.bytes();
@@ -232,7 +237,7 @@ tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHe
         out, header,
         {.data = znode->data,
          .acl = tree_.acls().entries(znode->acl),
-         .masks_digests = !tree_.allows(znode->acl, tree::permission::admin, connection.credentials()),
+         .masks_digests = !tree::may_use(tree_, connection.credentials(), path, znode->acl, tree::permission::admin),
          .is_container = expiry.is_container,
          .ttl_ms = expiry.ttl_ms,
          .stat = znode->stat,
@@ -241,6 +246,17 @@ tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHe
     cost_ += out.size() - before > small_reply_bytes ? out.size() - before : 0;
   }
   return status;
+}
+
+[[gnu::noinline]] tree::Status ReadExecutor::get_access(Connection& connection, const wire::ReplyHeader& header) {
+  const auto& query = std::get<wire::AccessQuery>(decoder_.request());
+  const auto report = report_access(tree_, connection.credentials(), query, config_.owners);
+  if (!report) {
+    return report.error();
+  }
+  wire::encode_string_reply(connection.output.bytes(), header, *report, true);
+  cost_ += report->size();
+  return tree::Status::ok;
 }
 
 // Replies with Quorate's own operations, the feature level and the request size limit, as a list of children (U-201).
@@ -266,7 +282,7 @@ tree::Status ReadExecutor::get_ephemerals(Connection& connection, const wire::Re
   wire::ListReply list(connection.output.bytes(), header);
   tree_.for_each_ephemeral(connection.session.id, [&](std::string_view path) {
     cost_ += path_cost_bytes;
-    if (is_blank || path.starts_with(prefix)) {
+    if ((is_blank || path.starts_with(prefix)) && tree_.permits(connection.credentials(), path, tree::Right::read)) {
       list.add(path);
     }
     return !list.is_too_long();
@@ -295,7 +311,8 @@ tree::Status ReadExecutor::multi_read(Connection& connection, const wire::ReplyH
   for (const wire::ReadOperation& operation : operations) {
     const std::string_view path = named(operation.path);
     const auto znode = tree_.find(path);
-    if (const tree::Status status = read_access(tree_, connection.credentials(), znode); status != tree::Status::ok) {
+    if (const tree::Status status = read_access(tree_, connection.credentials(), path, znode);
+        status != tree::Status::ok) {
       reply.add_error(status);
     } else if (operation.opcode == wire::Opcode::get_data) {
       reply.add_data(znode->data, znode->stat);
@@ -352,7 +369,7 @@ bool ReadExecutor::restore_slice(Connection& connection, WatchesBeingSet& progre
     return [&, kind](std::string_view path) { return restore_watch(connection, path, kind, wanted.relative_zxid); };
   };
   const auto restore_exists = [&](std::string_view path) {
-    if (!view_.find(path)) {
+    if (!view_.find(path) || !tree_.permits(connection.credentials(), path, tree::Right::exists)) {
       return watches_.add(connection.watcher(), path, tree::WatchKind::data);
     }
     send_missed_event(connection, tree::EventType::created, path);
@@ -368,9 +385,12 @@ bool ReadExecutor::restore_slice(Connection& connection, WatchesBeingSet& progre
   return fits;
 }
 
-// A one-shot watch fires at once if its znode has changed since `seen`. A persistent one is only registered.
+// A one-shot watch fires at once if its znode has changed since `seen`. A persistent one is only registered, and so
+// is one on a path that the grants hide.
 bool ReadExecutor::restore_watch(Connection& connection, std::string_view path, tree::WatchKind kind, Zxid seen) {
-  if (kind != tree::WatchKind::data && kind != tree::WatchKind::child) {
+  const tree::Right right = kind == tree::WatchKind::data ? tree::Right::exists : tree::Right::read;
+  if ((kind != tree::WatchKind::data && kind != tree::WatchKind::child) ||
+      !tree_.permits(connection.credentials(), path, right)) {
     return watches_.add(connection.watcher(), path, kind);
   }
   const auto znode = view_.find(path);

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <variant>
 
+#include "replica/common/access_reports.hpp"
 #include "replica/front/common/amplification.hpp"
 #include "replica/front/connections/frames.hpp"
 #include "tree/acl/scheme_ids.hpp"
@@ -42,6 +43,9 @@ tree::Status RequestDecoder::check_limits(const Connection& connection, ByteView
   if (const std::size_t bytes = ephemeral_bytes_of(request_); bytes > 0 && bytes > ephemeral_room(connection)) {
     return tree::Status::bad_arguments;
   }
+  if (const auto* change = std::get_if<tree::AccessChange>(&request_)) [[unlikely]] {
+    return admit_access_change(tree_, connection.credentials(), *change, config_.owners);
+  }
   if (body.size() <= harmless_request_bytes && connection.auth.credentials_bytes <= harmless_credentials_bytes) {
     return tree::Status::ok;
   }
@@ -53,6 +57,9 @@ tree::Status RequestDecoder::check_limits(const Connection& connection, ByteView
 tree::Status RequestDecoder::check_acls(const Connection& connection) {
   const auto parent = [](std::string_view path) { return path.substr(0, path.contains('/') ? path.rfind('/') : 0); };
   const auto check = [&](std::string_view path, std::int32_t permission, std::optional<tree::AclView> acl) {
+    if (!tree_.permits(connection.credentials(), path, tree::Right::exists)) {
+      return tree::Status::no_auth;  // The reply's zxid would otherwise tell whether the znode exists.
+    }
     // A missing znode passes, because a write in flight may create it.
     if (const auto znode = tree_.find(path); znode && !tree_.allows(znode->acl, permission, connection.credentials())) {
       return tree::Status::no_auth;

@@ -6,6 +6,7 @@
 #include <openssl/evp.h>
 
 #include "base/ensure.hpp"
+#include "tree/access/access_table.hpp"
 #include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
@@ -89,6 +90,11 @@ bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, De
     return true;
   }
   const bool is_new = wanted->session == SessionId{};
+  if (tree_.access().is_revoked(connection.credentials())) {
+    ++stats_.auth_failed;
+    closer_.close(connection, CloseReason::revoked);
+    return true;
+  }
   if (degradation >= (is_new ? Degradation::no_new_sessions : Degradation::drained)) {
     closer_.close(connection, CloseReason::degraded);
     return true;

@@ -44,6 +44,19 @@ Stat
   ephemeral_owner     hex?
   data_length         integer
   num_children        integer
+AccessRule
+  kind                revoked|operator|closed|read|write
+  identity            string?        A digest identity is shown without its hash.
+  path                string?
+  certificate         string?        Set if only this certificate of the identity is revoked.
+AccessRules
+  rules               AccessRule[]
+AccessDecision
+  identity            string
+  path                string
+  read                boolean        By the grants, and by the ACL if the znode exists.
+  write               boolean
+  reason              string
 AclEntry
   scheme              string
   id                  string         A digest id has its hash only in the answer of GET acl.

@@ -109,6 +109,11 @@ ApiRoutes acl_table() {
   return {
       get_route("acl", "Read an ACL with its password hashes", "WholeAcl", {path_parameter(), read_level_parameter()},
                 "It needs the admin permission."),
+      get_route("access", "List the grants, closed paths, operators and revocations", "AccessRules", {},
+                "It needs an operator."),
+      get_route("access/check", "Explain what an identity may do at a path", "AccessDecision",
+                {Param::text("identity", "Such as x509:CN=billing. Only an operator may name another's.").required(),
+                 path_parameter("A path, which need not exist.")}),
       post_route("acl/digest", "Make the id of a digest entry", "DigestId",
                  {Param::text("user", "A name without a colon.").required(),
                   Param::text("password", "The user's password.").required()}),

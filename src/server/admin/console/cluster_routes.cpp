@@ -35,18 +35,18 @@ constexpr std::int64_t transfer_timeouts_max = 4;
 // super user may.
 bool is_operator(const Caller& caller, const tree::Tree& tree) {
   const auto members = tree.find(tree::members_path);
-  return caller.identity && members && caller.may(tree, members->acl, tree::permission::write);
+  return caller.identity && members && caller.may(tree, tree::members_path, members->acl, tree::permission::write);
 }
 
 // Whether the caller could have found the path by listing from the root. A deleted ancestor counts as unreadable,
-// because its ACL is unknown.
+// because its ACL is unknown. A grant is needed only for the path itself.
 bool could_list(const Caller& caller, const tree::Tree& tree, std::string_view path) {
   if (path.size() > checked_path_bytes_max || std::ranges::count(path, '/') > checked_path_depth_max) {
     return false;
   }
   for (std::size_t slash = 0; slash != std::string_view::npos; slash = path.find('/', slash + 1)) {
     const auto ancestor = tree.find(path.substr(0, std::max<std::size_t>(slash, 1)));
-    if (!ancestor || !caller.may(tree, ancestor->acl, tree::permission::read)) {
+    if (!ancestor || !caller.may(tree, path, ancestor->acl, tree::permission::read)) {
       return false;
     }
   }
@@ -105,7 +105,7 @@ admin::TrafficOrder order_parameter(const ApiCall& call) {
 // Writes the active rate caps, or null if the caller may not read /zookeeper/config.
 void write_caps(JsonWriter& json, const Caller& caller, const tree::Tree& tree) {
   const auto members = tree.find(tree::members_path);
-  if (!members || !caller.may(tree, members->acl, tree::permission::read)) {
+  if (!members || !caller.may(tree, tree::members_path, members->acl, tree::permission::read)) {
     json.field("caps", nullptr);
     return;
   }

@@ -70,6 +70,8 @@ class ConsoleApi {
 
 // The routes that cover the whole cluster: cluster, leader/*, sessions, session/* and traffic (docs/http-api.md).
 void add_cluster_routes(ConsoleApi& api);
+// GET access and access/check.
+void add_access_routes(ConsoleApi& api);
 // GET doctor.
 void add_doctor_route(ConsoleApi& api);
 // GET znode, children and search.

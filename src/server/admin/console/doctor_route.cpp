@@ -10,9 +10,11 @@
 #include "net/clock.hpp"
 #include "recovery/advice.hpp"
 #include "recovery/row_text.hpp"
+#include "replica/sessions/session_logins.hpp"
 #include "server/admin/cluster/cluster_desk.hpp"
 #include "server/admin/console/console_api.hpp"
 #include "server/admin/console/tree_walk.hpp"
+#include "tree/access/access_table.hpp"
 
 namespace quorate::server {
 namespace {
@@ -37,7 +39,7 @@ class SizeWalk final : public TreeWalk {
   Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
              SliceTimer& /*timer*/) override {
     if (child.has_children || child.data.size() >= admin::LargeZnodes::bytes_min) {
-      if (may_read(tree, child.acl)) {
+      if (may_read(tree, parent, child)) {
         measure(tree, child_path(parent, child.name));
       } else {
         large_.is_complete = false;
@@ -65,6 +67,43 @@ class SizeWalk final : public TreeWalk {
   admin::LargeZnodes large_;
   std::size_t visits_ = 0;
 };
+
+// Looks at the root and the two levels below it, where teams have their znodes.
+admin::OpenTree find_open_tree(const replica::Replica& replica, const Caller& caller) {
+  const tree::Tree& tree = replica.tree();
+  admin::OpenTree open{.shows_identities = caller.is_super()};
+  const auto note = [&](const tree::Identity& identity) {
+    if (open.identities.size() < 2 && std::ranges::count(open.identities, public_name(identity)) == 0 &&
+        !tree.access().is_operator({&identity, 1}) && !tree.access().is_revoked({&identity, 1})) {
+      open.identities.push_back(public_name(identity));
+    }
+  };
+  std::ranges::for_each(replica.logins().writers(), note);
+  constexpr std::size_t looks_max = 2000;
+  std::vector<std::string> paths{"/"};
+  for (std::size_t next = 0; next < paths.size(); ++next) {
+    const std::string path = paths[next];
+    const tree::AclId acl = tree.find(path).value_or(tree::ZnodeView{}).acl;
+    // A grant to anyone is the operator's own decision.
+    if (open.path.empty() && tree.access().guard_of(path).empty() && tree.allows(acl, tree::permission::write, {})) {
+      open.path = path;
+    }
+    for (const tree::AclEntry& entry : tree.acls().entries(acl)) {
+      if (entry.identity.scheme == "x509" || entry.identity.scheme == "sasl") {
+        note(entry.identity);
+      }
+    }
+    if (path.rfind('/') == 0 && caller.may(tree, path, acl, tree::permission::read)) {
+      tree.for_each_child_after(path, "", [&](const tree::ChildView& child) {
+        if (paths.size() < looks_max && (path != "/" || child.name != "zookeeper")) {
+          paths.push_back(child_path(path, child.name));
+        }
+        return paths.size() < looks_max;
+      });
+    }
+  }
+  return open;
+}
 
 void reply_with_rows(const ApiCall& call, JsonWriter json, const formats::ServerRows& rows) {
   recovery::write_rows(json, rows);
@@ -122,18 +161,20 @@ void add_doctor_route(ConsoleApi& api) {
                                                                                         MonoTime until) {
       admin::LargeZnodes large{.is_complete = false};
       admin::HighCounters counters;
+      admin::OpenTree open;
       if (loop.replica.is_complete()) {
         const tree::Tree& tree = loop.replica.tree();
         if (SliceTimer timer(until); walk->advance(tree, timer)) {
           return true;
         }
         large = walk->finish(tree);
+        open = find_open_tree(loop.replica, call.caller());
         counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
       }
       loop.member.ask_for_rows();
-      loop.cluster.survey(admin::doctor_inquiry(), [&api, call, counters, large](const admin::Survey& found) {
-        api.router().service().post([&api, call, counters, large, survey = found] {
-          await_rows(api, call, survey, admin::diagnose(survey, large, counters));
+      loop.cluster.survey(admin::doctor_inquiry(), [&api, call, counters, large, open](const admin::Survey& found) {
+        api.router().service().post([&api, call, counters, large, open, survey = found] {
+          await_rows(api, call, survey, admin::diagnose(survey, large, counters, open));
         });
       });
       return false;

@@ -75,7 +75,10 @@ void FeedWaiters::keep_ticking() {
   }
   service_.after(feed_tick_ms, [this] {
     is_ticking_ = false;
-    wake_if([now = net::monotonic_now()](const Sleeper& sleeper) { return sleeper.until <= now; });
+    // After a revocation every request asks again, and those of the revoked identity are refused.
+    const PublishedAccess::Logins before = std::exchange(logins_, loop_.access().logins());
+    wake_if(
+        [&, now = net::monotonic_now()](const Sleeper& sleeper) { return sleeper.until <= now || logins_ != before; });
     give_turns();
     if (shared_query_.expired()) {
       ask_for_all();

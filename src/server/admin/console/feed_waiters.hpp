@@ -74,6 +74,7 @@ class FeedWaiters {
   std::vector<Turn> turns_;
   // Expires when the shared query finishes, or is dropped because the main loop ends.
   std::weak_ptr<void> shared_query_;
+  PublishedAccess::Logins logins_ = loop_.access().logins();
   bool is_ticking_ = false;
 };
 

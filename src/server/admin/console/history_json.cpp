@@ -81,6 +81,8 @@ void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRe
       then(std::move(*page), was_stale);
     } else if (may_refuse && page.error() == tree::Status::unimplemented) {
       call.fail(501, "HistoryOff", "This server keeps no history, because history.enabled is false.");
+    } else if (may_refuse && page.error() == tree::Status::no_auth) {
+      call.fail(403, "NoAuth", "This login has no grant for the path, or it is revoked.");
     } else if (may_refuse) {
       call.fail(503, "Busy", "Too many requests for history are waiting, or its disk is slow. Try again.");
     }

@@ -82,7 +82,7 @@ class LockSurvey::Line final : public TreeWalk {
       }
       are_all_shared = are_all_shared && contender.is_shared;
       contender.holds = lock.contenders.empty() || are_all_shared;
-      if (may_read(tree, znode->acl)) {
+      if (may_read(tree, contender.path, znode->acl)) {
         contender.stat = znode->stat;
         contender.identifier = znode->data.substr(0, identifier_bytes_max);
       }
@@ -202,11 +202,11 @@ void LockSurvey::consider(const tree::Tree& tree, std::string_view path, SliceTi
     is_complete_ = false;
     return;
   }
-  // The caller learns only of paths that it could have found by listing.
+  // The caller learns only of paths that it could have found by listing. A grant is needed only for the lock.
   const std::vector<tree::Identity> credentials = caller_.credentials();
   for (std::string_view above = parent;; above = tree::parent_of(above)) {
     const std::optional<tree::ZnodeView> znode = tree.find(above);
-    if (!znode || !tree.allows(znode->acl, tree::permission::read, credentials)) {
+    if (!znode || !may_use(tree, credentials, parent, znode->acl, tree::permission::read)) {
       return;
     }
     if (above == path_) {

@@ -41,13 +41,18 @@ std::unique_ptr<LocalSession> OperationHost::take_session() {
 
 zk::Result<zk::Acl> OperationHost::whole_acl_of(const std::string& path) {
   const auto acl = std::make_shared<std::optional<zk::Acl>>();
-  if (!run_on_loop(api_.router().loop(), [acl, path](LoopView& loop) {
+  const auto is_hidden = std::make_shared<bool>(false);
+  if (!run_on_loop(api_.router().loop(), [acl, is_hidden, path, caller = call_.caller()](LoopView& loop) {
+        *is_hidden = !caller.may_know(loop.replica.tree(), path);
         *acl = loop.replica.tree().state_of(path).transform([](tree::ZnodeState state) {
           state.data = {};
           return history::image_of_state(state).acl;
         });
       })) {
     return zk::error(zk::Code::connection_loss, "the server is busy or stopping");
+  }
+  if (*is_hidden) {
+    return zk::error(zk::Code::no_auth, path + ": this login has no grant for it");
   }
   return *acl ? zk::Result<zk::Acl>(std::move(**acl)) : zk::error(zk::Code::no_node, path + ": there is no such znode");
 }

@@ -63,16 +63,16 @@ class ExportWalk final : public TreeWalk {
   bool take(const tree::Tree& tree, const std::string& path, SliceTimer& timer) {
     const std::optional<tree::ZnodeView> view = tree.find(path);
     const std::optional<tree::ZnodeState> state = tree.state_of(path);
-    if (!view || !state) {
+    if ((!view || !state) && reader_.may_know(tree, path)) {
       return true;
     }
-    if (!may_read(tree, view->acl)) {
+    if (!view || !state || !may_read(tree, path, view->acl)) {
       denied = path;
       return false;
     }
     zk::ZnodeImage image = history::image_of_state(*state);
     if (std::ranges::count(image.acl, "digest", &zk::AclEntry::scheme) > 0 &&
-        !reader_.may(tree, view->acl, tree::permission::admin)) {
+        !reader_.may(tree, path, view->acl, tree::permission::admin)) {
       hidden_acl = path;
     }
     std::size_t bytes = path.size() + image.data.size();

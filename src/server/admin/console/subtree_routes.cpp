@@ -93,8 +93,8 @@ std::optional<zk::Acl> acl_parameter(const ApiCall& call) {
 // Unlike GET znode it shows the password hashes, as getACL does to a client with the admin permission.
 void show_whole_acl(const ApiCall& call, const std::string& path, const tree::Tree& tree) {
   const std::optional<tree::ZnodeView> znode = tree.find(path);
-  if (!znode || !call.caller().may(tree, znode->acl, tree::permission::admin)) {
-    fail_with(call, znode ? tree::Status::no_auth : tree::Status::no_node, path);
+  if (!znode || !call.caller().may(tree, path, znode->acl, tree::permission::admin)) {
+    fail_with(call, call.caller().refusal_at(tree, path), path);
     return;
   }
   const tree::AclView entries = tree.acls().entries(znode->acl);

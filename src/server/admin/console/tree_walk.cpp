@@ -39,12 +39,13 @@ bool TreeWalk::advance(const tree::Tree& tree, SliceTimer& timer) {
 
 bool TreeWalk::resume(const tree::Tree& tree) {
   const std::optional<tree::ZnodeView> root = tree.find(root_);
-  if (!root || !may_read(tree, root->acl)) {
-    status_ = root ? tree::Status::no_auth : tree::Status::no_node;
+  if (!root || !may_read(tree, root_, root->acl)) {
+    status_ = caller_.refusal_at(tree, root_);
     return false;
   }
   const std::optional<tree::ZnodeView> znode = tree.find(position());
-  if (!is_paused_ || (znode && znode->stat.czxid == position_czxid_)) {
+  if (!is_paused_ ||
+      (znode && znode->stat.czxid == position_czxid_ && tree.permits(credentials_, directory_, tree::Right::read))) {
     return true;
   }
   if (++restarts_ > restarts_max) {
@@ -61,7 +62,7 @@ bool TreeWalk::step(const tree::Tree& tree, SliceTimer& timer) {
   std::string_view interrupted_at;
   tree.for_each_child_after(directory_, after_, [&](const tree::ChildView& child) {
     next = visit(tree, directory_, child, timer);
-    if (next == Next::descend && !(child.has_children && may_read(tree, child.acl))) {
+    if (next == Next::descend && !(child.has_children && may_read(tree, directory_, child))) {
       next = Next::sibling;
     }
     const bool goes_on = next == Next::sibling && timer.spend(child.name.size());

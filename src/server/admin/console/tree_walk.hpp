@@ -57,8 +57,11 @@ class TreeWalk {
   // Called when the walk restarts. It must discard the results so far.
   virtual void forget() = 0;
 
-  [[nodiscard]] bool may_read(const tree::Tree& tree, tree::AclId acl) const {
-    return tree.allows(acl, tree::permission::read, credentials_);
+  [[nodiscard]] bool may_read(const tree::Tree& tree, std::string_view path, tree::AclId acl) const {
+    return may_use(tree, credentials_, path, acl, tree::permission::read);
+  }
+  [[nodiscard]] bool may_read(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child) const {
+    return may_read_child(tree, credentials_, parent, child.name, child.acl);
   }
 
  private:

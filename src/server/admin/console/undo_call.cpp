@@ -90,8 +90,9 @@ zk::Result<zk::ChangePage> UndoCall::page(const std::string& path, const zk::Cha
 
 std::optional<std::int32_t> UndoCall::count_children(const std::string& path) {
   const auto count = std::make_shared<std::atomic<std::int32_t>>(-1);
-  (void)run_on_loop(api_.router().loop(), [count, path](LoopView& loop) {
-    if (const std::optional<tree::ZnodeView> znode = loop.replica.tree().find(path)) {
+  (void)run_on_loop(api_.router().loop(), [count, path, caller = call_.caller()](LoopView& loop) {
+    if (const std::optional<tree::ZnodeView> znode = loop.replica.tree().find(path);
+        znode && caller.may_know(loop.replica.tree(), path)) {
       *count = znode->stat.num_children;
     }
   });

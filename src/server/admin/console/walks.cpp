@@ -54,7 +54,7 @@ TreeWalk::Next TreeSearch::visit(const tree::Tree& tree, std::string_view parent
   }
   ++visits_;
   const bool is_in_name = has_bytes(lower(child.name), lower_text_);
-  const ByteView data = !is_in_name && searches_data_ && may_read(tree, child.acl) ? child.data : ByteView();
+  const ByteView data = !is_in_name && searches_data_ && may_read(tree, parent, child) ? child.data : ByteView();
   data_bytes_ += data.size();
   timer.spend(data.size());
   if (is_in_name || has_bytes(data, text_)) {

@@ -28,10 +28,10 @@ void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, L
   const std::optional<tree::ZnodeView> znode = tree.find(path);
   std::int32_t granted = 0;
   for (std::int32_t bit = 1; znode && bit <= tree::permission::admin; bit *= 2) {
-    granted |= call.caller().may(tree, znode->acl, bit) ? bit : 0;
+    granted |= call.caller().may(tree, path, znode->acl, bit) ? bit : 0;
   }
   if (!znode || (granted & (tree::permission::read | tree::permission::admin)) == 0) {
-    fail_with(call, znode ? tree::Status::no_auth : tree::Status::no_node, path);
+    fail_with(call, call.caller().refusal_at(tree, path), path);
     return;
   }
   const tree::Expiry expiry = tree.expiry_of(path);
@@ -54,7 +54,8 @@ void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, L
     data = history::head_of(znode->data, shown_data_bytes_max);
   }
   if (data) {
-    json.field("descendants", tree.count_descendants(path).value_or(0));
+    json.field("descendants",
+               tree.count_descendants(path).value_or(0) - count_hidden(tree, call.caller().credentials(), path));
   } else {
     json.field("descendants", nullptr);
   }
@@ -76,7 +77,7 @@ void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree
     if (!child) {
       continue;
     }
-    const bool is_readable = call.caller().may(tree, child->acl, tree::permission::read);
+    const bool is_readable = call.caller().may(tree, child_path(page.root(), name), child->acl, tree::permission::read);
     json.begin_object();
     json.field("name", name);
     json.field("readable", is_readable);

@@ -47,9 +47,9 @@ bool ZnodeWriter::open(MonoTime too_late) {
 bool ZnodeWriter::is_created_by(Zxid czxid) {
   czxid_ = raw(czxid);
   const auto is_other = std::make_shared<bool>(false);
-  if (!run_on_loop(api_.router().loop(), [is_other, czxid, path = path_](LoopView& loop) {
+  if (!run_on_loop(api_.router().loop(), [is_other, czxid, path = path_, caller = call_.caller()](LoopView& loop) {
         const std::optional<tree::ZnodeView> znode = loop.replica.tree().find(path);
-        *is_other = znode && znode->stat.czxid != czxid;
+        *is_other = znode && znode->stat.czxid != czxid && caller.may_know(loop.replica.tree(), path);
       })) {
     refuse({.code = zk::Code::connection_loss});
     return false;

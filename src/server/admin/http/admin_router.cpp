@@ -13,6 +13,7 @@
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
+#include "tree/access/access_table.hpp"
 #include "web/site.hpp"
 
 namespace quorate::server {
@@ -67,6 +68,16 @@ AdminRouter::AdminRouter(const ConfigReading& reading, net::http::Service& servi
       scans_(service, loop),
       login_rules_(reading.config, loop),
       authenticator_(reading.config, service, scans_, login_rules_) {
+  // The tokens of a revoked identity end for good, even if it is reinstated.
+  loop_.access().on_change([this](const PublishedAccess::Logins& rules) {
+    if (!config().admin.ports.empty()) {
+      service_.post([this, rules] {
+        authenticator_.logins().remove_if([&rules](const replica::VerifiedIdentity& identity) {
+          return rules->is_revoked(Caller{.ip = {}, .identity = identity}.credentials());
+        });
+      });
+    }
+  });
   for (const char* method : {"GET", "POST"}) {
     for (const char* rest : {"", "/*"}) {
       admin_routes_.add(
@@ -94,6 +105,14 @@ void AdminRouter::add_to_all_ports(const std::string& path, const net::http::Han
 }
 
 void AdminRouter::route(bool is_admin_port, const Request& request, const Responder& responder) const {
+  if (const std::optional<HttpRefusal> refusal = login_rules_.refusal_of_connection(request)) {
+    JsonWriter json;
+    json.field("error", refusal->code).field("message", refusal->message);
+    Response response = net::http::json_response(refusal->status, json.finish());
+    response.closes = true;
+    responder.send(std::move(response));
+    return;
+  }
   (is_admin_port ? admin_routes_ : metrics_routes_).route(request, responder);
 }
 
@@ -112,7 +131,7 @@ void AdminRouter::run_for_super_user(const AdminCommand& command, const Request&
     refuse(command.names.front(), request, responder, refusal->status, refusal->message);
     return;
   }
-  const SuperUserCheck decision = check_super_user(config(), request);
+  const SuperUserCheck decision = check_super_user(config(), *loop_.access().logins(), request);
   const auto conclude = [this, &command, decision, kept = std::make_shared<const Request>(request), responder] {
     if (decision.status == 200) {
       if (command.is_audited) {
@@ -138,19 +157,25 @@ void AdminRouter::run_for_clients(const AdminCommand& command, const Request& re
            "admin.consoleHosts.");
     return;
   }
-  if (!login_rules_.refusal(command.access, {.ip = request.peer_host})) {
+  // These commands list the paths of all clients (A-107).
+  const bool needs_operator = command.access == Access::znodes && loop_.access().has_guards();
+  if (!needs_operator && !login_rules_.refusal(command.access, {.ip = request.peer_host})) {
     command.handler(request, responder);
     return;
   }
   const auto kept = std::make_shared<const Request>(request);
-  authenticator_.identify(request, [this, &command, kept, responder](const Authenticator::Outcome& caller) {
-    if (const std::optional<HttpRefusal> refusal =
-            caller ? login_rules_.refusal(command.access, *caller) : std::optional(caller.error())) {
-      refuse(command.names.front(), *kept, responder, refusal->status, refusal->message);
-    } else {
-      command.handler(*kept, responder);
-    }
-  });
+  authenticator_.identify(
+      request, [this, &command, kept, responder, needs_operator](const Authenticator::Outcome& caller) {
+        if (const std::optional<HttpRefusal> refusal =
+                caller ? login_rules_.refusal(command.access, *caller) : std::optional(caller.error())) {
+          refuse(command.names.front(), *kept, responder, refusal->status, refusal->message);
+        } else if (needs_operator && !caller->is_super()) {
+          refuse(command.names.front(), *kept, responder, caller->identity ? 403 : 401,
+                 "This cluster has guarded paths, so this command needs an operator.");
+        } else {
+          command.handler(*kept, responder);
+        }
+      });
 }
 
 void AdminRouter::audit(std::string_view name, const std::string& user, const Request& request) const {

@@ -16,9 +16,16 @@ namespace {
 
 constexpr HttpRefusal wrong_login{
     401, "AuthFailed",
-    "Wrong user or password. A digest user must be the super user, or be named in the ACL of a znode."};
+    "Wrong user or password. A digest user must be the super user, or be named in a grant or in the ACL of a znode."};
 
 constexpr HttpRefusal too_many_logins{429, "TooManyAttempts", "Too many logins have failed. Wait a few seconds."};
+
+// Where a certificate is optional, presenting one is a login. That does not hold for a browser, which also presents it
+// for the pages of other sites.
+bool offers_certificate(const Config& config, const net::http::Request& request) {
+  return config.admin.tls && config.admin.tls->client_auth == net::tls::ClientAuth::want &&
+         !request.client_subject.empty() && !web::is_from_browser(request);
+}
 
 std::size_t held_bytes(const net::http::Request& request) {
   return net::http::Limits{}.header_bytes_max + request.body.size();
@@ -43,14 +50,16 @@ void Authenticator::identify(const net::http::Request& request, const Receiver& 
   const auto [scheme, secret] = authorization_of(request);
   if (const std::optional<std::string> basic = basic_secret_of(request)) {
     verify_basic(request, *basic, then);
+  } else if (scheme.empty() && offers_certificate(config_, request)) {
+    verify(request, "x509", "", then);
   } else if (scheme.empty() || scheme == "basic") {
     then(Caller{.ip = request.peer_host});
   } else if (scheme != "bearer") {
     verify(request, scheme, secret, then);
   } else if (auto identity = logins_.find(secret, net::monotonic_now())) {
-    then(Caller{.ip = request.peer_host,
-                .identity = std::move(identity),
-                .has_client_certificate = rules_.has_client_certificate(request)});
+    then(rules_.vet({.ip = request.peer_host,
+                     .identity = std::move(identity),
+                     .has_client_certificate = rules_.has_client_certificate(request)}));
   } else {
     then(std::unexpected(HttpRefusal{401, "LoginExpired", "The login has ended. Log in again."}));
   }
@@ -65,8 +74,8 @@ void Authenticator::verify_basic(const net::http::Request& request, const std::s
   const bool is_ours = config_.super_digest.starts_with(user + ":") ||
                        (config_.sasl && config_.sasl->server.password_of(user)) ||
                        rules_.refusal(Access::znodes, anonymous);
-  const auto sasl = claimed_identity(config_, "sasl", secret, "");
-  const auto digest = claimed_identity(config_, "digest", secret, "");
+  const auto sasl = claimed_identity(config_, "sasl", secret, request);
+  const auto digest = claimed_identity(config_, "digest", secret, request);
   if (!sasl && !digest && !is_ours) {
     then(anonymous);
     return;
@@ -92,12 +101,12 @@ void Authenticator::verify(const net::http::Request& request, std::string_view s
     return;
   }
   const Caller caller{.ip = request.peer_host,
-                      .identity = claimed_identity(config_, scheme, secret, request.client_subject),
+                      .identity = claimed_identity(config_, scheme, secret, request),
                       .has_client_certificate = rules_.has_client_certificate(request)};
-  const Outcome outcome = caller.identity ? Outcome(caller) : Outcome(std::unexpected(wrong_login));
+  const Outcome outcome = caller.identity ? rules_.vet(caller) : Outcome(std::unexpected(wrong_login));
   if (!is_password) {
     then(outcome);
-  } else if (caller.identity && scheme == "digest" && !caller.is_super()) {
+  } else if (outcome && scheme == "digest" && !outcome->is_super()) {
     verify_by_acls(caller, held_bytes(request), unknown, then);
   } else {
     in_turn(request, !outcome, [then, outcome] { then(outcome); });

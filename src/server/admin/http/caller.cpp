@@ -20,8 +20,4 @@ std::vector<tree::Identity> Caller::credentials() const {
   return all;
 }
 
-std::string_view public_id(const tree::Identity& identity) {
-  return identity.scheme == "digest" ? identity.id.substr(0, identity.id.find(':')) : identity.id;
-}
-
 }  // namespace quorate::server

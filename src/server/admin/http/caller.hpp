@@ -15,19 +15,28 @@ struct Caller {
   std::string ip;
   std::optional<replica::VerifiedIdentity> identity = std::nullopt;
   bool has_client_certificate = false;  // Independent of the login. See LoginRules::has_client_certificate().
+  bool is_operator = false;             // `quorate access` had made the login an operator when the request arrived.
 
   // The login's name, without a password hash. Empty for an anonymous caller.
   [[nodiscard]] std::string user() const;
-  [[nodiscard]] bool is_super() const { return identity && identity->is_super; }
+  [[nodiscard]] bool is_super() const { return identity && (identity->is_super || is_operator); }
   // The identities that a ZooKeeper client with this login would have. The elements point into this object.
   [[nodiscard]] std::vector<tree::Identity> credentials() const;
-  // Whether `acl` grants one of the bits of `permission` (tree::permission).
-  [[nodiscard]] bool may(const tree::Tree& tree, tree::AclId acl, std::int32_t permission) const {
-    return tree.allows(acl, permission, credentials());
+  // Whether the grants at `path` and `acl` allow one of the bits of `permission` (tree::permission).
+  [[nodiscard]] bool may(const tree::Tree& tree, std::string_view path, tree::AclId acl,
+                         std::int32_t permission) const {
+    return may_use(tree, credentials(), path, acl, permission);
+  }
+  // Whether the grants let the caller learn if `path` exists.
+  [[nodiscard]] bool may_know(const tree::Tree& tree, std::string_view path) const {
+    return tree.permits(credentials(), path, tree::Right::exists);
+  }
+  // The error for a znode that the caller cannot use.
+  [[nodiscard]] tree::Status refusal_at(const tree::Tree& tree, std::string_view path) const {
+    return may_know(tree, path) && !tree.find(path) ? tree::Status::no_node : tree::Status::no_auth;
   }
 };
 
-// Returns the id for display. The hash in a digest id is left out, because it could be attacked offline.
-[[nodiscard]] std::string_view public_id(const tree::Identity& identity);
+using tree::public_id;
 
 }  // namespace quorate::server

@@ -6,6 +6,7 @@
 
 #include "net/clock.hpp"
 #include "server/admin/http/caller.hpp"
+#include "tree/access/access_table.hpp"
 
 namespace quorate::server {
 namespace {
@@ -15,8 +16,15 @@ class DigestScan {
   explicit DigestScan(std::string id) : id_(std::move(id)) {}
 
   // Returns nullopt if `until` has passed before the scan is finished. Call it again to continue.
-  std::optional<DigestLookups::Match> proceed(const tree::AclTable& acls, MonoTime until) {
+  std::optional<DigestLookups::Match> proceed(const tree::Tree& tree, MonoTime until) {
     const tree::Identity wanted{.scheme = "digest", .id = id_};
+    for (const tree::AccessRule& rule : tree.access().rules_of({.scheme = "digest", .id = public_id(wanted)})) {
+      if (rule.identity == wanted) {
+        return DigestLookups::Match::named;
+      }
+      knows_user_ = true;
+    }
+    const tree::AclTable& acls = tree.acls();
     while (next_ < acls.id_end()) {
       const tree::AclId acl{next_++};
       for (const tree::AclEntry& entry : acls.contains(acl) ? acls.entries(acl) : tree::AclView()) {
@@ -72,7 +80,7 @@ void DigestLookups::start_queued() {
             conclude(std::unexpected(LoopScans::incomplete));
             return false;
           }
-          const std::optional<Match> finding = scan.proceed(loop.replica.tree().acls(), until);
+          const std::optional<Match> finding = scan.proceed(loop.replica.tree(), until);
           if (finding) {
             conclude(*finding);
           }

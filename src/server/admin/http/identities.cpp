@@ -8,6 +8,8 @@
 #include "server/admin/http/authenticator.hpp"
 #include "server/admin/http/sasl_login.hpp"
 #include "server/config/auth_config.hpp"
+#include "server/tls/certificate_login.hpp"
+#include "tree/access/access_table.hpp"
 
 namespace quorate::server {
 namespace {
@@ -33,12 +35,8 @@ replica::VerifiedIdentity digest_identity(const Config& config, std::string_view
   return {.scheme = "digest", .id = id, .is_super = equals_in_constant_time(id, config.super_digest)};
 }
 
-std::optional<replica::VerifiedIdentity> x509_identity(const Config& config, const std::string& subject) {
-  if (subject.empty()) {
-    return std::nullopt;
-  }
-  return replica::VerifiedIdentity{
-      .scheme = "x509", .id = subject, .is_super = subject == config.admin.x509_super_user};
+std::optional<replica::VerifiedIdentity> x509_identity(const Config& config, const net::http::Request& request) {
+  return certificate_login(request.client_subject, request.client_chain, config.admin.x509_super_user);
 }
 
 }  // namespace
@@ -51,14 +49,14 @@ std::vector<std::string_view> login_schemes(const Config& config) {
   if (config.sasl && !config.sasl->server.kerberos) {
     schemes.emplace_back("sasl");
   }
-  if (config.admin.tls && config.admin.tls->client_auth == net::tls::ClientAuth::need) {
+  if (config.admin.tls && config.admin.tls->client_auth != net::tls::ClientAuth::none) {
     schemes.emplace_back("x509");
   }
   return schemes;
 }
 
 std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, std::string_view scheme,
-                                                          std::string_view secret, const std::string& subject) {
+                                                          std::string_view secret, const net::http::Request& request) {
   if (auto holder = ticket_holder(scheme, secret)) {
     return holder;
   }
@@ -68,10 +66,11 @@ std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, 
   if (scheme == "sasl") {
     return sasl_identity(*config.sasl, secret);
   }
-  return scheme == "digest" ? digest_identity(config, secret) : x509_identity(config, subject);
+  return scheme == "digest" ? digest_identity(config, secret) : x509_identity(config, request);
 }
 
-SuperUserCheck check_super_user(const Config& config, const net::http::Request& request) {
+SuperUserCheck check_super_user(const Config& config, const tree::AccessTable& rules,
+                                const net::http::Request& request) {
   if (!request.header("authorization")) {
     return {.status = 401, .error = "Auth info is missing for the command"};
   }
@@ -80,15 +79,15 @@ SuperUserCheck check_super_user(const Config& config, const net::http::Request& 
   const std::string password = scheme == "digest" ? std::string(secret) : basic_secret_of(request).value_or("");
   if (config.digest_enabled && !password.empty()) {
     identity = digest_identity(config, password);
-    identity->id = identity->id.substr(0, identity->id.find(':'));
   } else {
-    identity = scheme == "x509" ? x509_identity(config, request.client_subject) : ticket_holder(scheme, secret);
+    identity = scheme == "x509" ? x509_identity(config, request) : ticket_holder(scheme, secret);
   }
   if (!identity && scheme != "ip") {
     return {.status = 401, .error = "Not authenticated"};
   }
-  return identity && identity->is_super ? SuperUserCheck{.error = {}, .user = identity->id}
-                                        : SuperUserCheck{.status = 403, .error = "Not authorized"};
+  const Caller caller{.ip = request.peer_host, .identity = identity};
+  return rules.is_operator(caller.credentials()) ? SuperUserCheck{.error = {}, .user = caller.user()}
+                                                 : SuperUserCheck{.status = 403, .error = "Not authorized"};
 }
 
 }  // namespace quorate::server

@@ -5,6 +5,8 @@
 #include "net/address.hpp"
 #include "net/tls/client_trust.hpp"
 #include "server/config/client_tls_config.hpp"
+#include "server/tls/certificate_login.hpp"
+#include "tree/access/access_table.hpp"
 
 namespace quorate::server {
 
@@ -31,6 +33,22 @@ std::optional<HttpRefusal> LoginRules::refusal_of_certificate(const net::http::R
                        "This login requires a certificate that ssl.trustStore.location trusts and has not revoked."};
   }
   return std::nullopt;
+}
+
+std::expected<Caller, HttpRefusal> LoginRules::vet(Caller caller) const {
+  const PublishedAccess::Logins rules = loop_.access().logins();
+  if (rules->is_revoked(caller.credentials())) {
+    return std::unexpected(HttpRefusal{403, "Revoked", "An operator has revoked this identity or certificate."});
+  }
+  caller.is_operator = rules->is_operator(caller.credentials());
+  return caller;
+}
+
+std::optional<HttpRefusal> LoginRules::refusal_of_connection(const net::http::Request& request) const {
+  const auto holder =
+      vet({.ip = request.peer_host,
+           .identity = certificate_login(request.client_subject, request.client_chain, config_.admin.x509_super_user)});
+  return holder ? std::nullopt : std::optional(holder.error());
 }
 
 // If the plaintext port is bound to a host name, its address is unknown until the port is open. Until then it counts as

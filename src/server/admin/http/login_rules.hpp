@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 
 #include "net/http/message.hpp"
@@ -32,6 +33,10 @@ class LoginRules {
   // setting name the subjects of client certificates, so if the client port accepts certificates, it must trust this
   // one too.
   [[nodiscard]] std::optional<HttpRefusal> refusal_of_certificate(const net::http::Request& request) const;
+  // Refuses a revoked login, and marks that of an operator.
+  [[nodiscard]] std::expected<Caller, HttpRefusal> vet(Caller caller) const;
+  // Returns a refusal if the connection has a revoked certificate, whatever login the request names.
+  [[nodiscard]] std::optional<HttpRefusal> refusal_of_connection(const net::http::Request& request) const;
   // Returns nullopt if the caller may use a route of this level. `access` must not be Access::super_user.
   [[nodiscard]] std::optional<HttpRefusal> refusal(Access access, const Caller& caller) const;
 

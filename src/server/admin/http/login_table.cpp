@@ -44,6 +44,10 @@ std::optional<replica::VerifiedIdentity> LoginTable::find(std::string_view token
   return found == logins_.end() || found->second.ends <= now ? std::nullopt : std::optional(found->second.identity);
 }
 
+void LoginTable::remove_if(const std::function<bool(const replica::VerifiedIdentity&)>& has_ended) {
+  std::erase_if(logins_, [&has_ended](const auto& login) { return has_ended(login.second.identity); });
+}
+
 void LoginTable::remove(std::string_view token) {
   logins_.erase(token_hash(token));
 }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -23,6 +24,7 @@ class LoginTable {
   [[nodiscard]] std::string add(const replica::VerifiedIdentity& identity, MonoTime now);
   [[nodiscard]] std::optional<replica::VerifiedIdentity> find(std::string_view token, MonoTime now) const;
   void remove(std::string_view token);
+  void remove_if(const std::function<bool(const replica::VerifiedIdentity&)>& has_ended);
 
  private:
   struct Login {

@@ -13,6 +13,7 @@
 #include "host/member/member.hpp"
 #include "net/tls/context.hpp"
 #include "replica/replica.hpp"
+#include "server/admin/http/published_access.hpp"
 #include "server/admin/status/admin_desk.hpp"
 #include "server/admin/status/degradation_control.hpp"
 #include "server/config/config.hpp"
@@ -73,6 +74,8 @@ class LoopLink {
 
   // Returns the latest rows of the listed servers.
   [[nodiscard]] formats::ServerRows rows() const;
+  [[nodiscard]] PublishedAccess& access() { return access_; }
+  [[nodiscard]] const PublishedAccess& access() const { return access_; }
 
   // ---- Called by the server.
   void set_rows(const formats::ServerRows& rows);
@@ -84,6 +87,7 @@ class LoopLink {
   void report(const LoopView& view);
 
  private:
+  PublishedAccess access_;
   mutable std::mutex mutex_;
   std::shared_ptr<LoopView> view_;
   std::size_t waiting_ = 0;

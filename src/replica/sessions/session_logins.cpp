@@ -1,0 +1,81 @@
+#include "replica/sessions/session_logins.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "tree/access/access_table.hpp"
+
+namespace quorate::replica {
+
+void SessionLogins::note(SessionId session, tree::CredentialsView credentials) {
+  if (tree_.sessions().find(session) == nullptr) {
+    return;
+  }
+  std::vector<Credentials>& known = logins_[session];
+  const auto is_same = [credentials](const Credentials& each) { return std::ranges::equal(each.view(), credentials); };
+  if (std::ranges::any_of(known, is_same)) {
+    return;
+  }
+  if (known.size() == logins_max) {
+    known.erase(known.begin() + 1);
+  }
+  known.emplace_back(credentials);
+  if (tree_.access().is_revoked(credentials)) {
+    revoked_.try_emplace(session);
+  }
+}
+
+void SessionLogins::note_write(SessionId session, tree::CredentialsView credentials, bool may_have_created) {
+  if (may_have_created && tree_.ephemeral_count(session) > 0) {
+    note(session, credentials);
+  }
+  if (std::exchange(last_writer_, session) != session && writers().size() < writers_max) {
+    const auto login = std::ranges::find_if(credentials, tree::is_login);
+    if (login != credentials.end() && std::ranges::count(writers(), *login) == 0 &&
+        !tree_.access().is_operator(credentials)) {
+      writers_.add(login->scheme, login->id);
+    }
+  }
+}
+
+void SessionLogins::prune() {
+  std::erase_if(logins_, [this](const auto& each) { return tree_.sessions().find(each.first) == nullptr; });
+  find_revoked();
+}
+
+void SessionLogins::find_revoked() {
+  const tree::AccessTable& access = tree_.access();
+  if (std::exchange(checked_rules_, access.logins_digest()) == access.logins_digest()) {
+    return;
+  }
+  for (const auto& [session, known] : logins_) {
+    if (std::ranges::any_of(known, [&access](const Credentials& each) { return access.is_revoked(each.view()); })) {
+      revoked_.try_emplace(session);
+    }
+  }
+}
+
+// Only the first few are in flight at a time, because the end of one session may fire thousands of watches.
+std::vector<SessionId> SessionLogins::take_due(MonoTime now) {
+  constexpr std::size_t in_flight_max = 256;
+  constexpr std::int64_t repeat_ms = 1000;
+  std::vector<SessionId> due;
+  std::size_t in_flight = 0;
+  for (auto each = revoked_.begin(); each != revoked_.end() && in_flight < in_flight_max;) {
+    const tree::Session* const session = tree_.sessions().find(each->first);
+    if (session == nullptr) {
+      each = revoked_.erase(each);
+      continue;
+    }
+    // An entry that names an older generation has no effect, so a resume calls for another attempt.
+    if (Attempt& attempt = each->second; attempt.generation != session->generation || attempt.repeat_at <= now) {
+      attempt = {.generation = session->generation, .repeat_at = after_ms(now, repeat_ms)};
+      due.push_back(session->id);
+    }
+    ++each;
+    ++in_flight;
+  }
+  return due;
+}
+
+}  // namespace quorate::replica

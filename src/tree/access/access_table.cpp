@@ -1,0 +1,333 @@
+#include "tree/access/access_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/inline_checksum.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::tree {
+namespace {
+
+using RuleKind = AccessRule::Kind;
+
+constexpr std::size_t no_scheme = 4;
+constexpr std::string_view system_top = "/zookeeper";
+constexpr std::string_view quotas_top = "/zookeeper/quota";
+constexpr std::string_view config_top = "/zookeeper/config";
+
+std::size_t scheme_number(std::string_view scheme) {
+  return scheme == "x509" ? 0 : scheme == "digest" ? 1 : scheme == "sasl" ? 2 : scheme == "world" ? 3 : no_scheme;
+}
+
+// The root covers malformed paths too, and among them "", which is its alias.
+bool is_covered_by(std::string_view path, std::string_view top) {
+  return top.size() == 1 || (path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/'));
+}
+
+// Returns the highest element at or above `path` whose value is wanted, or null.
+template <class Map, class Predicate>
+const typename Map::value_type* find_above(const Map& by_path, std::string_view path, Predicate is_wanted) {
+  if (by_path.size() == 1) {
+    const auto& only = *by_path.begin();
+    return is_wanted(only.second) && is_covered_by(path, only.first) ? &only : nullptr;
+  }
+  for (std::size_t end = 1; end <= AccessTable::text_bytes_max; end = std::min(path.find('/', end + 1), path.size())) {
+    const auto found = by_path.find(end == 1 ? std::string_view("/") : path.substr(0, end));
+    if (found != by_path.end() && is_wanted(found->second)) {
+      return &*found;
+    }
+    if (end >= path.size()) {
+      break;
+    }
+  }
+  return nullptr;
+}
+
+// Returns the elements strictly below `path`. They end before PATH0, because '0' follows '/' in ASCII.
+template <class Map>
+auto all_below(const Map& by_path, std::string_view path) {
+  const std::string top(path == "/" ? "" : path);
+  return std::ranges::subrange(by_path.upper_bound(top + '/'), by_path.lower_bound(top + '0'));
+}
+
+auto key_of_rule(const AccessRule& rule) {
+  return std::tuple(rule.kind, rule.identity.scheme, rule.identity.id, rule.target);
+}
+
+AccessRule view_of_rule(const auto& stored) {
+  const auto& [kind, scheme, id, target] = stored;
+  return {.kind = kind, .identity = {.scheme = scheme, .id = id}, .target = target};
+}
+
+bool lacks_hash(const Identity& identity) {
+  return identity.scheme == "digest" && !identity.id.contains(':');
+}
+
+std::string_view fault_of_identity(const AccessChange& change) {
+  const AccessRule& rule = change.rule;
+  if (rule.kind == RuleKind::closed) {
+    return rule.identity == Identity{} ? "" : "a closed path has no identity";
+  }
+  if (rule.identity == anyone) {
+    return rule.is_grant() ? "" : "only a grant can name anyone";
+  }
+  if (!is_login(rule.identity) || public_id(rule.identity).empty()) {
+    return "an identity is x509:SUBJECT, sasl:NAME, digest:USER:HASH or anyone";
+  }
+  // Any client can log in under any user name, so the name alone must never give a right.
+  return lacks_hash(rule.identity) && !change.removes && rule.kind != RuleKind::revoked
+             ? "a digest identity needs its hash, as in an ACL: digest:USER:HASH"
+             : "";
+}
+
+}  // namespace
+
+// Only operators choose the stored ids, so the hash needs no secret.
+std::size_t AccessTable::IdHash::operator()(std::string_view id) const {
+  return static_cast<std::size_t>(inline_checksum<128>(id, 0));
+}
+
+std::string_view AccessTable::fault_of(const AccessChange& change) {
+  const AccessRule& rule = change.rule;
+  if (rule.kind < RuleKind::revoked || rule.kind > RuleKind::writes) {
+    return "the kind of rule is unknown";
+  }
+  if (rule.identity.id.size() > text_bytes_max || rule.target.size() > text_bytes_max) {
+    return "an identity and a path have at most 1,024 bytes each";
+  }
+  if (rule.kind >= RuleKind::closed && !is_valid_path(rule.target)) {
+    return "a path starts with a slash, does not end with one, and has no name that is empty, . or ..";
+  }
+  const bool may_have_target =
+      rule.kind >= RuleKind::closed || (rule.kind == RuleKind::revoked && rule.identity.scheme == "x509");
+  return may_have_target || rule.target.empty() ? fault_of_identity(change) : "this rule has no target";
+}
+
+Status AccessTable::change(const AccessChange& change) {
+  const AccessRule& rule = change.rule;
+  if (!fault_of(change).empty()) {
+    return Status::bad_arguments;
+  }
+  if (change.removes) {
+    return remove(rule);
+  }
+  if (rule.is_grant()) {
+    AccessRule former = rule;
+    former.kind = rule.kind == RuleKind::reads ? RuleKind::writes : RuleKind::reads;
+    set(former, false);
+  }
+  const bool fits = size() < rules_max && bytes_ + rule.identity.id.size() + rule.target.size() <= all_bytes_max;
+  if (!fits && !rules_.contains(key_of_rule(rule))) {
+    return Status::quota_exceeded;
+  }
+  set(rule, true);
+  return Status::ok;
+}
+
+Status AccessTable::remove(const AccessRule& rule) {
+  bool has_removed = false;
+  for (const AccessRule& each : rule.kind == RuleKind::closed ? std::vector{rule} : rules_of(rule.identity)) {
+    if (each.target == rule.target && (rule.is_grant() ? each.is_grant() : each.kind == rule.kind)) {
+      has_removed = set(each, false) || has_removed;
+    }
+  }
+  // Taking the last grant away must not open its path to everybody.
+  if (has_removed && rule.is_grant() && guard_of(rule.target).empty()) {
+    set({.kind = RuleKind::closed, .target = rule.target}, true);
+  }
+  return has_removed ? Status::ok : Status::no_node;
+}
+
+bool AccessTable::set(const AccessRule& rule, bool is_present) {
+  const Stored stored(key_of_rule(rule));  // `rule` may point into the element that is erased.
+  if (is_present ? !rules_.insert(stored).second : rules_.erase(stored) == 0) {
+    return false;
+  }
+  const auto& [kind, scheme, id, target] = stored;
+  const auto count = [is_present]<class Sum>(Sum& sum, Sum amount) { sum = is_present ? sum + amount : sum - amount; };
+  const std::uint64_t term = checksum(target, checksum(id, checksum(scheme, std::to_underlying(kind))));
+  count(digest_, term);
+  count(bytes_, id.size() + target.size());
+  if (kind < RuleKind::closed) {
+    count(logins_digest_, term);
+  } else if (count(guards_[target], 1UZ); guards_[target] == 0) {
+    guards_.erase(target);
+  }
+  if (kind == RuleKind::closed) {
+    return true;
+  }
+  Holders& holders = holders_.at(scheme_number(scheme));
+  Holder& holder = holders[id];
+  if (kind == RuleKind::revoked) {
+    count(holder.revocations, 1UZ);
+    count(revoked_users_, lacks_hash({.scheme = scheme, .id = id}) ? 1UZ : 0UZ);
+  } else if (kind == RuleKind::operates) {
+    holder.is_operator = is_present;
+  } else if (is_present) {
+    holder.grants[target] = kind == RuleKind::writes ? Right::write : Right::read;
+  } else {
+    holder.grants.erase(target);
+  }
+  if (holder.grants.empty() && holder.revocations == 0 && !holder.is_operator) {
+    holders.erase(id);
+  }
+  return true;
+}
+
+const AccessTable::Holder* AccessTable::holder_of(const Identity& identity) const {
+  const std::size_t scheme = scheme_number(identity.scheme);
+  if (scheme == no_scheme) {
+    return nullptr;
+  }
+  const auto found = holders_[scheme].find(identity.id);
+  return found == holders_[scheme].end() ? nullptr : &found->second;
+}
+
+// A shortcut for nearly all requests: a login has a grant for the path, and no revocation can apply.
+[[gnu::flatten, gnu::noinline]] bool AccessTable::decide(CredentialsView credentials, std::string_view path,
+                                                         Right right) const {
+  bool is_granted = false;
+  for (const Identity& credential : credentials) {
+    const Holder* const holder = holder_of(credential);
+    if ((holder != nullptr && holder->revocations > 0) || (revoked_users_ > 0 && credential.scheme == "digest")) {
+      return decide_in_full(credentials, path, right);
+    }
+    if (holder != nullptr && find_above(holder->grants, path, [right](Right held) { return held >= right; })) {
+      is_granted = true;
+    }
+  }
+  return (is_granted && !path.starts_with(system_top)) || decide_in_full(credentials, path, right);
+}
+
+[[gnu::noinline]] bool AccessTable::decide_in_full(CredentialsView credentials, std::string_view path,
+                                                   Right right) const {
+  if (is_revoked(credentials)) {
+    return false;
+  }
+  if (is_operator(credentials) || (right != Right::write && is_covered_by(path, config_top))) {
+    return true;
+  }
+  const auto passes = [&](std::string_view at) {
+    if (guard_of(at).empty()) {
+      return true;
+    }
+    const std::optional<AccessRule> grant = grant_for(credentials, at);
+    return grant ? right != Right::write || grant->kind == RuleKind::writes
+                 : right == Right::exists && has_grant_below(credentials, at);
+  };
+  // A quota's znodes tell of its subtree. A team may read its own, but a guard above them stops it from raising it.
+  if (is_covered_by(path, quotas_top)) {
+    return passes(path.substr(quotas_top.size())) && (right != Right::write || passes(path));
+  }
+  return passes(path);
+}
+
+bool AccessTable::is_operator(CredentialsView credentials) const {
+  const auto operates = [this](const Identity& credential) {
+    const Holder* const holder = logins_digest_ == 0 ? nullptr : holder_of(credential);
+    return credential.scheme == "super" || (holder != nullptr && holder->is_operator);
+  };
+  return std::ranges::any_of(credentials, operates) && !is_revoked(credentials);
+}
+
+bool AccessTable::is_revoked(CredentialsView credentials) const {
+  for (std::size_t at = 0; at < credentials.size() && logins_digest_ != 0; ++at) {
+    const Identity& login = credentials[at];
+    // The credential `super` directly follows the login that has earned it. That login always works.
+    if (!is_login(login) || (at + 1 < credentials.size() && credentials[at + 1].scheme == "super")) {
+      continue;
+    }
+    const auto has = [&](std::string_view id, std::string_view certificate) {
+      const Holder* const holder = holder_of({.scheme = login.scheme, .id = id});
+      return holder != nullptr && holder->revocations > 0 &&
+             rules_.contains(std::tuple(RuleKind::revoked, login.scheme, id, certificate));
+    };
+    const auto mark = std::ranges::find_if(credentials, is_certificate_mark);
+    if (has(login.id, "") || (revoked_users_ > 0 && has(public_id(login), "")) ||
+        (mark != credentials.end() && has(login.id, mark->id.substr(certificate_prefix.size())))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+std::optional<AccessRule> AccessTable::grant_for(CredentialsView credentials, std::string_view path) const {
+  for (const Right right : {Right::write, Right::read}) {
+    for (std::size_t at = 0; at <= credentials.size(); ++at) {
+      const Identity& identity = at < credentials.size() ? credentials[at] : anyone;
+      const Holder* const holder = holder_of(identity);
+      const auto is_wanted = [right](Right held) { return held == right; };
+      if (const auto* grant = holder == nullptr ? nullptr : find_above(holder->grants, path, is_wanted)) {
+        return AccessRule{.kind = right == Right::write ? RuleKind::writes : RuleKind::reads,
+                          .identity = identity,
+                          .target = grant->first};
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+bool AccessTable::has_grant_below(CredentialsView credentials, std::string_view path) const {
+  const auto has_one = [&](const Identity& identity) {
+    const Holder* const holder = holder_of(identity);
+    return holder != nullptr && !all_below(holder->grants, path).empty();
+  };
+  return has_one(anyone) || std::ranges::any_of(credentials, has_one);
+}
+
+std::string_view AccessTable::guard_of(std::string_view path) const {
+  const auto* guard = find_above(guards_, path, [](std::size_t /*rules*/) { return true; });
+  return guard == nullptr ? std::string_view() : guard->first;
+}
+
+std::vector<std::string_view> AccessTable::hidden_below(CredentialsView credentials, std::string_view path) const {
+  std::vector<std::string_view> tops;
+  if (!has_guards() || !guard_of(path).empty() || is_operator(credentials)) {
+    return tops;  // The grant that makes a guarded path readable covers everything below it.
+  }
+  for (const auto& [guard, rules] : all_below(guards_, path)) {
+    if (guard_of(guard) == guard && !permits(credentials, guard, Right::read)) {
+      tops.emplace_back(guard);
+    }
+  }
+  return tops;
+}
+
+void AccessTable::for_each(const std::function<void(const AccessRule&)>& visit, RuleKind last) const {
+  for (auto each = rules_.begin(); each != rules_.end() && std::get<RuleKind>(*each) <= last; ++each) {
+    visit(view_of_rule(*each));
+  }
+}
+
+std::vector<AccessRule> AccessTable::rules_of(const Identity& identity) const {
+  std::vector<AccessRule> found;
+  for (const RuleKind kind : {RuleKind::revoked, RuleKind::operates, RuleKind::reads, RuleKind::writes}) {
+    for (auto each = rules_.lower_bound(key_of_rule({.kind = kind, .identity = identity})); each != rules_.end();
+         ++each) {
+      const AccessRule rule = view_of_rule(*each);
+      if (rule.kind != kind || rule.identity.scheme != identity.scheme || !rule.identity.id.starts_with(identity.id)) {
+        break;
+      }
+      if (rule.identity.id == identity.id || public_id(rule.identity) == identity.id) {
+        found.push_back(rule);
+      }
+    }
+  }
+  return found;
+}
+
+Identity parse_identity(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  if (colon == std::string_view::npos) {
+    return text == anyone.id ? anyone : Identity{.scheme = text, .id = ""};
+  }
+  return {.scheme = text.substr(0, colon), .id = text.substr(colon + 1)};
+}
+
+std::string public_name(const Identity& identity) {
+  return identity == anyone ? std::string(anyone.id)
+                            : std::string(identity.scheme).append(":").append(public_id(identity));
+}
+
+}  // namespace quorate::tree

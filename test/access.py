@@ -1,0 +1,209 @@
+#!/usr/bin/python3
+"""A cluster's life with quorate access: teams, operators, departures and backups (docs/access.md)."""
+
+import json
+import logging
+import pathlib
+import subprocess
+
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import utils
+from cryptography.hazmat.primitives.serialization import Encoding
+from kazoo.client import KazooClient
+
+from console_api import await_audit, digest_entry
+from harness import cases, certificates, protocol, servers, waiting
+from harness.cases import check, same
+from harness.cluster import have_the_same_digests
+from harness.secured import NO_AUTH, SECRET, TEAM, secured
+from logins import begin_sasl, error_of
+from sasl import AUTH_FAILED, DIGEST, JAAS
+from wrappers import JARS
+
+ANN = "digest:" + digest_entry("ann:pw")[2]
+ENSURE_PATH = """public class Ensure { public static void main(String[] hosts) throws Exception {
+  for (String each : hosts) try (var client = org.apache.curator.framework.CuratorFrameworkFactory.builder()
+      .connectString(each).authorization("digest", "ann:pw".getBytes())
+      .retryPolicy(new org.apache.curator.retry.RetryOneTime(1)).build()) {
+    client.start();
+    client.create().creatingParentsIfNeeded().forPath(each.contains("/") ? "/curator/c/d" : "/open/ann/curator/a/b");
+  } } }"""
+
+
+def is_refused(site, who, server=None):
+    try:
+        return not site.session(who, server)
+    except protocol.Closed:
+        return True
+
+
+def ends(site, client, server=None):
+    boss = site.session("boss", server)
+    waiting.until(lambda: not site.session("stranger", server, session=client.session.id,
+                                           password=client.session.password).session.timeout, 5, "its end", 0.3)
+    check(not boss.exists(f"/open/lock-{client.session.id}").body, "its ephemeral stays")
+
+
+def with_lock(site, who, server):
+    client = site.session(who, server)
+    same(client.create(f"/open/lock-{client.session.id}", flags=1).error, 0, "create")
+    return client
+
+
+def a_departure(site):
+    """A-203, A-204."""
+    clients = [with_lock(site, "gone", server) for server in site.cluster]
+    away, disguised = site.session("gone"), site.session("gone")
+    away.close()
+    clients.append(site.session("stranger", session=disguised.session.id, password=disguised.session.password))
+    token = json.loads(site.http("gone", "POST", "/api/v1/login", {"scheme": "x509"})[1])["token"]
+    bearer = {"Authorization": f"Bearer {token}"}
+    same(site.http(None, "GET", "/api/v1/locks", headers=bearer)[0], 200, "the token")
+    feed = site.begin_http("gone", "GET", "/api/v1/changes", {"path": "/quiet", "wait_ms": 30_000})
+    check("check its spelling" in site.access("revoke", "x509:CN=gone"), "no warning for an identity without rules")
+    for client in clients:
+        client.expect_closed()
+    for client in (*clients, away):
+        ends(site, client)
+    same(feed.getresponse().status, 403, "the feed")
+    check(all(is_refused(site, "gone", server) for server in site.cluster), "a member admits it")
+    site.access("reinstate", "x509:CN=gone")
+    same((is_refused(site, "gone"), site.http(None, "GET", "/api/v1/locks", headers=bearer)[0]), (False, 401), "later")
+    await_audit(site.first, "operation=access:add:revoked\tacl=x509:CN=gone\tresult=success")
+
+
+def a_member_is_away(site):
+    away = site.cluster.members[3]
+    client = with_lock(site, "late", away)
+    away.kill()
+    site.cluster.leader(besides=[away])
+    site.access("revoke", "x509:CN=late")
+    ends(site, client)
+    away.start()
+    site.session("boss", away)
+    check(is_refused(site, "late", away), "the member has not learnt it")
+    have_the_same_digests(site.cluster)
+
+
+def one_certificate(site):
+    """The holder can turn its ECDSA signature into another valid one, which changes the certificate's fingerprint."""
+    lost, kept = site.session("writer-lost"), site.session("writer")
+    files = site.certificate("writer-lost")
+    original = x509.load_pem_x509_certificate(pathlib.Path(files.certificate).read_bytes())
+    r, s = utils.decode_dss_signature(original.signature)
+    other = utils.encode_dss_signature(r, 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551 - s)
+    content = original.public_bytes(Encoding.DER)[4:-len(original.signature) - 3] + certificates._der(3, b"\0" + other)
+    altered = x509.load_der_x509_certificate(b"\x30\x82" + len(content).to_bytes(2, "big") + content)
+    pathlib.Path(site.certificate("writer-altered").pem).write_bytes(
+        pathlib.Path(files.key).read_bytes() + altered.public_bytes(Encoding.PEM))
+    check(not is_refused(site, "writer-altered"), "the altered certificate is not valid")
+    site.access("revoke", "--certificate", files.pem)
+    lost.expect_closed()
+    check(is_refused(site, "writer-lost") and is_refused(site, "writer-altered"), "the certificate still works")
+    same(kept.set(TEAM, b"").error, 0, "a write with the other certificate")
+    site.access("reinstate", "x509:CN=writer", code=1)
+    site.access("reinstate", "--certificate", files.certificate)
+
+
+def passwords(site):
+    site.access("grant", ANN, "write", "/open/ann")
+    site.access("grant", "sasl:bob", "read", TEAM)
+    ann, impostor = protocol.opened(site.first.port), protocol.opened(site.first.port)
+    bob = begin_sasl(site.first, "pw")
+    same((ann.auth("digest", "ann:pw").error, impostor.auth("digest", "ann:no").error, error_of(bob)), (0, 0, 0),
+         "the logins")
+    same([each.create("/open/ann").error for each in (impostor, ann)] + [bob.get(TEAM).error], [NO_AUTH, 0, 0], "uses")
+    same(site.http(None, "GET", "/api/v1/znode?path=/open/ann", headers={"Authorization": "digest ann:pw"})[0], 200, "")
+    check("may read and write" in site.access("check", "digest:ann", "/open/ann"), "a check by name")
+    check(ANN[11:] not in site.access("list") + site.access("list", "--json") + site.first.log_tail(999), "a hash")
+    for identity, client in (("digest:ann", ann), ("sasl:bob", bob)):
+        site.access("revoke", identity)
+        client.expect_closed()
+    again = protocol.opened(site.first.port).auth("digest", "ann:pw").error, error_of(begin_sasl(site.first, "pw"))
+    same(again, (AUTH_FAILED, AUTH_FAILED), "new logins")
+    site.access("reinstate", "digest:ann")
+
+
+def operators_and_owners(site):
+    """A-201, A-202."""
+    site.session("writer").create(f"{TEAM}/private", acl=[(31, "auth", "")])
+    deputy = site.session("deputy")
+    for flags, error, status in (((), 0, 200), (("--remove",), NO_AUTH, 403)):
+        site.access("operator", "x509:CN=deputy", *flags)
+        same(deputy.get(f"{TEAM}/private").error, error, "a read")
+        same(site.http("deputy", "GET", "/api/v1/access")[0], status, "the list")
+    check("The ACL of the znode" in site.access("check", "x509:CN=reader", f"{TEAM}/private", who="reader"), "a reason")
+    for identity in ("digest:super", "x509:CN=server", "x509:CN=127.0.0.1", "x509:CN=boss"):
+        check("nobody can revoke" in site.access("revoke", identity, code=1), identity)
+    for words in (("grant", "digest:ann:pw", "read", "/a"), ("grant", "digest:ann", "read", "/a"), ("close", "/a/*"),
+                  ("revoke", "x509:CN=a, O=b"), ("revoke", "alice"), ("operator", "anyone"), ("close", "a"),
+                  ("grant", "ip:10.0.0.1", "read", "/"), ("revoke",), ("revoke", "--certificate", site.first.log_path)):
+        site.access(*words, code=2)
+
+
+def the_last_grant_goes(site):
+    """A-302."""
+    site.access("grant", "x509:CN=last", "write", "/open/last")
+    last = site.session("last")
+    same(last.create("/open/last", flags=1).error, 0, "create")
+    check("neither read nor write" in site.access("remove", "x509:CN=last", "/open/last"), "the outcome")
+    same((last.get("/open/last").error, last.call(103, protocol.buffer("/")).body), (NO_AUTH, ([],)), "its ephemeral")
+    site.access("open", "/open/last")
+    same(last.get("/open/last").error, 0, "a read after the path was opened")
+
+
+def stock_clients_make_their_paths(site):
+    """A-105."""
+    site.access("grant", ANN, "write", "/open/ann")
+    site.access("close", "/")
+    hosts = [f"127.0.0.1:{site.first.port}{chroot}" for chroot in ("", "/open/ann")]
+    for each, path in zip(hosts, ("/open/ann/kazoo/a", "/kazoo/b/c")):
+        client = KazooClient(each, timeout=60, auth_data=[("digest", "ann:pw")])
+        client.start(60)
+        client.ensure_path(path)
+        with client.Lock(path + "/lock"):
+            check(client.exists(path), path)
+        client.stop()
+    (site.home / "Ensure.java").write_text(ENSURE_PATH)
+    subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", JARS, site.home / "Ensure.java", *hosts], check=True,
+                   timeout=300)
+    same(sorted(site.session("boss").children("/open/ann/curator").body[0]), ["a", "c"], "Curator's znodes")
+    writer = site.session("writer")
+    same([writer.create("/open").error, writer.create(TEAM, flags=2).error, writer.children("/open").error,
+          writer.get("/zookeeper/config").error, writer.get("/keeper/api_version").error],
+         [-110, NO_AUTH, NO_AUTH, 0, 0], "requests beside the grant")
+
+
+def rules_outlive_the_cluster(site):
+    """A-305. The servers run with skipACL."""
+    rules = site.access("list")
+    same(site.run("boss", "backup", "saved")[0], 0, "backup")
+    site.first.stop()
+    check("will not enforce" in site.run("boss", "export", site.first.data, "exported")[1], "export does not warn")
+    for words in (("restore", "saved", "restored"), ("rescue", site.first.data, "rescued", "--yes")):
+        check("revocations that came after" in site.run("boss", *words)[1], f"{words[0]} does not warn")
+        server = servers.Quorate(site.binary, {"skipACL": "yes"}, site.home / words[2]).start()
+        try:
+            same(protocol.opened(server.port).get(f"{TEAM}/{SECRET}").error, NO_AUTH, "a stranger's read")
+            listing = [site.binary, "access", "list", "--server", f"127.0.0.1:{server.port}"]
+            same(subprocess.run(listing, capture_output=True).returncode, 1, "a stranger's listing")
+            same(subprocess.check_output([*listing, "--auth", "super:secret"], text=True), rules, "the rules")
+        finally:
+            server.destroy()
+
+
+def main():
+    logging.disable(logging.CRITICAL)
+    options = servers.arguments(__doc__).parse_args()
+    report = cases.Report(options.only)
+    with servers.quick_disk() as folder:
+        (folder / "jaas").write_text(f'Server {{ {DIGEST} user_bob="pw"; }};')
+        with secured(options, settings={JAAS: folder / "jaas"}) as site:
+            for case in (a_departure, one_certificate, passwords, operators_and_owners, the_last_grant_goes,
+                         a_member_is_away, stock_clients_make_their_paths, rules_outlive_the_cluster):
+                report.run(case.__name__.replace("_", " "), case, site)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
