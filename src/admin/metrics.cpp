@@ -206,7 +206,11 @@ void list_certificates(const Metrics& metrics, List& list) {
          "When the first certificate in ssl.quorum.keyStore expires, in Unix time.");
   expiry("tls_quorum_trust_store_expiry_seconds", metrics.quorum_certificates.trust_store,
          "When the first certificate in ssl.quorum.trustStore expires, in Unix time.");
+  expiry("tls_revocation_list_expiry_seconds", metrics.revocation_list_expiry,
+         "When the first revocation list that is checked ends, in Unix time.");
   if (metrics.client_certificates.key_store || metrics.quorum_certificates.key_store) {
+    list.gauge("tls_revocation_lists_ignored", metrics.ignores_revocation_lists ? 1 : 0,
+               "1 if a trust store holds revocation lists that are not checked.");
     list.counter("tls_reloads", metrics.certificate_reloads, "Reloads of TLS key stores and trust stores.");
     list.counter("tls_reloads_failed", metrics.certificate_reloads_failed,
                  "Reloads that failed, after which the previous certificates stayed in use.");
@@ -283,6 +287,8 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
       list_migration(*metrics->migration, list);
     }
     list_certificates(*metrics, list);
+    list.counter("unplanned_elections", metrics->unplanned_elections,
+                 "Leader changes after a failure. A leader that stops or is asked to hand over does not count.");
     list.histogram("readlatency_us", Kind::quantiles, metrics->clients.read_latency_us, 1);
     list.histogram("updatelatency_us", Kind::quantiles, metrics->clients.write_latency_us, 1);
     list.histogram("fsynctime_us", Kind::quantiles, metrics->log.flush_us, 1);

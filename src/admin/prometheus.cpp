@@ -115,6 +115,9 @@ void export_process(const ProcessStatus& process, Exposition& out) {
   out.gauge("quorate_backup_time_seconds",
             "When this server last sent a whole backup, in Unix time; 0: not since its start.",
             static_cast<std::uint64_t>(process.backup_seconds));
+  out.gauge("quorate_backup_failure_time_seconds",
+            "When the last upload of a backup failed, in Unix time; 0: it did not.",
+            static_cast<std::uint64_t>(process.backup_failure_seconds));
 }
 
 // ZooKeeper's heap alerts divide used by max. The maximum is chosen so that they fire before either the memory or the

@@ -28,6 +28,7 @@ struct ProcessStatus {
   std::vector<Disk> disks = {};
   // When the last backup was sent, in Unix time, or 0 if none was sent since the start.
   std::int64_t backup_seconds = 0;
+  std::int64_t backup_failure_seconds = 0;  // When an upload failed, or 0 if a later one has succeeded.
 };
 
 // Writes the metrics in Prometheus's text format 0.0.4 (operations 4). ZooKeeper's metrics keep their names and units;

@@ -135,6 +135,7 @@ struct Metrics {
   Histogram startup_entries_loaded;
 
   std::uint64_t commits = 0;
+  std::uint64_t unplanned_elections = 0;
   std::uint64_t snapshots_sent = 0;
   std::uint64_t connections_rejected = 0;  // Connections that exceeded a limit.
   std::uint64_t tls_handshakes_outstanding = 0;
@@ -142,8 +143,10 @@ struct Metrics {
   std::uint64_t tls_handshakes_over_limit = 0;
   std::uint64_t plaintext_remote_connections = 0;  // This and the next are counted only if TLS is configured.
   std::uint64_t plaintext_local_connections = 0;
-  CertificateExpiry client_certificates;  // The stores of the ssl.* settings.
-  CertificateExpiry quorum_certificates;  // The stores of the ssl.quorum.* settings.
+  CertificateExpiry client_certificates;               // The stores of the ssl.* settings.
+  CertificateExpiry quorum_certificates;               // The stores of the ssl.quorum.* settings.
+  std::optional<std::int64_t> revocation_list_expiry;  // The earliest of all stores whose lists are checked.
+  bool ignores_revocation_lists = false;
   std::uint64_t certificate_reloads = 0;
   std::uint64_t certificate_reloads_failed = 0;
   std::optional<HistoryStatus> history;  // Empty if history.enabled is false.

@@ -25,6 +25,7 @@
 #include "server/process/service_manager.hpp"
 #include "server/process/signals.hpp"
 #include "server/process/version.hpp"
+#include "server/secrets/super_digests.hpp"
 #include "server/server.hpp"
 #include "storage/posix_disk.hpp"
 
@@ -176,6 +177,7 @@ void open_audit_log(server::ConfigReading& reading, server::LogFormat format) {
   log_findings(reading);
   server::ExitCode code = server::ExitCode::invalid_config;
   if (reading.is_usable()) {
+    reading.config.super_digests = server::SuperDigests::follow(reading);
     code = serve_with(reading, disk, signals);
     if (reading.config.audit) {
       reading.config.audit->note_stop(code == server::ExitCode::stopped);

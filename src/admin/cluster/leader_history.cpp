@@ -45,6 +45,9 @@ void LeaderHistory::observe(const Observation& seen) {
   if (reign_.leader == NodeId{} && (seen.leader == self_ || (seen.has_voted && seen.term > *first_term_))) {
     change.cause = LeaderCause::startup;
   }
+  if (change.cause >= LeaderCause::unexplained && change.cause <= LeaderCause::full_disk) {
+    ++unplanned_;
+  }
   if (changes_.size() == changes_max) {
     changes_.erase(changes_.begin());
   }

@@ -35,6 +35,8 @@ class LeaderHistory {
   void note_process_ended(NodeId server, MonoTime now);
 
   [[nodiscard]] const std::vector<LeaderChange>& changes() const { return changes_; }  // Oldest first.
+  // How many changes since the start had a failure as their cause, or no known cause.
+  [[nodiscard]] std::uint64_t unplanned() const { return unplanned_; }
   // The change that is under way, if the last leader has been lost.
   [[nodiscard]] std::optional<LeaderChange> vacancy() const;
 
@@ -59,6 +61,7 @@ class LeaderHistory {
   Observation last_;
   Reign reign_;
   std::vector<LeaderChange> changes_;
+  std::uint64_t unplanned_ = 0;
 };
 
 // One change for each term, newest first, with the best explanation that any member has.

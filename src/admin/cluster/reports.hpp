@@ -313,6 +313,15 @@ struct CertificateReport {
   static void fields(auto& it, auto& pass) { pass(it.port, it.is_trusted, it.expiry_ms); }
 };
 
+// The revocation lists in one trust store.
+struct RevocationListReport {
+  std::string port = {};
+  bool is_ignored = false;
+  std::uint64_t expiry_ms = 0;
+
+  static void fields(auto& it, auto& pass) { pass(it.port, it.is_ignored, it.expiry_ms); }
+};
+
 struct SettingReport {
   std::string name = {};
   std::string value = {};
@@ -362,10 +371,15 @@ struct Checkup {
   std::string zookeeper_leader = {};  // The address of ZooKeeper's leader, if one has appeared after a live migration.
   DamageReport damage = {};
   FileDifference file_difference = {};
+  std::vector<RevocationListReport> revocation_lists = {};
+  // Where clients connect without and with TLS, as host:port. It is empty if there is no such port.
+  std::string plain_address = {};
+  std::string tls_address = {};
 
   static void fields(auto& it, auto& pass) {
     pass(it.machine, it.tree_bytes, it.tree_bytes_max, it.flush_wait_ms, it.certificates, it.open_ports, it.settings,
-         it.time_error, it.zookeeper_leader, it.damage, it.file_difference);
+         it.time_error, it.zookeeper_leader, it.damage, it.file_difference, it.revocation_lists, it.plain_address,
+         it.tls_address);
   }
 };
 

@@ -44,6 +44,36 @@ void check_certificate(const MemberAnswer& answer, const CertificateReport& cert
                       "Replace the store's file. The server reloads it without a restart."});
 }
 
+void check_revocation_list(const MemberAnswer& answer, const RevocationListReport& list, Diagnoses& findings) {
+  constexpr std::uint64_t hour_ms = 3'600'000;
+  constexpr std::uint64_t week_hours = 168;
+  const std::string subject =
+      fmt::format("A revocation list for {} connections on server {}", list.port, raw(answer.server));
+  if (list.is_ignored) {
+    findings.push_back({warning,
+                        "revocation_list",
+                        {answer.server},
+                        subject + " is ignored, so the certificates in it are still accepted.",
+                        fmt::format("Set {}=true and restart the server, or remove the list from the trust store.",
+                                    list.port == "client" ? "ssl.crl" : "ssl.quorum.crl")});
+    return;
+  }
+  const bool has_ended = list.expiry_ms <= answer.report.time_ms;
+  const std::uint64_t hours = has_ended ? 0 : (list.expiry_ms - answer.report.time_ms) / hour_ms;
+  if (hours >= week_hours) {
+    return;
+  }
+  const std::string when = has_ended    ? "has ended, or is not in force yet"
+                           : hours < 48 ? fmt::format("ends within {} h", hours + 1)
+                                        : fmt::format("ends in {} days", hours / 24);
+  findings.push_back(
+      {hours < 24 ? critical : warning,
+       "revocation_list",
+       {answer.server},
+       fmt::format("{} {}. Without a current list, every certificate of its authority is refused.", subject, when),
+       "Put a new list into the trust store. The server reloads it without a restart."});
+}
+
 void check_ports(const Survey& survey, Diagnoses& findings) {
   struct PortRisk {
     std::string_view port;
@@ -210,6 +240,9 @@ void check_configuration(const Survey& survey, Diagnoses& findings) {
   for (const MemberAnswer& answer : survey.members) {
     for (std::size_t at = 0; answer.report.checkup && at < answer.report.checkup->certificates.size(); ++at) {
       check_certificate(answer, answer.report.checkup->certificates[at], findings);
+    }
+    for (std::size_t at = 0; answer.report.checkup && at < answer.report.checkup->revocation_lists.size(); ++at) {
+      check_revocation_list(answer, answer.report.checkup->revocation_lists[at], findings);
     }
   }
   check_ports(survey, findings);

@@ -239,6 +239,15 @@ JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings) {
   survey_fields(json, survey);
   json.field("members", survey.members.size());
   json.field("survives", describe_tolerance(survey.quorums()));
+  json.key("client_ports").begin_array();
+  for (const MemberAnswer& answer : survey.members) {
+    if (const auto& checkup = answer.report.checkup) {
+      json.begin_object();
+      json.field("server", std::to_string(raw(answer.server)));
+      json.field("plain", checkup->plain_address).field("tls", checkup->tls_address).end();
+    }
+  }
+  json.end();
   json.key("findings").begin_array();
   for (const Diagnosis& finding : findings) {
     json.begin_object();

@@ -1,5 +1,6 @@
 #include "net/tls/revocation.hpp"
 
+#include <algorithm>
 #include <ctime>
 
 namespace quorate::net::tls {
@@ -65,6 +66,26 @@ bool is_current(const X509_CRL* list) {
   const ASN1_TIME* next = ::X509_CRL_get0_nextUpdate(list);
   return next != nullptr && ::X509_cmp_time(::X509_CRL_get0_lastUpdate(list), &latest) < 0 &&
          ::X509_cmp_time(next, &earliest) > 0;
+}
+
+std::optional<std::int64_t> first_list_end(const RevocationLists& lists) {
+  const auto end_of = [](const X509_CRL* list) -> std::int64_t {
+    const ASN1_TIME* next = ::X509_CRL_get0_nextUpdate(list);
+    std::tm time{};
+    const std::int64_t end = next != nullptr && ::ASN1_TIME_to_tm(next, &time) == 1 ? ::timegm(&time) : 0;
+    return is_current(list) || end < std::time(nullptr) ? end : 0;
+  };
+  std::optional<std::int64_t> first;
+  for (const auto& list : lists) {
+    std::int64_t last = 0;
+    for (const auto& other : lists) {
+      if (::X509_CRL_cmp(list.get(), other.get()) == 0) {  // This compares the issuers.
+        last = std::max(last, end_of(other.get()));
+      }
+    }
+    first = std::min(last, first.value_or(last));
+  }
+  return first;
 }
 
 int revocation_status(const RevocationLists& lists, X509* certificate, const X509* issuer) {

@@ -31,6 +31,8 @@ class TrustManager {
   [[nodiscard]] std::vector<std::string> warnings() const;
   // When the first certificate expires, in seconds since 1970; nullopt for the system's authorities.
   [[nodiscard]] std::optional<std::int64_t> expiry() const;
+  // It has a value whenever the store holds revocation lists, even if they are not checked.
+  [[nodiscard]] std::optional<std::int64_t> lists_end() const { return first_list_end(rules_.revocation_lists); }
 
  private:
   struct Search;

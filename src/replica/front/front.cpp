@@ -428,6 +428,10 @@ std::size_t Front::take_given_up() {
   return std::exchange(freed_bytes_, 0);
 }
 
+void Front::recognize_super_digests(std::function<bool(std::string_view id)> is_super) {
+  authenticator_->recognize_super_digests(std::move(is_super));
+}
+
 void Front::limit_digest_logins(DigestLimit limit) {
   authenticator_->limit_digest_logins(std::move(limit));
 }

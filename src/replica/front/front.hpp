@@ -140,6 +140,8 @@ class Front {
   // Sets the rate limit for digest logins, which by default take effect at once. While a login is delayed, its session
   // stays alive and only pings are answered.
   void limit_digest_logins(DigestLimit limit);
+  // Replaces the comparison with FrontConfig::super_digest, so that the password can change while the server runs.
+  void recognize_super_digests(std::function<bool(std::string_view id)> is_super);
   // Returns the next time at which a timer requires a call of serve(), or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_turn(MonoTime latest) const;
   // Makes the operator's rate limits (caps) use the token buckets in `budgets`, which all fronts of a server share

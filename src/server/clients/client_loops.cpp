@@ -5,6 +5,7 @@
 
 #include "server/config/loop_config.hpp"
 #include "server/process/process_facts.hpp"
+#include "server/secrets/super_digests.hpp"
 
 namespace quorate::server {
 
@@ -53,6 +54,8 @@ ClientLoops::ClientLoops(const Config& config, std::size_t threads, tree::Tree& 
                                                               .needs_leader = !config.cluster.is_alone(),
                                                               .disconnect_cause = &disconnect_cause_,
                                                               .sasl = config.sasl}));
+    loops_.back()->front().recognize_super_digests(
+        [config](std::string_view id) { return is_super_digest(config, id); });
   }
 }
 

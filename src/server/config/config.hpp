@@ -28,6 +28,7 @@ namespace quorate::server {
 
 class AuditLog;
 class PeerSecurity;
+class SuperDigests;
 struct MigrationConfig;
 struct PeerSecurityConfig;
 struct SaslConfig;
@@ -103,6 +104,7 @@ struct Config {
   std::int64_t container_never_used_ms = 0;
   std::size_t containers_per_minute_max = 10000;
   std::string super_digest;
+  std::shared_ptr<const SuperDigests> super_digests;  // If set, it has the present value of `super_digest`.
   std::string digest_algorithm = "SHA1";
   bool digest_enabled = true;
   std::vector<std::string> enforced_schemes;

@@ -8,6 +8,7 @@
 #include "server/peers/peer_handshake.hpp"
 #include "server/peers/peer_kerberos.hpp"
 #include "server/process/logging.hpp"
+#include "server/secrets/followed_file.hpp"
 #include "server/tls/reloading_context.hpp"
 
 namespace quorate::server {
@@ -17,17 +18,15 @@ PeerSecurity::~PeerSecurity() = default;
 
 Result<std::shared_ptr<const PeerSecurity>> PeerSecurity::open(PeerSecurityConfig config) {
   const std::shared_ptr<PeerSecurity> security(new PeerSecurity(std::move(config)));
-  net::tls::Options options;
-  for (const std::string& secret : security->config_.secrets) {
-    options.pre_shared_keys.push_back(net::tls::derive_pre_shared_key(secret));
+  if (const Result<bool> used = security->use_secrets(security->config_.secrets); !used) {
+    return failure(used.error().code, "clusterSecretFile: " + used.error().message);
   }
-  while (security->secret_contexts_.size() < options.pre_shared_keys.size()) {
-    Result<net::tls::ContextPtr> context = net::tls::Context::create(options);
-    if (!context) {
-      return failure(context.error().code, "clusterSecretFile: " + context.error().message);
-    }
-    security->secret_contexts_.push_back(std::move(*context));
-    std::ranges::rotate(options.pre_shared_keys, options.pre_shared_keys.begin() + 1);
+  if (!security->secrets_.empty() && !security->config_.secret_file.empty()) {
+    security->secret_file_ = std::make_unique<FollowedFile>(
+        "the cluster secret", security->config_.secret_file, [self = security.get()](const std::string& file) {
+          const Result<std::vector<std::string>> secrets = parse_cluster_secrets(file);
+          return secrets ? self->use_secrets(*secrets) : std::unexpected(secrets.error());
+        });
   }
   if (security->config_.certificates) {
     auto certificates = ReloadingContext::open("quorum", *security->config_.certificates);
@@ -40,6 +39,29 @@ Result<std::shared_ptr<const PeerSecurity>> PeerSecurity::open(PeerSecurityConfi
     security->kerberos_ = std::make_unique<PeerKerberos>(*sasl->principals, *sasl->users.kerberos);
   }
   return std::shared_ptr<const PeerSecurity>(security);
+}
+
+Result<bool> PeerSecurity::use_secrets(const std::vector<std::string>& secrets) {
+  if (secrets == secrets_) {
+    return false;
+  }
+  net::tls::Options options;
+  for (const std::string& secret : secrets) {
+    options.pre_shared_keys.push_back(net::tls::derive_pre_shared_key(secret));
+  }
+  std::vector<net::tls::ContextPtr> contexts;
+  while (contexts.size() < secrets.size()) {
+    Result<net::tls::ContextPtr> context = net::tls::Context::create(options);
+    if (!context) {
+      return std::unexpected(context.error());
+    }
+    contexts.push_back(std::move(*context));
+    std::ranges::rotate(options.pre_shared_keys, options.pre_shared_keys.begin() + 1);
+  }
+  secrets_ = secrets;
+  const std::scoped_lock lock(mutex_);
+  secret_contexts_.swap(contexts);
+  return true;
 }
 
 std::unique_ptr<host::Handshake> PeerSecurity::accept(net::tls::HandshakeLimit& limit,
@@ -56,10 +78,12 @@ net::tls::ContextPtr PeerSecurity::inbound_context() const {
   if (certificates_) {
     return certificates_->current();
   }
+  const std::scoped_lock lock(mutex_);
   return secret_contexts_.empty() ? nullptr : secret_contexts_.front();
 }
 
 std::size_t PeerSecurity::outbound_ways() const {
+  const std::scoped_lock lock(mutex_);
   return secret_contexts_.empty() ? 1 : secret_contexts_.size() + (config_.allows_plaintext ? 1 : 0);
 }
 
@@ -67,7 +91,12 @@ net::tls::ContextPtr PeerSecurity::outbound_context(std::size_t way) const {
   if (config_.connects_with_certificate) {
     return certificates_->current();
   }
-  return way < secret_contexts_.size() ? secret_contexts_[way] : nullptr;
+  const std::scoped_lock lock(mutex_);
+  if (way < secret_contexts_.size()) {
+    return secret_contexts_[way];
+  }
+  // The dialer may remember a way from before a secret was removed, which must not turn into plaintext.
+  return secret_contexts_.empty() || config_.allows_plaintext ? nullptr : secret_contexts_.front();
 }
 
 void log_peer_security(const PeerSecurity* security) {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 
 namespace quorate::server {
 
+class FollowedFile;
 class PeerKerberos;
 class ReloadingContext;
 
@@ -47,12 +49,17 @@ class PeerSecurity final : public host::LinkSecurity {
 
  private:
   explicit PeerSecurity(PeerSecurityConfig config);
+  // Returns whether they differ from those in use. Established connections are not affected.
+  Result<bool> use_secrets(const std::vector<std::string>& secrets);
 
   PeerSecurityConfig config_;
+  std::vector<std::string> secrets_;  // Those in use. `config_` has the ones of the start.
+  mutable std::mutex mutex_;          // Guards `secret_contexts_`.
   // One per secret. Each offers its own secret, and accepts all of them.
   std::vector<net::tls::ContextPtr> secret_contexts_;
   std::unique_ptr<ReloadingContext> certificates_;
   std::unique_ptr<PeerKerberos> kerberos_;
+  std::unique_ptr<FollowedFile> secret_file_;  // Declared last, because its thread uses the other members.
 };
 
 // Logs how the peer port is protected, with a warning for whatever is left open. `security` is null if there is none.

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <utility>
 
+#include "net/tls/trust_manager.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/signals.hpp"
 
@@ -77,9 +78,15 @@ net::tls::ContextPtr ReloadingContext::current() const {
 
 CertificateStatus ReloadingContext::status() const {
   const std::scoped_lock lock(mutex_);
+  const std::optional<std::int64_t> lists_end = context_->trust().lists_end();
+  // A certificate is a login on the admin port only if the client port would accept it, so the lists count there.
+  const bool admits_by_certificate =
+      config_.client_auth != net::tls::ClientAuth::none && (name_ == "client" || name_ == "quorum");
   return {.name = name_,
           .key_store_expiry = context_->key_expiry(),
           .trust_store_expiry = context_->trust_expiry(),
+          .revocation_list_expiry = config_.checks_revocation ? lists_end : std::nullopt,
+          .ignores_revocation_lists = lists_end && admits_by_certificate && !config_.checks_revocation,
           .reloads = reloads_,
           .failed_reloads = failed_reloads_};
 }

@@ -24,6 +24,8 @@ struct CertificateStatus {
   // The earliest expiry of a certificate in each store, in seconds since 1970.
   std::optional<std::int64_t> key_store_expiry;
   std::optional<std::int64_t> trust_store_expiry;
+  std::optional<std::int64_t> revocation_list_expiry;  // Set only if the lists are checked.
+  bool ignores_revocation_lists = false;
   std::uint64_t reloads = 0;
   std::uint64_t failed_reloads = 0;
 };

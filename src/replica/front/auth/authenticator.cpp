@@ -105,7 +105,8 @@ void Authenticator::check_ensemble_name(Connection& connection, std::int32_t xid
 void Authenticator::handle_digest(Connection& connection, std::int32_t xid, ByteView secret) {
   std::string storage;
   const std::string id = digest_id(as_utf8(secret, storage), config_.digest_algorithm);  // Protocol 6.3.
-  const bool is_super = !config_.super_digest.empty() && id == config_.super_digest;
+  const bool is_super =
+      is_super_digest_ ? is_super_digest_(id) : !config_.super_digest.empty() && id == config_.super_digest;
   HeldLogins::Digest login{.xid = xid, .identity = {.scheme = "digest", .id = id, .is_super = is_super}};
   // An oversized id is refused without delay, which bounds the memory of the delayed logins.
   const bool is_limited = digest_limit_ && id.size() <= connection_credentials_bytes_max;

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -44,6 +46,9 @@ class Authenticator {
   void apply_credentials(Connection& connection);
 
   void limit_digest_logins(DigestLimit limit) { digest_limit_ = std::move(limit); }
+  void recognize_super_digests(std::function<bool(std::string_view id)> is_super) {
+    is_super_digest_ = std::move(is_super);
+  }
   // Completes the delayed logins that are due.
   void finish_due_logins();
   [[nodiscard]] std::optional<MonoTime> next_login_turn() const { return held_logins_.next_turn(); }
@@ -73,6 +78,7 @@ class Authenticator {
   std::vector<SaslToken> sasl_tokens_;
   Ring<ConnectionDeadline> sasl_deadlines_;  // Ascending by time.
   DigestLimit digest_limit_;
+  std::function<bool(std::string_view id)> is_super_digest_;
   HeldLogins held_logins_;
   std::optional<NodeId> wanted_leader_;
 };

@@ -329,11 +329,16 @@ Step
   reason              string
   loss                string?
   instructions        Instruction[]
+ClientPorts
+  server              decimal
+  plain               string         Its host and port without TLS, or empty.
+  tls                 string         The same with TLS.
 Findings +Surveyed
   rows                ServerRow[]    One for each listed server.
   step                Step
   members             integer
   survives            string         Which losses the cluster survives. Its wording may change.
+  client_ports        ClientPorts[]  One for each member that has answered.
   findings            Finding[]      Worst first.
 LeaderChange
   term                decimal

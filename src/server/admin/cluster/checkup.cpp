@@ -8,6 +8,7 @@
 #include "base/text.hpp"
 #include "net/address.hpp"
 #include "node/state/clock_keeper.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/config/peer_security_config.hpp"
 #include "server/tls/reloading_context.hpp"
 
@@ -52,6 +53,21 @@ std::vector<std::string> open_ports_of(const Config& config) {
   return ports;
 }
 
+void add_client_addresses(const Config& config, admin::Checkup& checkup) {
+  const auto address = [own = config.cluster.find(config.node)](std::string host, std::uint16_t port) {
+    if (host.empty() || formats::is_wildcard(host)) {
+      host = own != nullptr ? formats::host_for_clients(*own) : "";
+    }
+    return host_and_port(host.empty() || formats::is_wildcard(host) ? "localhost" : host, port);
+  };
+  if (config.has_plain_port) {
+    checkup.plain_address = address(config.listen_host, config.port);
+  }
+  if (const ClientTlsConfig* tls = config.client_tls.get()) {
+    checkup.tls_address = tls->port != 0 ? address(tls->listen_host, tls->port) : checkup.plain_address;
+  }
+}
+
 }  // namespace
 
 admin::Checkup checkup_of(const Config& config, const replica::Replica& replica) {
@@ -63,7 +79,14 @@ admin::Checkup checkup_of(const Config& config, const replica::Replica& replica)
   if (const std::optional<std::int64_t> error_ms = replica.node().clock().error_ms()) {
     checkup.time_error = {.is_ahead = *error_ms > 0, .amount_ms = static_cast<std::uint64_t>(std::abs(*error_ms))};
   }
+  add_client_addresses(config, checkup);
   for (const CertificateStatus& status : certificate_statuses()) {
+    if (status.revocation_list_expiry || status.ignores_revocation_lists) {
+      checkup.revocation_lists.push_back(
+          {.port = status.name,
+           .is_ignored = status.ignores_revocation_lists,
+           .expiry_ms = static_cast<std::uint64_t>(status.revocation_list_expiry.value_or(0)) * 1000});
+    }
     for (const bool is_trusted : {false, true}) {
       if (const std::optional<std::int64_t> expiry = is_trusted ? status.trust_store_expiry : status.key_store_expiry) {
         checkup.certificates.push_back(

@@ -45,6 +45,7 @@ class ClusterDesk {
 
   // Tells the other members why this leader has started to transfer its leadership.
   void explain_handover(NodeId successor, host::HandoverCause cause);
+  [[nodiscard]] std::uint64_t unplanned_elections() const { return leaders_.unplanned(); }
 
   // Call this in every loop iteration, after reading from the peers.
   void turn(MonoTime now);

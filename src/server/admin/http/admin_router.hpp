@@ -79,6 +79,8 @@ class AdminRouter {
   [[nodiscard]] Authenticator& authenticator() { return authenticator_; }
   // When the last backup was sent, in seconds since 1970, or 0 if none was. Any thread may use it.
   [[nodiscard]] const std::shared_ptr<std::atomic<std::int64_t>>& backup_seconds() const { return backup_seconds_; }
+  // When the last upload of a backup failed, or 0 if it did not. HTTP thread only.
+  [[nodiscard]] std::int64_t& backup_failure_seconds() { return backup_failure_seconds_; }
   // Whether the Host header names this server. This check defeats DNS rebinding.
   [[nodiscard]] bool has_known_host(const net::http::Request& request) const;
 
@@ -109,6 +111,7 @@ class AdminRouter {
   std::map<std::string, Access> routes_;
   RequestTest is_long_poll_;
   std::shared_ptr<std::atomic<std::int64_t>> backup_seconds_ = std::make_shared<std::atomic<std::int64_t>>(0);
+  std::int64_t backup_failure_seconds_ = 0;
 };
 
 // ---- The groups of routes, each in a file of its own.
@@ -118,6 +121,7 @@ void add_admin_commands(AdminRouter& router);
 // /metrics, /livez, /readyz and /startupz, on every HTTP port. The probes never wait for the main loop.
 void add_monitoring_routes(AdminRouter& router);
 // The admin command `snapshot` (operations 3.3), which takes a snapshot and streams its file to the super user.
+// Also `backup_history` and `backup_result`, with which `quorate backup` completes a backup.
 void add_snapshot_command(AdminRouter& router);
 // The admin commands of `quorate migrate`.
 void add_migration_commands(AdminRouter& router);

@@ -8,6 +8,7 @@
 #include "net/http/limits.hpp"
 #include "server/admin/http/identities.hpp"
 #include "server/config/auth_config.hpp"
+#include "server/secrets/super_digests.hpp"
 #include "web/site.hpp"
 
 namespace quorate::server {
@@ -19,6 +20,12 @@ constexpr HttpRefusal wrong_login{
     "Wrong user or password. A digest user must be the super user, or be named in the ACL of a znode."};
 
 constexpr HttpRefusal too_many_logins{429, "TooManyAttempts", "Too many logins have failed. Wait a few seconds."};
+
+bool has_old_super_password(const Config& config, const replica::VerifiedIdentity& identity) {
+  const std::string user = identity.id.substr(0, identity.id.find(':') + 1);
+  return identity.is_super && identity.scheme == "digest" && config.super_digest.starts_with(user) &&
+         !is_super_digest(config, identity.id);
+}
 
 std::size_t held_bytes(const net::http::Request& request) {
   return net::http::Limits{}.header_bytes_max + request.body.size();
@@ -47,7 +54,8 @@ void Authenticator::identify(const net::http::Request& request, const Receiver& 
     then(Caller{.ip = request.peer_host});
   } else if (scheme != "bearer") {
     verify(request, scheme, secret, then);
-  } else if (auto identity = logins_.find(secret, net::monotonic_now())) {
+  } else if (auto identity = logins_.find(secret, net::monotonic_now());
+             identity && !has_old_super_password(config_, *identity)) {
     then(Caller{.ip = request.peer_host,
                 .identity = std::move(identity),
                 .has_client_certificate = rules_.has_client_certificate(request)});

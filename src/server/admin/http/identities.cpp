@@ -8,6 +8,7 @@
 #include "server/admin/http/authenticator.hpp"
 #include "server/admin/http/sasl_login.hpp"
 #include "server/config/auth_config.hpp"
+#include "server/secrets/super_digests.hpp"
 
 namespace quorate::server {
 namespace {
@@ -30,7 +31,7 @@ std::optional<replica::VerifiedIdentity> sasl_identity(const SaslConfig& sasl, s
 replica::VerifiedIdentity digest_identity(const Config& config, std::string_view secret) {
   std::string storage;
   const std::string id = replica::digest_id(as_utf8(secret, storage), config.digest_algorithm);
-  return {.scheme = "digest", .id = id, .is_super = equals_in_constant_time(id, config.super_digest)};
+  return {.scheme = "digest", .id = id, .is_super = is_super_digest(config, id)};
 }
 
 std::optional<replica::VerifiedIdentity> x509_identity(const Config& config, const std::string& subject) {

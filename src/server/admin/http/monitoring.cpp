@@ -105,6 +105,7 @@ void add_metrics_route(AdminRouter& router) {
         admin::ProcessStatus process = constant;
         process.disks = gauge->read();
         process.backup_seconds = *router.backup_seconds();
+        process.backup_failure_seconds = router.backup_failure_seconds();
         const auto answer = [exporter, process, responder,
                              wanted = all_parameters(request, "name[]")](const admin::Snapshot& snapshot) {
           responder.send({.content_type = "text/plain; version=0.0.4; charset=utf-8",

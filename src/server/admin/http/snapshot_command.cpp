@@ -8,6 +8,7 @@
 #include "base/text.hpp"
 #include "net/clock.hpp"
 #include "server/admin/http/admin_router.hpp"
+#include "server/disk/history_archive.hpp"
 #include "server/disk/snapshot_order.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"
@@ -27,7 +28,7 @@ struct SnapshotDownload {
   std::unique_ptr<storage::File> file;
   std::uint64_t bytes = 0;
   std::uint64_t sent = 0;
-  std::shared_ptr<std::atomic<std::int64_t>> end_seconds;
+  std::shared_ptr<std::atomic<std::int64_t>> end_seconds;  // Null if the download alone does not count as a backup.
 
   void send_piece(const BodySink& sink) {
     std::string piece(std::min(snapshot_piece_bytes, bytes - sent), '\0');
@@ -37,7 +38,7 @@ struct SnapshotDownload {
       return;  // Dropping the sink without sending resets the connection.
     }
     sent += piece.size();
-    if (sent == bytes) {
+    if (sent == bytes && end_seconds) {
       *end_seconds = raw(net::wall_now()) / 1000;
     }
     sink.send(std::move(piece));
@@ -60,15 +61,12 @@ class SnapshotCommand {
           command_response("snapshot", 429, "the last snapshot is more recent than admin.rateLimiterIntervalInMS"));
       return;
     }
-    if (!reader_) {
-      reader_.emplace("backup", Worker::Priority::background);
-    }
-    const bool streams = lower(request.parameter("streaming").value_or("true")) == "true";
-    const bool is_posted = router_.loop().post([this, responder, streams](LoopView& loop) {
+    start_reader();
+    const Wishes wishes{.streams = lower(request.parameter("streaming").value_or("true")) == "true",
+                        .is_pending = request.parameter("pending") == "true"};
+    const bool is_posted = router_.loop().post([this, responder, wishes](LoopView& loop) {
       loop.snapshot_order.place(
-          [this, responder, streams](Result<OrderedSnapshot> snapshot) {
-            take(std::move(snapshot), responder, streams);
-          },
+          [this, responder, wishes](Result<OrderedSnapshot> snapshot) { take(std::move(snapshot), responder, wishes); },
           [responder] { responder.note_progress(); }, loop.now);
     });
     if (!is_posted) {
@@ -76,9 +74,50 @@ class SnapshotCommand {
     }
   }
 
+  void send_history(const Responder& responder) {
+    if (!router_.config().admin.is_snapshot_enabled) {
+      responder.send(command_response("backup_history", 503, "admin.snapshot.enabled is false"));
+      return;
+    }
+    start_reader();
+    reader_->post([this, responder] { responder.send(respond_with_history()); });
+  }
+
  private:
+  struct Wishes {
+    bool streams = true;
+    bool is_pending = false;  // The backup counts only once `backup_result` has confirmed it.
+  };
+
+  void start_reader() {
+    if (!reader_) {
+      reader_.emplace("backup", Worker::Priority::background);
+    }
+  }
+
+  // On the reading thread.
+  net::http::Response respond_with_history() {
+    const Config& config = router_.config();
+    Result<HistoryArchive> opened =
+        config.history.is_enabled ? HistoryArchive::open(config.data_directory + "/history") : HistoryArchive();
+    if (!opened) {
+      return command_response("backup_history", 500, opened.error().message);
+    }
+    net::http::Response response{.content_type = "application/x-tar"};
+    response.stream = [this, archive = std::make_shared<HistoryArchive>(std::move(*opened))](BodySink sink) {
+      reader_->post([archive, sink = std::move(sink)] {
+        if (Result<std::string> piece = archive->next_piece()) {
+          sink.send(std::move(*piece));
+        } else {
+          log_warning("cannot send the history: " + piece.error().message);
+        }
+      });
+    };
+    return response;
+  }
+
   // On the main loop.
-  void take(Result<OrderedSnapshot> snapshot, const Responder& responder, bool streams) {
+  void take(Result<OrderedSnapshot> snapshot, const Responder& responder, Wishes wishes) {
     if (!snapshot) {
       const ErrorCode code = snapshot.error().code;
       const int status = code == ErrorCode::busy ? 429 : code == ErrorCode::refused ? 503 : 500;
@@ -87,23 +126,25 @@ class SnapshotCommand {
     }
     next_allowed_ = after_ms(net::monotonic_now(), router_.config().admin.rate_limit_ms);
     reader_->post(
-        [this, snapshot = std::move(*snapshot), responder, streams] { responder.send(respond(snapshot, streams)); });
+        [this, snapshot = std::move(*snapshot), responder, wishes] { responder.send(respond(snapshot, wishes)); });
   }
 
   // On the reading thread.
-  net::http::Response respond(const OrderedSnapshot& snapshot, bool streams) {
+  net::http::Response respond(const OrderedSnapshot& snapshot, Wishes wishes) {
     Result<std::unique_ptr<storage::File>> file = storage::open_for_reading(snapshot.path);
     const Result<std::uint64_t> bytes = file ? (*file)->size() : std::unexpected(file.error());
     if (!bytes) {
       return command_response("snapshot", 500, bytes.error().message);
     }
-    net::http::Response response = streams ? net::http::Response{.content_type = "application/octet-stream"}
-                                           : command_response("snapshot", 200, "");
+    net::http::Response response = wishes.streams ? net::http::Response{.content_type = "application/octet-stream"}
+                                                  : command_response("snapshot", 200, "");
     response.headers.push_back({.name = "last_zxid", .value = fmt::format("0x{:x}", raw(snapshot.zxid))});
     response.headers.push_back({.name = "snapshot_size", .value = std::to_string(*bytes)});
-    if (streams) {
+    if (wishes.streams) {
       const auto download = std::make_shared<SnapshotDownload>(
-          SnapshotDownload{.file = std::move(*file), .bytes = *bytes, .end_seconds = router_.backup_seconds()});
+          SnapshotDownload{.file = std::move(*file),
+                           .bytes = *bytes,
+                           .end_seconds = wishes.is_pending ? nullptr : router_.backup_seconds()});
       response.headers.push_back({.name = "Content-Disposition", .value = "attachment; filename=quorate.snapshot"});
       response.stream_bytes = *bytes;
       response.stream = [this, download](BodySink sink) {
@@ -118,6 +159,19 @@ class SnapshotCommand {
   std::optional<Worker> reader_;  // Created by the first request.
 };
 
+net::http::Response note_backup_result(AdminRouter& router, const net::http::Request& request) {
+  const std::string_view ok = request.parameter("ok").value_or("");
+  if (ok != "true" && ok != "false") {
+    return command_response("backup_result", 400, "ok must be true or false");
+  }
+  const std::int64_t now = raw(net::wall_now()) / 1000;
+  router.backup_failure_seconds() = ok == "true" ? 0 : now;
+  if (ok == "true") {
+    *router.backup_seconds() = now;
+  }
+  return command_response("backup_result", 200, "");
+}
+
 }  // namespace
 
 void add_snapshot_command(AdminRouter& router) {
@@ -126,6 +180,17 @@ void add_snapshot_command(AdminRouter& router) {
                       .access = Access::super_user,
                       .handler = [command](const net::http::Request& request, const Responder& responder) {
                         command->handle(request, responder);
+                      }});
+  router.add_command({.names = {"backup_history"},
+                      .access = Access::super_user,
+                      .handler = [command](const net::http::Request&, const Responder& responder) {
+                        command->send_history(responder);
+                      }});
+  router.add_command({.names = {"backup_result"},
+                      .method = "POST",
+                      .access = Access::super_user,
+                      .handler = [&router](const net::http::Request& request, const Responder& responder) {
+                        responder.send(note_backup_result(router, request));
                       }});
   router.add_command(
       {.names = {"restore", "rest"},

@@ -64,6 +64,10 @@ void gather_tls(const TlsAcceptor* acceptor, admin::Metrics& into) {
   for (const CertificateStatus& status : certificate_statuses()) {
     admin::CertificateExpiry& expiry = status.name == "client" ? into.client_certificates : into.quorum_certificates;
     expiry = {.key_store = status.key_store_expiry, .trust_store = status.trust_store_expiry};
+    if (const std::optional<std::int64_t> end = status.revocation_list_expiry) {
+      into.revocation_list_expiry = std::min(*end, into.revocation_list_expiry.value_or(*end));
+    }
+    into.ignores_revocation_lists = into.ignores_revocation_lists || status.ignores_revocation_lists;
     into.certificate_reloads += status.reloads;
     into.certificate_reloads_failed += status.failed_reloads;
   }
@@ -319,6 +323,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->commits = raw(sources_.replica.core().commit_index());
   metrics->connections_rejected = sources_.clients.door().refused();
   metrics->history = sources_.storage.history().status();
+  metrics->unplanned_elections = sources_.unplanned_elections ? sources_.unplanned_elections() : 0;
   metrics->migration = sources_.migration ? sources_.migration() : std::nullopt;
   metrics->is_disk_full = sources_.storage.log().is_disk_full();
   gather_tls(sources_.clients.tls(), *metrics);

@@ -40,6 +40,7 @@ class AdminDesk {
     Inbox& inbox;
     paxos::ClusterId cluster;
     std::function<std::optional<admin::MigrationStatus>()> migration = {};
+    std::function<std::uint64_t()> unplanned_elections = {};
   };
   AdminDesk(const Config& config, const Sources& sources);
 

@@ -160,6 +160,7 @@ const std::map<std::string_view, std::string_view> constant = {
     {"sequence_counters_high", "no counter is high here; test/doctor.py moves it"},
     {"sequence_number_max", "no counter is high here; test/doctor.py moves it"},
     {"looking_count", "a server alone has no election"},
+    {"unplanned_elections", "a server alone has no election"},
     {"election_time", "a server alone has no election"},
     {"leader_unavailable_time", "a server alone has no election"},
     {"feature_level", "only an upgrade raises it"},
