@@ -332,6 +332,17 @@ void add_backup(CLI::App& app, int& exit_code) {
       app.add_subcommand("backup", "Save a consistent snapshot of a running cluster to a file, and verify it");
   auto options = std::make_shared<backup::BackupOptions>();
   command->add_option("file", options->file, "The backup file; an existing one is replaced")->required();
+  const CLI::Validator filled([](const std::string& text) { return std::string(text.empty() ? "it is empty" : ""); },
+                              "");
+  command->add_option("--history", options->history, "Also save the server's history, as a tar archive")
+      ->type_name("FILE")
+      ->check(filled);
+  command
+      ->add_option("--upload", options->upload,
+                   "Run this shell command for each saved file, which is its $1. The backup counts in the metrics only "
+                   "if that succeeds")
+      ->type_name("COMMAND")
+      ->check(filled);
   add_admin_flags(*command, options->connection);
   command->callback([options, &exit_code] { exit_code = run_backup(*options); });
 }

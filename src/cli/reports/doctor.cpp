@@ -13,6 +13,7 @@
 #include "cli/connect/terminal.hpp"
 #include "cli/reports/api.hpp"
 #include "cli/reports/commands.hpp"
+#include "cli/reports/doctor_clients.hpp"
 #include "cli/reports/doctor_rows.hpp"
 #include "net/clock.hpp"
 #include "recovery/row_text.hpp"
@@ -35,6 +36,8 @@ constexpr auto finding_ids = std::to_array<std::string_view>({"no_quorum",
                                                               "low_disk",
                                                               "low_memory",
                                                               "certificate_expiry",
+                                                              "revocation_list",
+                                                              "client_refused",
                                                               "unprotected_port",
                                                               "version_difference",
                                                               "setting_difference",
@@ -157,6 +160,9 @@ int run_doctor(const ReportOptions& options, const server::ConfigReading* local)
   Result<Examination> found = examine_with(options, local);
   if (!found) {
     return print_answer("doctor", options, std::unexpected(found.error()), print_findings);
+  }
+  if (std::ranges::count(options.ignored, "client_refused") == 0) {
+    try_members_as_client(options.connection, *found);
   }
   const formats::ServerRows& rows = found->rows;
   const recovery::Advice advice =
