@@ -10,6 +10,7 @@ set(QUORATE_BATCHES
   "migration=((wire|server|lab)/migration/|server/admin/console/migration_|server/config/migration_)"
   "mirror=replica/state/zookeeper_copy"
   "migrate=cli/migrate/"
+  "init=cli/init/"
   "live=migrate/live/"
   "io=migrate/io/"
   "peers=host/peers/"

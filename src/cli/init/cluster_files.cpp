@@ -7,113 +7,56 @@
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <set>
+#include <utility>
 
 #include "base/text.hpp"
 #include "formats/server_line.hpp"
-#include "replica/front/auth/digest.hpp"
 
 namespace quorate::cli::init {
 namespace {
 
 constexpr std::uint16_t tls_port = 2281;
-constexpr std::uint16_t https_port = 8080;
 
 constexpr std::string_view config_template = R"(# Written by quorate init. The manual's page "Settings" lists every key.
 dataDir=/var/lib/quorate
 4lw.commands.whitelist=ruok,srvr,mntr,conf,hash
-DigestAuthenticationProvider.superDigest={digest}
+DigestAuthenticationProvider.superDigest=
 
 # Clients need TLS and a certificate from this cluster's authority.
-secureClientPort={tls_port}
-secureClientPortAddress={host}
+secureClientPort=2281
+secureClientPortAddress=
 ssl.keyStore.location=/etc/quorate/server.pem
 ssl.trustStore.location=/etc/quorate/ca.pem
 
 # The admin port serves the console, the commands and backups.
-admin.serverAddress={host}
-admin.serverPort={https_port}
+admin.serverAddress=
+admin.serverPort=8080
 admin.forceHttps=true
+admin.wantClientAuth=true
 ssl.quorum.keyStore.location=/etc/quorate/server.pem
 ssl.quorum.trustStore.location=/etc/quorate/ca.pem
 
 # Prometheus and health probes use this port.
-metricsProvider.httpHost={host}
+metricsProvider.httpHost=
 metricsProvider.httpPort=7000
 
 clusterSecretFile=/etc/quorate/cluster-secret
+
+# The members follow the server lines, without restarts.
+reloadServerLines=true
+standaloneEnabled=false
 )";
 
-constexpr std::string_view install_script = R"sh(#!/bin/sh
-# Installs this folder on its host, and starts the server. Run it as root, after Quorate's package is installed.
-# If the cluster already exists, run it with --join.
-set -eu
-case "$*" in
-  "" | --join) ;;
-  *) echo "Usage: install.sh [--join]" >&2 && exit 2 ;;
-esac
-cd "$(dirname "$0")"
-for file in /var/lib/quorate/identity /var/lib/quorate/version-2 /etc/quorate/cluster-secret; do
-  if [ -e "$file" ]; then
-    echo "Nothing was changed, because $file shows that this host already has a server." >&2
-    echo "To replace that server, stop it, and move /var/lib/quorate and /etc/quorate away." >&2
-    exit 1
-  fi
-done
-# Debian and Ubuntu often give a host's own name this address, which no other host can reach.
-host=$(sed -n 's/^secureClientPortAddress=//p' zoo.cfg)
-if getent hosts "$host" | grep -q '^127\.0\.1\.1 '; then
-  echo "Nothing was changed, because $host resolves to 127.0.1.1 here. Give it its real address in /etc/hosts." >&2
-  exit 1
-fi
-install -d -m 0755 /etc/quorate
-install -d -o quorate -g quorate -m 0750 /var/lib/quorate
-install --backup=numbered -m 0644 myid /var/lib/quorate
-install --backup=numbered -m 0644 ca.pem backup.sh /etc/quorate
-install --backup=numbered -m 0600 backup.env /etc/quorate
-install --backup=numbered -m 0644 quorate-backup.service quorate-backup.timer /etc/systemd/system
-install --backup=numbered -o quorate -m 0600 zoo.cfg server.pem cluster-secret /etc/quorate
-# A missing volume must never become an empty cluster. Only a cluster's first installation may bootstrap one.
-grep -q '^db\.autocreate=' /etc/quorate/zoo.cfg || printf '\ndb.autocreate=false\n' >>/etc/quorate/zoo.cfg
-[ "${1:-}" = --join ] || install -o quorate -m 0644 /dev/null /var/lib/quorate/initialize
-systemctl daemon-reload
-systemctl enable --now quorate quorate-backup.timer
+// A sourced script is not told its own path in every shell. Bash and zsh name it, and dash keeps it open.
+constexpr std::string_view environment_template = R"sh(# Source this file. It finds the certificates from its own place.
+quorate_folder=$(for file in "${{BASH_SOURCE:-$0}}" /proc/$$/fd/12 /proc/$$/fd/11 /proc/$$/fd/10 {path}; do
+  file=$(readlink -f -- "$file") && [ -f "$file" ] && [ -f "${{file%/*}}/{key}" ] && break
+done; printf %s "${{file%/*}}")
+export QUORATE_TLS_KEY="$quorate_folder/{key}"
+[ -f "$quorate_folder/ca.pem" ] || quorate_folder=${{quorate_folder%/*}}
+export QUORATE_TLS_CA="$quorate_folder/ca.pem"
+unset quorate_folder
 )sh";
-
-constexpr std::string_view backup_template = R"sh(#!/bin/sh
-# Takes a backup. Only if that succeeds does it delete all but the newest seven.
-set -eu
-cd /var/lib/quorate-backups
-quorate backup "$(date -u +%Y%m%dT%H%M%S%NZ).snapshot" --admin 'https://{}' --tls-ca /etc/quorate/ca.pem
-printf '%s\n' [0-9]*Z.snapshot | head -n -7 | xargs -r rm --
-)sh";
-
-constexpr std::string_view backup_service = R"([Unit]
-Description=Backup of the Quorate cluster
-After=quorate.service
-
-[Service]
-Type=oneshot
-User=quorate
-Group=quorate
-EnvironmentFile=/etc/quorate/backup.env
-StateDirectory=quorate-backups
-StateDirectoryMode=0700
-ExecStart=/bin/sh /etc/quorate/backup.sh
-ProtectSystem=strict
-NoNewPrivileges=yes
-)";
-
-constexpr std::string_view backup_timer = R"([Unit]
-Description=Daily backup of the Quorate cluster
-
-[Timer]
-OnCalendar=daily
-RandomizedDelaySec=1h
-Persistent=true
-
-[Install]
-WantedBy=timers.target
-)";
 
 bool is_plain_name(std::string_view name, std::size_t bytes_max) {
   const auto is_alphanumeric = [](unsigned char each) { return each < 0x80 && std::isalnum(each) != 0; };
@@ -131,14 +74,17 @@ std::string in_single_quotes(std::string_view text) {
   return quoted + "'";
 }
 
-std::string config_for(const ClusterPlan& plan, const std::string& host) {
-  std::string text = fmt::format(config_template, fmt::arg("host", host), fmt::arg("tls_port", tls_port),
-                                 fmt::arg("https_port", https_port),
-                                 fmt::arg("digest", replica::digest_id("super:" + plan.password, "SHA1")));
-  for (std::size_t at = 0; at < plan.hosts.size(); ++at) {
-    text += fmt::format("server.{}={}:3888\n", at + 1, host_and_port(plan.hosts[at], 2888));
-  }
-  return text;
+// Java's TLS client throws on any other name.
+bool is_java_host_name(const std::string& host) {
+  constexpr std::size_t label_bytes_max = 63;
+  return !host.ends_with('.') && std::ranges::all_of(split(host, '.'), [](std::string_view label) {
+    return !label.empty() && label.size() <= label_bytes_max && !label.contains('_') && label.front() != '-' &&
+           label.back() != '-';
+  });
+}
+
+bool has_key(std::string_view line, std::string_view key) {
+  return line.contains('=') && trimmed(line.substr(0, line.find('='))) == key;
 }
 
 }  // namespace
@@ -160,8 +106,14 @@ Result<void> check_hosts(const std::vector<std::string>& hosts) {
       return failure(ErrorCode::invalid,
                      fmt::format("\"{}\" is not the name or IP address of a host; leave out any port", host));
     }
-    if (lower(host) == operator_folder) {
-      return failure(ErrorCode::invalid, "the operator's folder has the name operator; use the host's full name");
+    if (!is_ip_address(host) && !is_java_host_name(host)) {
+      return failure(ErrorCode::invalid, fmt::format("Java clients reject the name {}. Each part between dots needs 1 "
+                                                     "to 63 letters, digits and inner hyphens, and no underscore",
+                                                     host));
+    }
+    if (lower(host) == "operator" || lower(host) == "cluster.sh") {
+      return failure(ErrorCode::invalid,
+                     "the directory has another use for the name " + host + "; use the host's full name");
     }
     if (!seen.insert(lower(host)).second) {
       return failure(ErrorCode::invalid, host + " is named twice; each server needs a host of its own");
@@ -177,30 +129,77 @@ Result<void> check_client_name(const std::string& name) {
                    "a client's name has up to 64 letters, digits, dots, hyphens and underscores, and begins with a "
                    "letter or a digit");
   }
+  if (name == "ca") {
+    return failure(ErrorCode::invalid, "a client gets the authority as ca.pem, so it needs another name");
+  }
   return {};
 }
 
-std::vector<PlannedFile> host_files(const ClusterPlan& plan, std::size_t position) {
-  const std::string& host = plan.hosts.at(position);
-  return {{.name = "zoo.cfg", .text = config_for(plan, host), .is_secret = true},
-          {.name = "myid", .text = fmt::format("{}\n", position + 1)},
-          {.name = "cluster-secret", .text = plan.secret + "\n", .is_secret = true},
-          {.name = "install.sh", .text = std::string(install_script)},
-          {.name = "backup.sh", .text = fmt::format(backup_template, host_and_port(host, https_port))},
-          {.name = "backup.env", .text = fmt::format("QUORATE_AUTH=super:{}\n", plan.password), .is_secret = true},
-          {.name = "quorate-backup.service", .text = std::string(backup_service)},
-          {.name = "quorate-backup.timer", .text = std::string(backup_timer)}};
+std::vector<std::string> names_between(const Files& files, std::string_view prefix, std::string_view suffix) {
+  std::vector<std::string> names;
+  for (const auto& [path, text] : files) {
+    if (!text.empty() && path.size() > prefix.size() + suffix.size() && path.starts_with(prefix) &&
+        path.ends_with(suffix)) {
+      names.push_back(path.substr(prefix.size(), path.size() - prefix.size() - suffix.size()));
+    }
+  }
+  std::erase_if(names, [](const std::string& name) { return name.contains('/'); });
+  return names;
 }
 
-std::string operator_environment(const ClusterPlan& plan, const std::string& folder) {
+std::vector<std::string> hosts_in(const Files& files) {
+  return names_between(files, "", "/myid");
+}
+
+std::string word_in(const Files& files, const std::string& name) {
+  const auto found = files.find(name);
+  return found == files.end() ? std::string() : std::string(trimmed(found->second, " \t\r\n"));
+}
+
+std::string line_value(std::string_view text, std::string_view key) {
+  std::string value;
+  for (const std::string_view line : split(text, '\n')) {
+    if (has_key(line, key)) {
+      value = trimmed(line.substr(line.find('=') + 1));
+    }
+  }
+  return value;
+}
+
+void set_line(std::string& text, std::string_view key, std::string_view value) {
+  std::string wanted = value.empty() ? "" : fmt::format("{}={}\n", key, value);
+  std::string edited;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = take_field(rest, '\n');
+    edited += has_key(line, key) ? std::exchange(wanted, "") : fmt::format("{}\n", line);
+  }
+  text = edited + wanted;
+}
+
+std::string_view common_config() {
+  return config_template;
+}
+
+std::string tls_environment(const std::string& path, const std::string& key) {
+  return fmt::format(environment_template, fmt::arg("path", in_single_quotes(path)), fmt::arg("key", key));
+}
+
+void list_servers(Files& files) {
   std::string servers;
-  for (const std::string& host : plan.hosts) {
+  for (const std::string& host : hosts_in(files)) {
     append_item(servers, host_and_port(host, tls_port), ",");
   }
-  return fmt::format(
-      "export QUORATE_SERVER={}\nexport QUORATE_TLS_CA={}\nexport QUORATE_TLS_KEY={}\nexport QUORATE_AUTH=super:{}\n",
-      in_single_quotes(servers), in_single_quotes(folder + "/ca.pem"),
-      in_single_quotes(folder + "/clients/operator.pem"), plan.password);
+  set_line(files["operator/env"], "export QUORATE_SERVER", in_single_quotes(servers));
+  for (const std::string& name : names_between(files, "operator/clients/", ".env")) {
+    set_line(files["operator/clients/" + name + ".env"], "export QUORATE_SERVER", in_single_quotes(servers));
+  }
+}
+
+void use_password(Files& files, const std::string& password) {
+  set_line(files["operator/env"], "export QUORATE_AUTH", "super:" + password);
+  for (const std::string& host : hosts_in(files)) {
+    set_line(files[host + "/backup.env"], "QUORATE_AUTH", "super:" + password);
+  }
 }
 
 }  // namespace quorate::cli::init

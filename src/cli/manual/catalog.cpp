@@ -32,6 +32,8 @@ constexpr auto further_examples = std::to_array<std::string_view>({
     "up status",
     "init --client billing",
     "init --renew zk1",
+    "init --add zk4 --remove zk1",
+    "init --rotate secret --step 1",
     "members check",
     "members add 'server.4=zk4:2888:3888;2181'",
     "members promote 4",
@@ -74,7 +76,9 @@ constexpr auto exit_codes = std::to_array<ExitCodes>({
     {"up",
      "0 success; 1 failure; 2 invalid arguments; 3 the directory is in use; 20 a port is in use. If all servers fail, "
      "that of the first"},
-    {"init", "0 success; 1 a file exists, or cannot be written; 2 invalid arguments, or an unusable authority"},
+    {"init",
+     "0 success; 1 a file exists or cannot be written, or another step must come first; 2 invalid arguments, or an "
+     "unusable authority"},
     {"members check", "0 the states match; 1 nothing could be compared; 2 invalid arguments; 25 the states differ"},
     {"members", "0 success; 1 no server answered, or the request was refused; 2 invalid arguments"},
     {"limit", "0 success; 1 no server answered, the request was refused, or there is no such cap; 2 invalid arguments"},

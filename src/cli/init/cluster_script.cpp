@@ -1,0 +1,208 @@
+#include "cli/init/scripts.hpp"
+
+namespace quorate::cli::init {
+namespace {
+
+constexpr std::string_view cluster_text = R"sh(#!/bin/sh
+# Brings this directory to the cluster's hosts, with ssh and sudo. After a failure, run the same command again.
+#   start      Installs a new cluster.
+#   deploy     Updates the hosts' files, installs new hosts, and stops removed ones. It restarts no server.
+#   restart    Restarts one server at a time, and only while all the others serve.
+#   restore SNAPSHOT [HISTORY.tar POINT]    Starts the cluster from a backup, after all its data was lost.
+# shellcheck disable=SC1091,SC2016  # Quoted commands are expanded on the hosts.
+set -eu
+top=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
+work=$(mktemp -d)
+trap 'rm -r "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+
+fail() {
+  echo "cluster.sh: $*" >&2
+  exit 1
+}
+
+on() {  # host command
+  ssh -o ConnectTimeout=10 -o ServerAliveInterval=10 "$1" "$2"
+}
+
+# Runs a command as root on a host, in a temporary copy of the files that the remaining arguments name for tar.
+with_files() {  # host command files...
+  target=$1 command=$2
+  shift 2
+  tar -ch "$@" | on "$target" 'dir=$(mktemp -d) && trap "rm -r $dir" EXIT && tar -x -C $dir && cd $dir &&'" sudo sh -ec '$command'"
+}
+
+bracketed() {
+  case $1 in *:*) echo "[$1]" ;; *) echo "$1" ;; esac
+}
+
+# Opening a session takes a commit, so an answer shows that the server is in step with a majority.
+read_members() {  # [flags]
+  quorate get /zookeeper/config --connect-timeout 3000 "$@" >"$work/members" 2>"$work/why"
+}
+
+is_listed() {  # host; a standalone server lists nobody
+  grep -q "^server\.$(cat "$1/myid")=" "$work/members" || ! grep -q '^server\.' "$work/members"
+}
+
+serves() {
+  read_members --server "$(bracketed "$1"):2281" && is_listed "$1"
+}
+
+has_left() {  # id
+  read_members && ! grep -q "^server\.$1=" "$work/members"
+}
+
+within() {  # seconds command...
+  end=$(($(date +%s) + $1))
+  shift
+  until "$@"; do
+    [ "$(date +%s)" -lt $end ] || return 1
+    sleep 0.5
+  done
+}
+
+await() {  # seconds hosts
+  for each in $2; do
+    within "$1" serves "$each" || fail "$each does not serve after $1 s. $(cat "$work/why")
+It may be stopped or still loading, or ports 2281 and 2888 may be closed. Ask quorate doctor, and read the server's log:
+  ssh $each sudo journalctl -u quorate -n 20"
+  done
+  echo "The cluster has served, so cluster.sh never bootstraps it again." >operator/started
+}
+
+# The file `deployed` tells quorate init that the host uses its present files, so that the next step is safe.
+confirm() {
+  [ ! -e "$1/sent" ] || mv "$1/sent" "$1/deployed"
+}
+
+send_files() {  # flag of a first installation
+  failed='' outdated='' current='' pause=0
+  mkdir -p operator/upload
+  for host in $hosts; do
+    echo "Sending the files to $host."
+    first=$1 code=0
+    [ ! -e operator/started ] || first=--join
+    [ -z "$first" ] || cmp -s "$host/revision" "$host/deployed" || pause=3
+    with_files "$host" "[ ! -e /etc/quorate/cluster-secret ] || exec sh install.sh --update; sh install.sh $first" \
+      -C "$top/$host" . -C "$top/operator" upload || code=$?
+    case $code in
+      0) current="$current $host" ;;
+      3) outdated="$outdated $host" ;;
+      *) failed="$failed $host" && continue ;;
+    esac
+    cp "$host/revision" "$host/sent"
+  done
+  sleep $pause  # The servers reread their files within this time.
+  for host in $current; do confirm "$host"; done
+  [ -z "$failed" ] || fail "these hosts are not up to date:$failed
+Remove the cause, and run this again. If a host is gone for good, first run: quorate init --remove HOST"
+}
+
+# A removed host gets the server lines, because it may be the leader, but no new secrets. A host that was named by
+# mistake may run a server of another cluster, which must be left alone.
+send_lines() {  # host id-to-keep
+  grep -h '^server\.' ./*/zoo.cfg | sort -u >"$work/lines"
+  cat ./*/revision >"$work/revision"
+  with_files "$1" "grep -qsxFf revision /etc/quorate/revision; file=/etc/quorate/zoo.cfg; cp -p \$file \$file.new
+    sed \"/^server\\.$2=/!{/^server\\./d}\" \$file | cat - lines >\$file.new; mv \$file.new \$file" -C "$work" lines revision
+}
+
+deploy() {
+  send_files "$1"
+  if [ -n "$outdated" ]; then
+    echo "The files are in place. For the new settings, run: sh $0 restart"
+    return
+  fi
+  leaving=$(find operator -path 'operator/leaving/*' | sed 's,.*/,,') reached=''
+  for id in $leaving; do
+    if send_lines "$(cat "operator/leaving/$id")" "$id"; then reached="$reached $id "; fi
+  done
+  await 120 "$hosts"
+  for id in $reached; do send_lines "$(cat "operator/leaving/$id")" none; done
+  for id in $leaving; do
+    host=$(cat "operator/leaving/$id")
+    echo "Waiting for $host to leave the cluster."
+    within 60 has_left "$id" || fail "$host is still a member. Stop its server, and run this again."
+    case $reached in
+      *" $id "*) on "$host" 'sudo systemctl disable --now quorate quorate-backup.timer' </dev/null ;;
+      *) echo "No server was stopped on $host. If this cluster's returns there, disable quorate and quorate-backup.timer." ;;
+    esac
+    echo "$host has left. Its disk still holds the data and the secrets, so erase it, or replace the secrets."
+    rm "operator/leaving/$id"
+  done
+  echo "All servers are up to date and serve."
+}
+
+restart() {
+  read_members || fail "no server was restarted, because the cluster does not serve. $(cat "$work/why")"
+  quorate status >"$work/status"
+  followers='' leader=''
+  for host in $hosts; do
+    is_listed "$host" || continue
+    if grep -F " $(bracketed "$host"):2281 " "$work/status" | grep -q ' leader '; then
+      leader=$host
+    else
+      followers="$followers $host"
+    fi
+  done
+  [ "$(echo "$followers $leader" | wc -w)" -gt 2 ] || echo "With fewer than three servers, each restart pauses the cluster."
+  for host in $followers $leader; do
+    await 10 "$followers $leader"
+    echo "Restarting $host."
+    on "$host" 'sudo timeout 600 systemctl restart quorate' </dev/null || fail "the restart failed on $host."
+    await 600 "$host"
+    confirm "$host"
+  done
+  echo "All servers have restarted and serve."
+  [ -z "$(find operator -path 'operator/leaving/*')" ] || echo "To finish removing hosts, run: sh $0 deploy"
+}
+
+restore() {
+  ! read_members || fail "nothing was restored, because the cluster serves."
+  send_files --join
+  with_files "$(echo "$hosts" | head -n 1)" 'copy=$(mktemp -d -p /var/tmp); trap "rm -r $copy" EXIT; mv ./* $copy; cd $copy
+    [ ! -e point ] || { tar -xf history.tar; set -- --history history --to "$(cat point)"; }
+    chown -R quorate .; systemctl stop quorate; code=0
+    runuser -u quorate -- "$(command -v quorate)" restore snapshot /var/lib/quorate "$@" || code=$?
+    systemctl start --no-block quorate; exit $code' -C "$work/backup" .
+  await 600 "$hosts"
+  echo "The restored cluster serves."
+}
+
+case ${1:-}:$# in
+  start:1 | deploy:1 | restart:1) ;;
+  restore:2 | restore:4)
+    quorate verify -- "$2"
+    mkdir "$work/backup"
+    ln -s "$(realpath -- "$2")" "$work/backup/snapshot"
+    if [ $# = 4 ]; then
+      tar -t <"$3" >/dev/null
+      ln -s "$(realpath -- "$3")" "$work/backup/history.tar"
+      printf '%s\n' "$4" >"$work/backup/point"
+    fi ;;
+  *) sed -n '2,6s/^# //p' "$0" >&2 && exit 2 ;;
+esac
+cd "$top"
+exec 9<.
+flock -n 9 || fail "another command is working on $top."
+[ ! -e .pending ] || fail "quorate init was interrupted. Run that command again first."
+hosts=$(for file in */myid; do echo "${file%/myid}"; done)
+. ./operator/env
+export QUORATE_TLS_CA="$top/operator/ca.pem" QUORATE_TLS_KEY="$top/operator/clients/operator.pem"
+# The lock stays with this shell, because a connection that ssh keeps open would never release it.
+case $1 in
+  start) deploy '' ;;
+  deploy) deploy --join ;;
+  restart) restart ;;
+  restore) restore ;;
+esac 9<&-
+)sh";
+
+}  // namespace
+
+std::string_view cluster_script() {
+  return cluster_text;
+}
+
+}  // namespace quorate::cli::init

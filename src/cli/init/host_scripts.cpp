@@ -1,0 +1,207 @@
+#include <fmt/format.h>
+
+#include "cli/init/scripts.hpp"
+
+namespace quorate::cli::init {
+namespace {
+
+constexpr std::string_view install_text = R"sh(#!/bin/sh
+# Installs this folder on its host, and starts the server. Run it as root, after Quorate's package is installed.
+#   --join    The cluster already exists.
+#   --update  This host already has its server, which keeps running. The exit code is 3 if it needs a restart.
+set -eu
+mode=$* etc=/etc/quorate data=/var/lib/quorate
+case $mode in
+  "" | --join | --update) ;;
+  *) echo "Usage: install.sh [--join | --update]" >&2 && exit 2 ;;
+esac
+cd "$(dirname "$0")"
+host=$(sed -n 's/^secureClientPortAddress=//p' zoo.cfg)
+work=$(mktemp -d)
+trap 'rm -r "$work"' EXIT
+
+refuse() {
+  echo "Nothing was changed, because $*" >&2
+  exit 1
+}
+
+addresses_of() {
+  timeout 20 getent ahosts "$1" | cut -d' ' -f1 | grep -v '^fe80:' | sort -u
+}
+
+# The server listens on the address that its name has here, and dials the addresses that the other names have here.
+check_names() {
+  for name in "$host" $(sed -n 's/^server\.[0-9]*=\(.*\):[0-9]*:[0-9]*$/\1/p' zoo.cfg | tr -d '[]'); do
+    addresses=$(addresses_of "$name")
+    [ -n "$addresses" ] || refuse "$name does not resolve here. Add it to DNS or to /etc/hosts."
+    for address in $addresses; do
+      case ${address#::ffff:} in
+        127.* | ::1 | 0.0.0.0 | ::)
+          refuse "$name resolves to $address here, which no other host can reach." \
+            "Give it only its real address in /etc/hosts." ;;
+      esac
+    done
+  done
+  { ip -o addr || hostname -I; } >"$work/own" 2>/dev/null || refuse "the program ip is missing. Install iproute2."
+  for address in $(addresses_of "$host"); do
+    tr -s ' /' '\n' <"$work/own" | grep -qxF "$address" ||
+      refuse "$host resolves to $address here, which is not an address of this machine." \
+        "Behind NAT, give the name the machine's own address in this host's /etc/hosts."
+  done
+}
+
+check_new_host() {
+  for file in $data/identity $data/version-2 $etc/cluster-secret; do
+    [ ! -e "$file" ] || refuse "$file shows that this host already has a server." \
+      "To replace that server, stop it, and move $data and $etc away."
+  done
+  check_names
+}
+
+# Prints the settings that a running server does not reload.
+fixed_settings() {
+  grep -hEv '^([#!]|[[:space:]]*$|server\.[0-9]|DigestAuthenticationProvider\.superDigest=)' "$@" | sort -u
+}
+
+check_update() {
+  grep -qsxFf cluster-secret $etc/cluster-secret || refuse "this host does not have the secret of these files." \
+    "It has no server, or one of another cluster, or these files are an old copy."
+  [ ! -e $data/myid ] || [ "$(cat myid)" = "$(cat $data/myid)" ] ||
+    refuse "this host has the data of server $(cat $data/myid). Stop it, and move $data and $etc away."
+  [ ! -e $etc/revision ] || grep -qxF "$(tail -n 1 $etc/revision)" revision ||
+    refuse "this host has files from a newer or different copy of the cluster's directory. Use that copy." \
+      "If it is lost, remove $etc/revision on every host."
+  fixed_settings -s "$work/zoo.cfg" $etc/zoo.cfg.installed >"$work/known"
+  edited=$(fixed_settings $etc/zoo.cfg | grep -vxFf "$work/known" | cut -d= -f1 | tr '\n' ' ')
+  [ -z "$edited" ] || refuse "these settings were edited in $etc/zoo.cfg, and would be lost: ${edited% }." \
+    "Copy their lines to $host/zoo.cfg in the cluster's directory."
+}
+
+check_files() {
+  command -v quorate >/dev/null || refuse "Quorate is not installed on this host."
+  quorate backup --help | grep -q -e --upload || refuse "this host's Quorate is older than these files. Upgrade it."
+  cp myid ca.pem server.pem cluster-secret "$work"
+  sed -E -e "s,=$etc/(ca.pem|server.pem|cluster-secret)\$,=$work/\\1," -e "s,^(data(Log)?Dir)=.*,\\1=$work," \
+    zoo.cfg >"$work/trial.cfg"
+  timeout 60 quorate check-config "$work/trial.cfg" >"$work/said" 2>&1 ||
+    refuse "the server could not start with these files: $(grep -i error "$work/said")"
+}
+
+# A running server must never see a file that is half written, or that it may not read yet.
+put() {  # file folder owner mode
+  target=$2/${1##*/}
+  ! cmp -s "$1" "$target" || return 0
+  if [ -e "$target" ] && { [ "$4" = 0644 ] || [ "$mode" != --update ]; }; then
+    cp -pf --backup=numbered "$target" "$target"
+    echo "The previous $target is kept beside it."
+  fi
+  install -o "$3" -m "$4" "$1" "$target.new"
+  sync "$target.new"
+  mv "$target.new" "$target"
+}
+
+# A missing volume must never become an empty cluster. Only a cluster's first installation may bootstrap one.
+cp zoo.cfg "$work"
+grep -q '^db\.autocreate=' zoo.cfg || printf '\ndb.autocreate=false\n' >>"$work/zoo.cfg"
+if [ "$mode" = --update ]; then check_update; else check_new_host; fi
+check_files
+
+starts=yes run=
+if [ "$mode" = --update ] && [ -e $data/myid ] && systemctl is-enabled --quiet quorate; then
+  starts=no
+fi
+if [ "$mode" = --update ] && systemctl is-active --quiet quorate; then
+  run=$(systemctl show --property InvocationID quorate)
+  [ "$(fixed_settings "$work/zoo.cfg")" = "$(fixed_settings $etc/zoo.cfg)" ] || echo "$run" >$etc/outdated-run
+fi
+install -d -m 0755 $etc
+install -d -o quorate -g quorate -m 0750 $data
+put myid $data 0 0644
+[ -n "$mode" ] || install -o quorate -m 0644 /dev/null $data/initialize
+for file in ca.pem backup.sh; do put $file $etc 0 0644; done
+for file in backup.env revision; do put $file $etc 0 0600; done
+for file in quorate-backup.service quorate-backup.timer; do put $file /etc/systemd/system 0 0644; done
+if [ -d upload ]; then
+  rm -rf $etc/upload
+  install -d -g quorate -m 0750 $etc/upload
+  find upload -maxdepth 1 -type f -exec install -g quorate -m 0750 -t $etc/upload {} +
+fi
+# The secret comes last, because it marks the installation as complete.
+for file in "$work/zoo.cfg" server.pem cluster-secret; do put "$file" $etc quorate 0600; done
+install -m 0600 "$work/zoo.cfg" $etc/zoo.cfg.installed
+sync $etc $data
+systemctl daemon-reload
+if [ $starts = yes ] && ! timeout 60 systemctl enable --now quorate quorate-backup.timer; then
+  echo "The files are installed, but the server has not started. Its log ends with:" >&2
+  journalctl --unit quorate --lines 10 --no-pager >&2
+  exit 1
+fi
+if [ -n "$run" ] && grep -qsxF "$run" $etc/outdated-run; then
+  echo "The server on $host needs a restart for its new settings."
+  exit 3
+fi
+)sh";
+
+constexpr std::string_view backup_template = R"sh(#!/bin/sh
+# Takes a backup, and uploads it with the history if /etc/quorate/upload/upload.sh exists.
+set -eu
+cd /var/lib/quorate-backups
+name=$(date -u +%Y%m%dT%H%M%S%NZ) code=0
+set --
+if [ -e /etc/quorate/upload/upload.sh ]; then
+  # shellcheck disable=SC2016  # quorate backup supplies $1.
+  set -- --history "$name.history.tar" --upload 'cd /etc/quorate/upload && timeout 4h bash -euo pipefail upload.sh "$1"'
+fi
+quorate backup "$name.snapshot" --admin 'https://{}' --tls-ca /etc/quorate/ca.pem "$@" || code=$?
+# Only verified backups have such names, so failures never push out the newest seven.
+printf '%s\n' [0-9]*Z.snapshot | head -n -7 | xargs -r rm --
+rm -f -- [0-9]*Z.history.tar
+exit $code
+)sh";
+
+}  // namespace
+
+std::string_view install_script() {
+  return install_text;
+}
+
+std::string backup_script(const std::string& admin) {
+  return fmt::format(backup_template, admin);
+}
+
+std::string_view backup_service() {
+  return R"([Unit]
+Description=Backup of the Quorate cluster
+After=quorate.service
+
+[Service]
+Type=oneshot
+User=quorate
+Group=quorate
+EnvironmentFile=/etc/quorate/backup.env
+# An upload program may want to write to its home.
+Environment=HOME=/tmp
+PrivateTmp=yes
+StateDirectory=quorate-backups
+StateDirectoryMode=0700
+ExecStart=/bin/sh /etc/quorate/backup.sh
+ProtectSystem=strict
+NoNewPrivileges=yes
+)";
+}
+
+std::string_view backup_timer() {
+  return R"([Unit]
+Description=Daily backup of the Quorate cluster
+
+[Timer]
+OnCalendar=daily
+RandomizedDelaySec=1h
+Persistent=true
+
+[Install]
+WantedBy=timers.target
+)";
+}
+
+}  // namespace quorate::cli::init

@@ -1,0 +1,19 @@
+#pragma once
+
+// The scripts and units that `quorate init` writes.
+
+#include <string>
+#include <string_view>
+
+namespace quorate::cli::init {
+
+// install.sh, which runs on a host.
+[[nodiscard]] std::string_view install_script();
+// cluster.sh, which runs on the operator's machine.
+[[nodiscard]] std::string_view cluster_script();
+// `admin` is the host's admin port, as host:port.
+[[nodiscard]] std::string backup_script(const std::string& admin);
+[[nodiscard]] std::string_view backup_service();
+[[nodiscard]] std::string_view backup_timer();
+
+}  // namespace quorate::cli::init
