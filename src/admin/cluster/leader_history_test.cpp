@@ -41,6 +41,7 @@ TEST(leader_history, blames_a_process_that_ended) {
   EXPECT_EQ(follower.latest().cause, LeaderCause::process_ended);
   EXPECT_EQ(follower.latest().previous, NodeId{1});
   EXPECT_EQ(follower.latest().leaderless_ms, 40U);
+  EXPECT_EQ(follower.history.unplanned(), 1U);
 }
 
 TEST(leader_history, says_how_long_a_leader_was_silent) {
@@ -65,6 +66,7 @@ TEST(leader_history, prefers_an_announced_shutdown_to_the_end_of_the_process) {
   follower.history.note_process_ended(NodeId{1}, Witness::at(10'010));
   follower.see(10'020, 2, 2);
   EXPECT_EQ(follower.latest().cause, LeaderCause::shutdown);
+  EXPECT_EQ(follower.history.unplanned(), 0U);
 }
 
 TEST(leader_history, does_not_blame_a_transfer_that_failed) {

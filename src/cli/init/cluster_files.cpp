@@ -53,7 +53,7 @@ quorate_folder=$(for file in "${{BASH_SOURCE:-$0}}" /proc/$$/fd/12 /proc/$$/fd/1
   file=$(readlink -f -- "$file") && [ -f "$file" ] && [ -f "${{file%/*}}/{key}" ] && break
 done; printf %s "${{file%/*}}")
 export QUORATE_TLS_KEY="$quorate_folder/{key}"
-[ -f "$quorate_folder/ca.pem" ] || quorate_folder=${{quorate_folder%/*}}
+[ ! -f "${{quorate_folder%/clients}}/ca.pem" ] || quorate_folder=${{quorate_folder%/clients}}
 export QUORATE_TLS_CA="$quorate_folder/ca.pem"
 unset quorate_folder
 )sh";
@@ -128,9 +128,6 @@ Result<void> check_client_name(const std::string& name) {
     return failure(ErrorCode::invalid,
                    "a client's name has up to 64 letters, digits, dots, hyphens and underscores, and begins with a "
                    "letter or a digit");
-  }
-  if (name == "ca") {
-    return failure(ErrorCode::invalid, "a client gets the authority as ca.pem, so it needs another name");
   }
   return {};
 }

@@ -75,6 +75,13 @@ check_update() {
   edited=$(fixed_settings $etc/zoo.cfg | grep -vxFf "$work/known" | cut -d= -f1 | tr '\n' ' ')
   [ -z "$edited" ] || refuse "these settings were edited in $etc/zoo.cfg, and would be lost: ${edited% }." \
     "Copy their lines to $host/zoo.cfg in the cluster's directory."
+  for file in ca.pem server.pem; do
+    [ ! -e $etc/$file ] || cmp -s $file $etc/$file || grep -qsxF "$(sha256sum $etc/$file)" $etc/installed.sha256 ||
+      refuse "$etc/$file was replaced on this host, and would be lost." \
+        "Copy it to the folder $host in the cluster's directory, or move it away."
+  done
+  [ ! -d upload ] || [ -e upload/upload.sh ] || [ ! -e $etc/upload/upload.sh ] ||
+    refuse "this host uploads its backups, but operator/upload has no upload.sh. To end that, remove $etc/upload."
 }
 
 check_files() {
@@ -129,6 +136,7 @@ fi
 # The secret comes last, because it marks the installation as complete.
 for file in "$work/zoo.cfg" server.pem cluster-secret; do put "$file" $etc quorate 0600; done
 install -m 0600 "$work/zoo.cfg" $etc/zoo.cfg.installed
+sha256sum $etc/ca.pem $etc/server.pem >$etc/installed.sha256
 sync $etc $data
 systemctl daemon-reload
 if [ $starts = yes ] && ! timeout 60 systemctl enable --now quorate quorate-backup.timer; then
