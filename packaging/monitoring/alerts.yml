@@ -33,8 +33,9 @@ groups:
         annotations:
           summary: "One more failure stops {{ $labels.job }}."
 
+      # A leader that is restarted on purpose hands over, which does not count.
       - alert: QuorateFrequentElections
-        expr: max by (job) (increase(looking_count[15m])) > 3
+        expr: max by (job) (increase(quorate_unplanned_elections_total[15m])) > 3
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.job }} keeps changing. Check the network and the disks."
@@ -72,6 +73,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No backup of {{ $labels.job }} has been taken for two days."
+
+      # The next backup may come from another server, so a failure counts only until the next daily one is due.
+      - alert: QuorateBackupUploadFailed
+        expr: time() - (quorate_backup_failure_time_seconds > 0) < 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup from {{ $labels.instance }} was not uploaded completely."
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(quorate_fsync_duration_seconds_bucket[5m])) > 0.25
@@ -131,6 +139,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An authority that {{ $labels.instance }} trusts expires within 30 days."
+
+      - alert: QuorateRevocationListExpiring
+        expr: quorate_tls_revocation_list_expiry_seconds - time() < 7 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A revocation list of {{ $labels.instance }} ends within a week, and all its authority's certificates with it."
+
+      - alert: QuorateRevocationListIgnored
+        expr: quorate_tls_revocation_lists_ignored == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} ignores a revocation list. Run quorate doctor."
 
       - alert: QuorateStateMismatch
         expr: digest_mismatches_count > 0

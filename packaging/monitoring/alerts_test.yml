@@ -44,8 +44,9 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'looking_count{job="quorate", instance="a"}', values: 0+1x20}
-      - {series: 'looking_count{job="quorate-2", instance="b"}', values: 7x10 8x9}
+      - {series: 'quorate_unplanned_elections_total{job="quorate", instance="a"}', values: 0+1x20}
+      - {series: 'quorate_unplanned_elections_total{job="quorate-2", instance="b"}', values: 7x10 8x9}
+      - {series: 'looking_count{job="quorate-2", instance="b"}', values: 0+1x20}
     alert_rule_test:
       - alertname: QuorateFrequentElections
         eval_time: 20m
@@ -264,3 +265,33 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: quorate}
             exp_annotations: {summary: "No backup of quorate has been taken for two days."}
+
+  - interval: 1h
+    input_series:
+      - {series: 'quorate_backup_failure_time_seconds{job="quorate", instance="a"}', values: 100000x30}
+      - {series: 'quorate_backup_failure_time_seconds{job="quorate", instance="b"}', values: 0x30}
+      - {series: 'quorate_backup_failure_time_seconds{job="quorate", instance="c"}', values: 3600x30}
+    alert_rule_test:
+      - alertname: QuorateBackupUploadFailed
+        eval_time: 30h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "The last backup from a was not uploaded completely."}
+
+  - interval: 1h
+    input_series:
+      - {series: 'quorate_tls_revocation_list_expiry_seconds{job="quorate", instance="a"}', values: 500000x2}
+      - {series: 'quorate_tls_revocation_list_expiry_seconds{job="quorate", instance="b"}', values: 900000x2}
+      - {series: 'quorate_tls_revocation_lists_ignored{job="quorate", instance="a"}', values: 0x2}
+      - {series: 'quorate_tls_revocation_lists_ignored{job="quorate", instance="c"}', values: 1x2}
+    alert_rule_test:
+      - alertname: QuorateRevocationListExpiring
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "A revocation list of a ends within a week, and all its authority's certificates with it."}
+      - alertname: QuorateRevocationListIgnored
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: c}
+            exp_annotations: {summary: "c ignores a revocation list. Run quorate doctor."}

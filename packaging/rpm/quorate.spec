@@ -37,6 +37,17 @@ id quorate >/dev/null 2>&1 ||
 [ "$1" != 0 ] || [ ! -d /run/systemd/system ] || systemctl disable --now quorate.service || true
 
 %postun
+if [ "$1" = 0 ]; then
+  # quorate init has installed the timer, so it does not go with the package's files.
+  if [ -e /etc/systemd/system/quorate-backup.timer ]; then
+    [ ! -d /run/systemd/system ] || systemctl stop quorate-backup.timer >/dev/null || true
+    rm -f /etc/systemd/system/timers.target.wants/quorate-backup.timer
+  fi
+  for path in /etc/quorate/server.pem* /etc/quorate/cluster-secret* /etc/quorate/backup.env* /etc/quorate/zoo.cfg.* \
+    /etc/quorate/upload/* /var/lib/quorate /var/lib/quorate-backups; do
+    [ ! -e "$path" ] || echo "quorate: $path remains, and may hold secrets. Delete it if you no longer need it."
+  done
+fi
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 
 %files

@@ -104,6 +104,13 @@ backup:
   existingClaim: ""
   # How many backups stay.
   keep: 24
+  upload:
+    # A bash script that gets each snapshot, and then its history, as $1.
+    command: ""
+    # A Secret whose keys become the script's environment.
+    existingSecret: ""
+    # These can copy programs to /tools, which is on the script's PATH.
+    initContainers: []
 
 # Follows a running ZooKeeper until quorate migrate switch. It needs superUser.existingSecret and admin.expose.
 migration:

@@ -1,5 +1,6 @@
 {{- if (.Values.backup).enabled }}
 {{- $name := include "quorate.fullname" . }}
+{{- $upload := .Values.backup.upload | default dict }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -23,6 +24,14 @@ spec:
           {{- end }}
           automountServiceAccountToken: false
           restartPolicy: Never
+          {{- if and $upload.command $upload.initContainers }}
+          initContainers:
+            {{- $defaults := pick (include "quorate.containerBasics" . | fromYaml) "securityContext" "resources" }}
+            {{- $_ := set $defaults "volumeMounts" (list (dict "name" "tools" "mountPath" "/tools")) }}
+            {{- range $upload.initContainers }}
+            {{- list (mergeOverwrite (deepCopy $defaults) .) | toYaml | nindent 12 }}
+            {{- end }}
+          {{- end }}
           containers:
             - name: backup
               {{- include "quorate.containerBasics" . | nindent 14 }}
@@ -30,11 +39,31 @@ spec:
               env:
                 - {name: NAME, value: {{ quote $name }}}
                 - {name: KEEP, value: {{ .Values.backup.keep | default 24 | int | quote }}}
+                {{- if $upload.command }}
+                {{- /* Kubernetes would expand $(NAME) and $$ in a value. */}}
+                - {name: UPLOAD, value: {{ replace "$" "$$" $upload.command | quote }}}
+                {{- /* The snapshot and its history must come from one server, which the service does not ensure. */}}
+                {{- $ports := list }}
+                {{- range until (include "quorate.size" . | int) }}
+                {{- $ports = append $ports (printf "%s-%d.%s-headless:8080" $name . $name) }}
+                {{- end }}
+                - {name: ADMIN, value: {{ join "," $ports | quote }}}
+              {{- with $upload.existingSecret }}
+              envFrom:
+                - secretRef: {name: {{ quote . }}}
+              {{- end }}
+                {{- end }}
               volumeMounts:
+                {{- if $upload.command }}
+                - {name: tools, mountPath: /tools}
+                {{- end }}
                 - {name: backups, mountPath: /backups}
                 - {name: chart, mountPath: /chart, readOnly: true}
                 - {name: super-user, mountPath: /secrets/super, readOnly: true}
           volumes:
+            {{- if $upload.command }}
+            - {name: tools, emptyDir: {}}
+            {{- end }}
             - name: backups
               persistentVolumeClaim: {claimName: {{ quote .Values.backup.existingClaim }}}
             - name: chart
