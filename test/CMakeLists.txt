@@ -6,11 +6,11 @@ set(address_sample history top console_api console_cluster monitoring tls)
 set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
   admin_http console_subtrees logins certificate_rules peer_security peer_kerberos history_faults journal live_migration live_layouts client applications
-  reconfig feed_waiters)
+  reconfig feed_waiters rotation)
 set(thread_sample client golden_loops console_api console_cluster leader_dies sasl history)
 set(thread_tests ${thread_sample}
   commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security peer_kerberos links
-  history_faults journal live_migration live_layouts applications reconfig names feed_waiters)
+  history_faults journal live_migration live_layouts applications reconfig names feed_waiters rotation)
 string(REGEX MATCH "^[a-z]+" sanitizer "${QUORATE_SANITIZE} ")
 
 function(quorate_process_test name label)
@@ -65,6 +65,7 @@ quorate_process_test(applications applications)
 quorate_process_test(messages messages)
 quorate_process_test(getting_started getting_started)
 quorate_process_test(production production)
+quorate_process_test(rotation rotation)
 quorate_process_test(languages languages_python python)
 quorate_process_test(languages languages_java java)
 quorate_process_test(languages languages_secured --secured python java)

@@ -167,6 +167,21 @@ def scaling_keeps_the_template(helm):
     check(template({"clusterDomain": "example.test"}) != template({}), "other server lines restart no pod")
 
 
+def backups_are_uploaded(helm):
+    upload = {"command": 'put "$1" $(NAME)', "existingSecret": "keys", "initContainers": [{"name": "a", "image": "b"}]}
+    values = {**EVERYTHING, "replicaCount": 2, "backup": {**EVERYTHING["backup"], "upload": upload}}
+    job = objects_of(run_helm(helm, "template", values))["CronJob", f"{NAME}-backup"]
+    pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    (first,), (container,) = pod["initContainers"], pod["containers"]
+    variables = {each["name"]: each["value"] for each in container["env"]}
+    same(variables["UPLOAD"], 'put "$$1" $$(NAME)', "the command, escaped for Kubernetes")
+    same(variables["ADMIN"], f"{NAME}-0.{NAME}-headless:8080,{NAME}-1.{NAME}-headless:8080", "the servers")
+    same(container["envFrom"], [{"secretRef": {"name": "keys"}}], "the credentials")
+    same((first["image"], first["securityContext"]), ("b", container["securityContext"]), "the init container")
+    check(first["volumeMounts"][0] in container["volumeMounts"], "the programs are not shared")
+    same({each["name"] for each in container["volumeMounts"]}, {each["name"] for each in pod["volumes"]}, "volumes")
+
+
 def released_values(helm):
     """With --reuse-values, the values that the installed chart lacked are missing. null removes them here."""
     added = ("minServerId", "commonLabels", "commonAnnotations", "superUser", "sasl", "backup", "networkPolicy",
@@ -233,6 +248,7 @@ def main():
     report.run("OpenShift assigns the ids", openshift_assigns_the_ids, helm)
     report.run("pods that follow ZooKeeper are ready", following_pods_are_ready, helm)
     report.run("scaling restarts no pod", scaling_keeps_the_template, helm)
+    report.run("backups are uploaded", backups_are_uploaded, helm)
     report.run("the values of the released chart still render", released_values, helm)
     report.run("invalid values are refused", refuses_invalid_values, helm)
     report.run("a release has the chart, its notes and checksums", release_files, helm)

@@ -29,7 +29,7 @@ PROVOKED = {"zookeeper_revived", "membership_difference", "two_clusters"}
 
 
 def doctor(options, server, *words):
-    command = [options.quorate, "doctor", "--admin", f"127.0.0.1:{server.admin_port}", *words]
+    command = [options.quorate, "doctor", "--admin", f"http://127.0.0.1:{server.admin_port}", *words]
     return subprocess.run(command, capture_output=True, text=True, timeout=120)
 
 
@@ -273,6 +273,32 @@ def certificates_near_expiry(options):
                     check("certificate_expiry" not in doctor(options, server, *login).stdout, "a fresh certificate")
 
 
+def revocation_lists_and_members_that_refuse(options):
+    with tempfile.TemporaryDirectory(prefix="quorate-test-doctor-") as directory:
+        authority = certificates.Authority(directory)
+        own, cluster = authority.issue("own", days=200), trio(options)
+        # Server 1 has an old list beside its present one, server 2 ignores its list, and that of server 3 has ended.
+        for member, ends in zip(cluster, ((-9, 4), (30,), (-1,))):
+            trusted = member.home / "trusted.pem"
+            trusted.write_text(pathlib.Path(authority.pem).read_text()
+                               + "".join(authority.revocation_list([], days) for days in ends))
+            member.settings |= {"secureClientPort": servers.free_port(), "secureClientPortAddress": "127.0.0.1",
+                                "ssl.keyStore.location": own.pem, "ssl.trustStore.location": str(trusted),
+                                "ssl.crl": str(member.number != 2).lower()}
+        cluster.members[2].settings["DigestAuthenticationProvider.superDigest"] = "super:another"
+        with running(cluster):
+            first, login = cluster.members[1], ("--auth", "super:secret")
+            finds(options, first, "revocation_list", "warning", "ends in [34] days", *login, on=[1])
+            finds(options, first, "revocation_list", "warning", "is ignored", *login, on=[2])
+            finds(options, first, "revocation_list", "critical", "has ended", *login, on=[3])
+            finds(options, first, "client_refused", "warning", "super user", *login, on=[2])
+            finds(options, first, "client_refused", "warning", "no session", *login, "--tls-ca", authority.pem,
+                  "--tls-key", own.pem, on=[3])
+            pages = [web.get(each.admin_port, "/metrics").body.decode() for each in cluster]
+            metrics = [re.findall(r"(?m)^quorate_tls_revocation_(\w+) [1-9]", page) for page in pages]
+            same(metrics, [["list_expiry_seconds"], ["lists_ignored"], ["list_expiry_seconds"]], "the metrics")
+
+
 def little_disk_and_memory(options):
     disk = FullDisk(400)
     try:
@@ -386,8 +412,10 @@ def groups_that_every_quorum_needs(options):
 def every_finding_is_provoked():
     page = (servers.ROOT / "docs/doctor.md").read_text()
     sources = "".join(path.read_text() for path in (servers.ROOT / "src/admin/doctor").glob("*.cpp"))
+    sources += '"client_refused"'  # The command adds this one.
     same(set(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE)) - {"id"}, PROVOKED, "the findings of the manual")
-    same(set(re.findall(r'"([a-z]+_[a-z]+)"', sources)) - {"next_step"}, PROVOKED, "the findings of the code")
+    keys = {"next_step", "client_ports"}
+    same(set(re.findall(r'"([a-z]+_[a-z]+)"', sources)) - keys, PROVOKED, "the findings of the code")
 
 
 def main():
@@ -401,6 +429,7 @@ def main():
                           (a_journal_that_is_too_small, True), (groups_that_every_quorum_needs, True),
                           (a_history_that_was_off, True), (sequence_counters_near_their_limit, True),
                           (a_cap_that_is_reached, True), (a_damaged_member, True),
+                          (revocation_lists_and_members_that_refuse, True),
                           (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),
                           (three_hosts_and_one_file_server, has_mounts), (unprotected_ports, has_network)):
         name = case.__name__.replace("_", " ")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Follows docs/production.md as it is printed, on hosts that are made of namespaces."""
+"""Follows docs/production.md as it is printed, with stand-ins for ssh and systemd. hosts.py has the real ones."""
 
 import json
 import os
@@ -15,18 +15,21 @@ import tempfile
 from harness import cases, manual, servers, waiting
 from harness.cases import check, same
 
-HOSTS = {f"zk{number}.example.org": f"127.0.0.1{number}" for number in (1, 2, 3, 4)}
-PAGE = (servers.ROOT / "docs/production.md").read_text()
+HOSTS = {f"zk{number}.example.org": f"10.89.0.1{number}" for number in (1, 2, 3, 4)}
+PAGE = "".join((servers.ROOT / f"docs/{name}.md").read_text() for name in ("production", "hosts", "rotation"))
 END_JOBS = "trap 'jobs -p | xargs -r kill' EXIT\n"
 STAND_INS = {
     "sudo": 'exec "$@"',
     # Each host has its own /etc and /var/lib.
-    "ssh": """host=$WORLD/$1; shift
+    "ssh": """while [ "$1" = -o ]; do shift 2; done
+        host=$WORLD/$1; shift
         exec env -i PATH="$PATH" WORLD="$WORLD" HOST="$host" unshare --mount sh -c \
           'mount --bind $HOST/etc /etc && mount --bind $HOST/lib /var/lib && cd / && eval "$*"' sh "$@"
     """,
     "systemctl": """case "$*" in
         daemon-reload) ;;
+        is-*) test -e $HOST/pid ;;
+        show*) cat $HOST/pid ;;
         "enable --now quorate quorate-backup.timer" | "start quorate")
           quorate serve --config /etc/quorate/zoo.cfg >>$HOST/log 2>&1 </dev/null &
           echo $! >$HOST/pid ;;
@@ -87,11 +90,13 @@ class World:
     def operator(self, script, code=0):
         return self.shell(f". quorate-cluster/operator/env\n{script}", code)
 
-    def follow(self, title, before=""):
-        return self.shell(before + "".join(manual.blocks(manual.section(PAGE, title), "sh")))
+    def follow(self, title):
+        return self.shell("".join(manual.blocks(manual.section(PAGE, title), "sh")))
 
-    def follow_as_operator(self, title):
-        return self.follow(title, ". quorate-cluster/operator/env\n")
+    def install(self, host):
+        """Returns why install.sh refuses."""
+        return self.shell(f"tar -c -C quorate-cluster/{host} . |"
+                          f" ssh {host} 'cd $(mktemp -d -p $HOST) && tar -x && sh install.sh'", 1)
 
     def await_health(self, healthy):
         waiting.until(
@@ -143,12 +148,7 @@ def files_are_private_and_kept(world):
 
 def cluster_starts_without_findings(world):
     world.follow("Start the servers")
-    world.await_health(3)
-    check(
-        "Nothing was changed"
-        in world.shell("".join(manual.blocks(manual.section(PAGE, "Start the servers"), "sh")), 1),
-        "a second install",
-    )
+    check("already has a server" in world.install("zk1.example.org"), "a second install")
     # The hosts of this test share a kernel, and the machine's load, disk and memory are not the test's.
     world.shell(
         ". quorate-cluster/operator/env\n"
@@ -164,14 +164,14 @@ def cluster_starts_without_findings(world):
 
 
 def clients_get_certificates(world):
-    world.follow_as_operator("Admit a client")
+    world.follow("Admit a client")
     client = "quorate ls /billing --server zk2.example.org:2281 --tls-ca quorate-cluster/operator/ca.pem --tls-key "
     world.shell(client + "quorate-cluster/operator/clients/billing.pem")
     world.shell(client + "quorate-cluster/operator/clients/operator.pem", 1)
 
 
 def backups_are_kept_and_restored(world):
-    check("billing" in world.follow_as_operator("Test a restore").splitlines(), "the restored server lacks a znode")
+    check("billing" in world.follow("Test a restore").splitlines(), "the backup lacks a znode")
     world.shell("for day in 1 2 3 4 5 6 7 8; do ssh zk1.example.org systemctl start quorate-backup; done")
     same(len(list((world.folder / "zk1.example.org/lib/quorate-backups").iterdir())), 7, "backups that are kept")
     metrics = dict(line.rsplit(" ", 1) for line in world.follow("Monitor it").splitlines())
@@ -194,11 +194,12 @@ def certificates_are_renewed(world):
 
 
 def commands_need_no_word_conf(world):
-    for host in list(HOSTS)[:3]:
-        world.shell(
-            f"ssh {host} 'sed -i s/,conf,/,/ /etc/quorate/zoo.cfg; systemctl stop quorate; systemctl start quorate'"
-        )
-        world.await_health(3)
+    deploy = "sh quorate-cluster/cluster.sh deploy"
+    said = world.shell(f"ssh zk1.example.org sed -i s/,conf,/,/ /etc/quorate/zoo.cfg; {deploy}", 1)
+    check("would be lost: 4lw.commands.whitelist" in said, said)
+    said = world.shell(f"sed -i s/,conf,/,/ quorate-cluster/*/zoo.cfg; {deploy}")
+    check("needs a restart" in said, said)
+    world.follow("Restart the cluster")
     world.operator("quorate members check; quorate sessions; quorate locks /; quorate top")
     world.operator("quorate why leader; quorate backup today")
     world.shell("ssh zk3.example.org systemctl stop quorate")
@@ -209,16 +210,17 @@ def commands_need_no_word_conf(world):
 def a_host_is_added(world):
     world.shell("ssh zk3.example.org systemctl start quorate")
     world.await_health(3)
-    world.follow("Add a host")
-    start = "".join(manual.blocks(manual.section(PAGE, "Start the servers"), "sh"))
-    start = re.sub(r"for host in .*;", "for host in zk4.example.org;", start)
+    world.shell("quorate init --add zk4.example.org")
     hosts = world.folder / "zk4.example.org/etc/hosts"
     right = hosts.read_text()
-    hosts.write_text(right.replace(HOSTS["zk4.example.org"], "127.0.1.1"))
-    check("resolves to 127.0.1.1" in world.shell(start, 1), "a name that only its own host can reach")
+    for number, address in ((4, "127.0.1.1"), (4, "127.0.0.1"), (4, "10.89.0.99"), (1, "127.0.0.1")):
+        hosts.write_text(right.replace(HOSTS[f"zk{number}.example.org"], address))
+        check(f"resolves to {address}" in world.install("zk4.example.org"), "a name that others cannot reach")
     hosts.write_text(right)
-    world.shell(start)
-    waiting.until(lambda: "billing" in world.operator("quorate ls / --server zk4.example.org:2281", None), 60, "zk4")
+    before = {path: path.read_text() for path in world.folder.glob("*/pid")}
+    world.follow("Add a host")
+    same({path: path.read_text() for path in before}, before, "the other servers' processes")
+    check("billing" in world.operator("quorate ls / --server zk4.example.org:2281"), "zk4 lacks a znode")
     world.shell("ssh zk4.example.org systemctl start quorate-backup")
 
 
@@ -240,6 +242,8 @@ def main():
     if not options.inside:
         os.execvp("unshare", ["unshare", "--map-root-user", "--mount", "--net", sys.executable, *sys.argv, "--inside"])
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    for address in HOSTS.values():
+        subprocess.run(["ip", "addr", "add", address, "dev", "lo"], check=True)
     report = cases.Report(options.only)
     with tempfile.TemporaryDirectory(prefix="quorate-test-production-") as name:
         world = World(os.path.abspath(options.quorate), pathlib.Path(name))

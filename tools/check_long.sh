@@ -11,6 +11,7 @@
 #   ./check --long migration       50 live migrations from ZooKeeper 3.8 and 3.9, under load and with faults
 #   ./check --long containers      live migrations from ZooKeeper containers on Podman, in three layouts; it needs root
 #   ./check --long kubernetes      the built image on Podman, and the Helm chart on a real Kubernetes; it needs root
+#   ./check --long hosts           the production pages as printed, on hosts with systemd and sshd (QUORATE_BINARY: a binary that is already built); it needs root
 #   ./check --long library         the library's RocksDB store with 2 GB through 20 kills, and 2,000 simulated runs with attached files
 #   ./check --long package         the Debian packages, with lintian, and `cmake --install` from a clone
 #   ./check --long portable        the tarballs and packages on other systems and under qemu, and a build with the newest libraries; it needs root
@@ -30,8 +31,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes library package portable playground hostile fuzz sanitize threads recovery crash undo mutants headers analyze upgrade bench)
-usage() { sed -n '2,28p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes hosts library package portable playground hostile fuzz sanitize threads recovery crash undo mutants headers analyze upgrade bench)
+usage() { sed -n '2,29p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -51,6 +52,7 @@ quorate=build/release/quorate
 prepare() {  # part
   case $1 in
     kubernetes | package | portable | threads | analyze) ;;
+    hosts) [ -n "${QUORATE_BINARY:-}" ] || tools/build.sh release quorate ;;
     explore) tools/build.sh release explore ;;
     undo) tools/build.sh release history_test ;;
     crash) tools/build.sh release sim_test ;;
@@ -118,6 +120,7 @@ long_systems() {
 long_migration() { /usr/bin/python3 test/live_migration.py --quorate "$quorate" --long; }
 long_containers() { /usr/bin/python3 test/live_containers.py --quorate "$quorate"; }
 long_kubernetes() { /usr/bin/python3 test/kubernetes.py; }
+long_hosts() { tools/setup.sh hosts && /usr/bin/python3 test/hosts.py --quorate "${QUORATE_BINARY:-$quorate}"; }
 long_library() {
   /usr/bin/python3 test/library_store.py --quorate "$quorate" --megabytes 2000 --kills 20 --seeds 20 &&
     QUORATE_FIRST_SEED=$((RANDOM * 10000)) QUORATE_SEEDS=2000 build/release/rsm_test --gtest_filter='SimulateFiles.*'

@@ -5,6 +5,7 @@
 #   tools/setup.sh check     also for ./check --strict, ./check --long and bench/compare
 #   tools/setup.sh package   to build and run, and also for the tarballs and the packages of both processors
 #   tools/setup.sh go        only Go and its ZooKeeper client, for ./check --long systems
+#   tools/setup.sh hosts     only what ./check --long hosts adds
 set -euo pipefail
 
 run_packages=(g++ cmake make ninja-build pkg-config ccache
@@ -29,8 +30,9 @@ case "${1:-run}" in
   check) wanted=("${run_packages[@]}" "${quick_packages[@]}" "${strict_packages[@]}") ;;
   package) wanted=("${run_packages[@]}" dpkg-dev rpm mmdebstrap qemu-user)
     [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu) ;;
+  hosts) wanted=(debootstrap) ;;
   go) wanted=(golang-go golang-github-samuel-go-zookeeper-dev) ;;
-  *) echo "usage: tools/setup.sh run|quick|check|package|go" >&2; exit 2 ;;
+  *) echo "usage: tools/setup.sh run|quick|check|package|go|hosts" >&2; exit 2 ;;
 esac
 
 refuse() {

@@ -134,10 +134,10 @@ class Authority:
             content = self._certificate.public_bytes(Encoding.PEM)
         return _write(self._directory / f"{self._name}.{kind}", content)
 
-    def revocation_list(self, revoked):
+    def revocation_list(self, revoked, days=30):
         """A list of the given certificates, as PEM text."""
         builder = (x509.CertificateRevocationListBuilder().issuer_name(self._certificate.subject)
-                   .last_update(_days_from_now(-1)).next_update(_days_from_now(30)))
+                   .last_update(_days_from_now(min(days, 0) - 1)).next_update(_days_from_now(days)))
         for each in revoked:
             builder = builder.add_revoked_certificate(
                 x509.RevokedCertificateBuilder().serial_number(each.serial).revocation_date(_days_from_now(-1)).build())
