@@ -191,7 +191,8 @@ OPEN_COMMANDS = """configuration connections degradation dirs environment get_tr
     watch_summary zabstate""".split()
 OPERATORS_COMMANDS = """dump watches watches_by_path stat_reset connection_stat_reset observer_connection_stat_reset
     set_trace_mask set_degradation drop_history snapshot restore migration migration_verify migration_resync
-    migration_abort migration_switch migration_sealer migration_forward shed_connections""".split()
+    migration_abort migration_switch migration_sealer migration_forward shed_connections backup_history
+    backup_result""".split()
 
 
 def admin_commands(site):
