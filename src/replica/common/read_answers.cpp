@@ -11,8 +11,8 @@ namespace {
 
 constexpr tree::Status too_many_watches = status_of(Refusal::lasting);
 
-tree::Status answer_data(const ReadingClient& client, const tree::Tree& tree, const wire::ReplyHeader& header,
-                         const wire::PathWatchRequest& wanted) {
+[[gnu::flatten]] tree::Status answer_data(const ReadingClient& client, const tree::Tree& tree,
+                                          const wire::ReplyHeader& header, const wire::PathWatchRequest& wanted) {
   const std::string_view path = named(wanted.path);
   const auto znode = tree.find(path);
   if (const tree::Status status = read_access(tree, client.credentials, path, znode); status != tree::Status::ok) {

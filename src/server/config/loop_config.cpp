@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "admin/four_letter_words.hpp"
+#include "base/text.hpp"
 #include "host/posix/true_random.hpp"
 #include "net/tls/client_trust.hpp"
 #include "server/config/auth_config.hpp"
@@ -120,7 +121,9 @@ replica::Owners owners_of(const Config& config) {
       names.push_back(tree::public_name({.scheme = scheme, .id = id}));
     }
   };
-  add(owners.super_users, "digest", config.super_digest);
+  for (const std::string_view digest : split(config.super_digest, ',')) {
+    add(owners.super_users, "digest", trimmed(digest));
+  }
   add(owners.super_users, "x509", config.admin.x509_super_user);
   for (const std::string& user : config.sasl ? config.sasl->super_users : std::vector<std::string>()) {
     add(owners.super_users, "sasl", user);

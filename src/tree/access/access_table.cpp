@@ -1,9 +1,11 @@
 #include "tree/access/access_table.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <utility>
 
-#include "base/inline_checksum.hpp"
+#include "base/checksum.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::tree {
@@ -12,7 +14,6 @@ namespace {
 using RuleKind = AccessRule::Kind;
 
 constexpr std::size_t no_scheme = 4;
-constexpr std::string_view system_top = "/zookeeper";
 constexpr std::string_view quotas_top = "/zookeeper/quota";
 constexpr std::string_view config_top = "/zookeeper/config";
 
@@ -20,18 +21,46 @@ std::size_t scheme_number(std::string_view scheme) {
   return scheme == "x509" ? 0 : scheme == "digest" ? 1 : scheme == "sasl" ? 2 : scheme == "world" ? 3 : no_scheme;
 }
 
-// The root covers malformed paths too, and among them "", which is its alias.
-bool is_covered_by(std::string_view path, std::string_view top) {
-  return top.size() == 1 || (path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/'));
+template <class Word>
+Word word_at(const char* bytes) {
+  Word word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  return word;
 }
 
-// Returns the highest element at or above `path` whose value is wanted, or null.
-template <class Map, class Predicate>
-const typename Map::value_type* find_above(const Map& by_path, std::string_view path, Predicate is_wanted) {
-  if (by_path.size() == 1) {
-    const auto& only = *by_path.begin();
-    return is_wanted(only.second) && is_covered_by(path, only.first) ? &only : nullptr;
+template <class Word>
+bool has_same_words(const char* one, const char* other, std::size_t size) {
+  const std::size_t last = size - sizeof(Word);  // The last word overlaps the one before.
+  for (std::size_t at = 0; at < last; at += sizeof(Word)) {
+    if (word_at<Word>(one + at) != word_at<Word>(other + at)) {
+      return false;
+    }
   }
+  return word_at<Word>(one + last) == word_at<Word>(other + last);
+}
+
+// Compares two texts of `size` bytes, at least one. They are short, so a call of memcmp would double the cost.
+bool has_same_bytes(const char* one, const char* other, std::size_t size) {
+  return size >= 8   ? has_same_words<std::uint64_t>(one, other, size)
+         : size >= 4 ? has_same_words<std::uint32_t>(one, other, size)
+                     : has_same_words<std::uint8_t>(one, other, size);
+}
+
+struct WantedId : std::string_view {
+  bool operator==(const std::string& stored) const {
+    return size() == stored.size() && has_same_bytes(data(), stored.data(), size());
+  }
+};
+
+// The root covers malformed paths too, and among them "", which is its alias.
+bool is_covered_by(std::string_view path, std::string_view top) {
+  return top.size() == 1 || ((path.size() > top.size() ? path[top.size()] == '/' : path.size() == top.size()) &&
+                             has_same_bytes(path.data(), top.data(), top.size()));
+}
+
+template <class Map, class Predicate>
+[[gnu::noinline]] const typename Map::value_type* search_prefixes(const Map& by_path, std::string_view path,
+                                                                  Predicate is_wanted) {
   for (std::size_t end = 1; end <= AccessTable::text_bytes_max; end = std::min(path.find('/', end + 1), path.size())) {
     const auto found = by_path.find(end == 1 ? std::string_view("/") : path.substr(0, end));
     if (found != by_path.end() && is_wanted(found->second)) {
@@ -42,6 +71,16 @@ const typename Map::value_type* find_above(const Map& by_path, std::string_view 
     }
   }
   return nullptr;
+}
+
+// Returns the highest element at or above `path` whose value is wanted, or null.
+template <class Map, class Predicate>
+const typename Map::value_type* find_above(const Map& by_path, std::string_view path, Predicate is_wanted) {
+  if (by_path.size() == 1) {
+    const auto& only = *by_path.begin();
+    return is_wanted(only.second) && is_covered_by(path, only.first) ? &only : nullptr;
+  }
+  return search_prefixes(by_path, path, is_wanted);
 }
 
 // Returns the elements strictly below `path`. They end before PATH0, because '0' follows '/' in ASCII.
@@ -85,7 +124,16 @@ std::string_view fault_of_identity(const AccessChange& change) {
 
 // Only operators choose the stored ids, so the hash needs no secret.
 std::size_t AccessTable::IdHash::operator()(std::string_view id) const {
-  return static_cast<std::size_t>(inline_checksum<128>(id, 0));
+  constexpr std::uint64_t odd = 0x9E3779B97F4A7C15;
+  if (id.size() < sizeof odd) [[unlikely]] {
+    return static_cast<std::size_t>(checksum(id, 0));
+  }
+  const std::size_t last = id.size() - sizeof odd;
+  std::uint64_t hash = word_at<std::uint64_t>(id.data() + last) * odd;
+  for (std::size_t at = 0; at < last; at += sizeof odd) {
+    hash = (std::byteswap(hash) ^ word_at<std::uint64_t>(id.data() + at)) * odd;
+  }
+  return static_cast<std::size_t>(hash ^ (hash >> 32U));
 }
 
 std::string_view AccessTable::fault_of(const AccessChange& change) {
@@ -180,24 +228,23 @@ const AccessTable::Holder* AccessTable::holder_of(const Identity& identity) cons
   if (scheme == no_scheme) {
     return nullptr;
   }
-  const auto found = holders_[scheme].find(identity.id);
+  const auto found = holders_[scheme].find(WantedId{identity.id});
   return found == holders_[scheme].end() ? nullptr : &found->second;
 }
 
-// A shortcut for nearly all requests: a login has a grant for the path, and no revocation can apply.
+// A shortcut for nearly all requests: the only login has a grant for the path, and no revocation can apply.
 [[gnu::flatten, gnu::noinline]] bool AccessTable::decide(CredentialsView credentials, std::string_view path,
                                                          Right right) const {
-  bool is_granted = false;
-  for (const Identity& credential : credentials) {
-    const Holder* const holder = holder_of(credential);
-    if ((holder != nullptr && holder->revocations > 0) || (revoked_users_ > 0 && credential.scheme == "digest")) {
-      return decide_in_full(credentials, path, right);
-    }
-    if (holder != nullptr && find_above(holder->grants, path, [right](Right held) { return held >= right; })) {
-      is_granted = true;
+  // The address comes first, and the mark of a certificate follows its login.
+  const bool has_one_login = credentials.size() == 2 || (credentials.size() == 3 && !is_login(credentials[2]));
+  if (has_one_login && !is_login(credentials[0]) && (revoked_users_ == 0 || credentials[1].scheme != "digest")) {
+    const Holder* const holder = holder_of(credentials[1]);
+    if (holder != nullptr && holder->revocations == 0 && !is_covered_by(path, quotas_top) &&
+        find_above(holder->grants, path, [right](Right held) { return held >= right; }) != nullptr) {
+      return true;
     }
   }
-  return (is_granted && !path.starts_with(system_top)) || decide_in_full(credentials, path, right);
+  return decide_in_full(credentials, path, right);
 }
 
 [[gnu::noinline]] bool AccessTable::decide_in_full(CredentialsView credentials, std::string_view path,

@@ -11,7 +11,9 @@ namespace quorate::tree {
 namespace {
 
 TEST(AccessTable, decides_as_the_model_whatever_the_order_of_the_rules) {
-  constexpr auto paths = std::to_array<std::string_view>({"/", "/a", "/a/b", "/a/b/c", "/a-", "/a0", "/ab", "/b/a"});
+  constexpr auto paths = std::to_array<std::string_view>({"/", "/a", "/a/b", "/a/b/c", "/a-", "/a0", "/ab", "/b/a",
+                                                          "/a/b/d", "/a/b/c/longer-1", "/a/b/c/longer-2",
+                                                          "/b/a/a/much/longer/one", "/b/a/a/much/longer/two"});
   constexpr auto people =
       std::to_array<Identity>({{"x509", "a"}, {"sasl", "a"}, {"digest", "a:1"}, {"x509", "ab"}, anyone});
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
@@ -25,7 +27,8 @@ TEST(AccessTable, decides_as_the_model_whatever_the_order_of_the_rules) {  // A-
       rule.identity = rule.kind == AccessRule::Kind::closed ? Identity{} : people[prng.below(rule.is_grant() ? 5 : 4)];
       rule.target = rule.kind >= AccessRule::Kind::closed ? paths[prng.below(paths.size())] : "";
       ASSERT_EQ(table.change(change), model.change(change));
-      const CredentialsView logins = CredentialsView(people).subspan(prng.below(3)).first(prng.below(3));
+      const std::array<Identity, 3> all{{{"ip", "10.0.0.1"}, people[prng.below(4)], people[prng.below(4)]}};
+      const CredentialsView logins = CredentialsView(all).first(prng.below(4));
       for (const std::string_view path : paths) {
         for (const Right right : {Right::exists, Right::read, Right::write}) {
           ASSERT_EQ(table.permits(logins, path, right), model.permits(logins, path, right)) << seed << path;

@@ -20,7 +20,9 @@ tree::Status RequestDecoder::decode(const Connection& connection, wire::Opcode o
         opcode == wire::Opcode::multi_read && scratch_.read_operations.size() == wire::multi_read_operations_max;
     return status;
   }
-  const tree::Status verdict = check_limits(connection, body);
+  // The most frequent reads cannot exceed a limit.
+  const bool is_plain_read = std::holds_alternative<wire::PathWatchRequest>(request_);
+  const tree::Status verdict = is_plain_read ? tree::Status::ok : check_limits(connection, body);
   exceeds_limit_ = verdict != tree::Status::ok;
   return verdict;
 }
