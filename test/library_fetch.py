@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A project outside the checkout gets Quorate::rsm with FetchContent, without the server's dependencies."""
+"""A project outside the checkout gets both libraries with FetchContent, without the server's dependencies."""
 
 import os
 import pathlib
@@ -12,7 +12,7 @@ from harness import cases, servers
 from harness.cases import check, same
 from library import EXAMPLES, run
 
-SERVER_PACKAGES = ("spdlog", "CLI11", "nlohmann_json", "Snappy", "GTest", "benchmark", "Boost")
+SERVER_PACKAGES = ("spdlog", "CLI11", "Snappy", "GTest", "benchmark", "Boost")
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(user LANGUAGES CXX)
 {fetch}
@@ -21,16 +21,20 @@ target_link_libraries(shared PRIVATE Quorate::rsm)
 target_link_options(shared PRIVATE -Wl,--no-undefined)
 add_executable(counter empty.cpp)
 target_link_libraries(counter PRIVATE shared)
+if(NOT CMAKE_DISABLE_FIND_PACKAGE_nlohmann_json)
+  add_executable(both unique_ids.cpp)
+  target_link_libraries(both PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,Quorate::client,Quorate::rsm>")
+endif()
 """
 
 
 def make_repository(folder):
-    """Of the files as they are, because the checkout may have changes that are not committed."""
+    """Of the files as they are, because the checkout may have changes that are not committed. It has no tag."""
     for name in ("cmake", "include", "src"):
         shutil.copytree(servers.ROOT / name, folder / name)
     shutil.copy(servers.ROOT / "CMakeLists.txt", folder)
     git = ("git", "-C", folder, "-c", "user.name=test", "-c", "user.email=test@example.org")
-    for words in (("init",), ("add", "."), ("commit", "-m", "all"), ("tag", "v0.5.0")):
+    for words in (("init", "--initial-branch=main"), ("add", "."), ("commit", "-m", "all")):
         run(*git, *words)
 
 
@@ -44,6 +48,7 @@ def builds_and_runs(folder):
     (source / "CMakeLists.txt").write_text(PROJECT.format(fetch=fetch))
     (source / "empty.cpp").write_text("")
     shutil.copy(EXAMPLES / "counter.cpp", source)
+    shutil.copy(EXAMPLES.parent / "unique_ids.cpp", source)
     run(
         "cmake",
         "-S",
@@ -57,7 +62,7 @@ def builds_and_runs(folder):
     )
     cache = (tree / "CMakeCache.txt").read_text()
     check(
-        not re.search(r"(?i)npm|krb5|sasl|libedit|pcre|BUILD_TESTING", cache.replace(str(folder), "")),
+        not re.search(r"(?i)npm|libedit|pcre|BUILD_TESTING", cache.replace(str(folder), "")),
         "the cache names the server's needs",
     )
     check("\nCMAKE_BUILD_TYPE:STRING=\n" in cache, "the project's build type was changed")
@@ -69,6 +74,7 @@ def builds_and_runs(folder):
         b"1\n2\n2\n",
         "replies",
     )
+    run("cmake", tree, "-DCMAKE_DISABLE_FIND_PACKAGE_nlohmann_json=ON")  # Only the client library needs it.
 
 
 def main():

@@ -149,6 +149,16 @@ def example_keeps_its_keys(folder):
         same(done.stdout, replies, lines)
 
 
+def example_bounds_its_open_files(folder):
+    """Each snapshot adds a table file, and files with rising keys are not merged."""
+    descriptors = 200
+    command = [folder / "rocks", "1", folder / "many-files", f"127.0.0.1:{servers.free_port()}"]
+    lines = "".join(f"put {key:04} 1\nsnapshot\n" for key in range(descriptors))
+    limited = ["prlimit", f"--nofile={descriptors}", *command]
+    done = subprocess.run(limited, input=lines, capture_output=True, text=True, timeout=SECONDS_MAX, check=True)
+    same(set(done.stdout.splitlines()), {"ok"}, "the replies")
+
+
 def sample_opens(folder):
     """A directory of 0.4.0 with attachments."""
     library.run("tar", "-xf", servers.ROOT / "src/rsm/testdata/rocks-0.4.0.tar.xz", "-C", folder)
@@ -176,6 +186,7 @@ def main():
             DRIVER.format(source=servers.ROOT / "test/library/store_driver.cpp"),
         )
         report.run("the example keeps its keys", example_keeps_its_keys, folder)
+        report.run("the example bounds its open files", example_bounds_its_open_files, folder)
         report.run("a directory of 0.4.0 opens", sample_opens, folder)
         report.run("the store holds through faults", holds_through_faults, folder, options.megabytes, options.kills)
         if os.access("/dev/shm", os.W_OK):

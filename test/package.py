@@ -126,6 +126,9 @@ def development_package(home):
     run("dpkg-deb", "--extract", package_in(home, "libquorate-rsm-dev"), root)
     files = [path.relative_to(root) for path in root.rglob("*") if path.is_file()]
     same([path for path in files if (home / "unpacked" / path).exists()], [], "files in both packages")
+    fmt = int(run("pkg-config", "--modversion", "fmt").split(".")[0])
+    needs = run("dpkg-deb", "--field", package_in(home, "libquorate-rsm-dev"), "Depends")
+    check(f"libfmt-dev (>= {fmt}), libfmt-dev (<< {fmt + 1}~)" in needs, f"it installs with another fmt: {needs}")
     run("cmake", "-S", TOP / "examples/rsm", "-B", root / "build", f"-DCMAKE_PREFIX_PATH={root / 'usr'}")
     run("cmake", "--build", root / "build", "--target", "counter")
 

@@ -26,7 +26,8 @@ class RocksStore : public rsm::StateMachine {
     options_.target_file_size_base = write_buffer_bytes;
     options_.max_manifest_file_size = rsm::bytes_max / 4;  // It is saved as one record.
     options_.avoid_flush_during_shutdown = true;
-    // A stalled write would silence the member.
+    options_.max_open_files = 128;  // By default all table files stay open, however many there are.
+    // A stalled write would hold up all calls of the member.
     options_.max_write_buffer_number = 6;
     options_.level0_slowdown_writes_trigger = options_.level0_stop_writes_trigger = 1000;
     without_log_.disableWAL = true;  // The member's log has every command.
@@ -135,16 +136,25 @@ class RocksStore : public rsm::StateMachine {
     return bytes;
   }
 
+  // RocksDB 11 returns the database in a smart pointer only, and older versions in a plain one.
+  template <class Database = rocksdb::DB>
   void open(const std::filesystem::path& directory) {
-    rocksdb::DB* opened = nullptr;
-    check(rocksdb::DB::Open(options_, directory, &opened));
-    db_.reset(opened);
+    std::unique_ptr<Database> opened;
+    if constexpr (requires { Database::Open(options_, directory, &opened); }) {
+      check(Database::Open(options_, directory, &opened));
+    } else {
+      Database* plain = nullptr;
+      check(Database::Open(options_, directory, &plain));
+      opened.reset(plain);
+    }
+    db_ = std::move(opened);
   }
 
   [[nodiscard]] std::filesystem::path checkpoint() const {
+    const std::string path = db_->GetName() + "/checkpoint";
+    std::filesystem::remove_all(path);  // A save that has failed may have left it.
     rocksdb::Checkpoint* maker = nullptr;
     check(rocksdb::Checkpoint::Create(db_.get(), &maker));
-    const std::string path = db_->GetName() + "/checkpoint";
     check(std::unique_ptr<rocksdb::Checkpoint>(maker)->CreateCheckpoint(path));
     return path;
   }
