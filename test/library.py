@@ -22,6 +22,9 @@ add_executable(global_member {servers.ROOT}/test/library/global_member.cpp)
 target_include_directories(global_member PRIVATE .)
 target_compile_options(global_member PRIVATE -fsanitize=thread)
 target_link_libraries(global_member PRIVATE Quorate::rsm -fsanitize=thread)
+add_executable(scarce {servers.ROOT}/test/library/scarce.cpp)
+target_include_directories(scarce PRIVATE .)
+target_link_libraries(scarce PRIVATE Quorate::rsm)
 add_library(shared_rsm SHARED store_test.cpp)
 target_link_libraries(shared_rsm PRIVATE Quorate::rsm_simulate -Wl,--no-undefined)
 find_package(Quorate REQUIRED)
@@ -186,6 +189,10 @@ def global_members_end_cleanly(folder):
     run("setarch", "-R", folder / "global_member", folder / "global", *addresses)
 
 
+def open_fails_without_resources(folder):
+    run(folder / "scarce", folder / "scarce-data", f"127.0.0.1:{servers.free_port()}", 37)
+
+
 def replaced_phrases_exist():
     """The library rewrites the server's advice by phrases, which an edit of the shared code must not leave behind."""
     table = (servers.ROOT / "src/rsm/member/wording.cpp").read_text()
@@ -206,9 +213,10 @@ def main():
     report.run("the phrases that the library replaces exist", replaced_phrases_exist)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-") as name:
         folder = pathlib.Path(name)
-        targets = ["counter", "store_test", "global_member", "shared_rsm", "shared_client"]
+        targets = ["counter", "store_test", "global_member", "scarce", "shared_rsm", "shared_client"]
         build(pathlib.Path(options.quorate).resolve().parent, folder, targets, MORE_TARGETS)
         report.run("global members end cleanly, and ThreadSanitizer finds nothing", global_members_end_cleanly, folder)
+        report.run("open fails without descriptors, threads or memory", open_fails_without_resources, folder)
         report.run("the counter survives 20 leader kills", survives_leader_kills, folder)
         report.run("a wiped member rejoins and votes", wiped_member_rejoins_and_votes, folder)
         report.run("the server refuses the directory", server_refuses_the_directory, folder, options.quorate)

@@ -46,7 +46,8 @@ TESTS = {
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
     "migrate": ("migrate_test", {"tables": "*"}),
-    "rsm": ("rsm_test", {"simulate": "SimulateFiles.*", "tables": "Attachments.*:DiskGroup.a_damaged_attachment*"}),
+    "rsm": ("rsm_test", {"tasks": "SimulateTasks.*", "simulate": "SimulateFiles.*",
+                         "tables": "Stalls.*:Attachments.*:DiskGroup.a_damaged_attachment*"}),
     "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
 }
 # Modules that are judged by the tests of others.
@@ -60,7 +61,7 @@ PROGRAMS = [
     (re.compile(r"src/client/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
-ATTACHMENTS_RULE = "R-614"
+LIBRARY_RULES = re.compile(r"R-(322|508|614|615)")
 RECOVERY_RULES = re.compile(r"R-43[0-4]")
 # Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
 DAMAGE_OPTIONS = ["--profile", "rot"]
@@ -104,15 +105,15 @@ class Mutant:
         return [*program, *DAMAGE_OPTIONS] if re.search(r"R-[17]27", self.rule) else program
 
     def simulator(self):
-        """Versions differ only where a binary knows more than the first feature level. Only rsm_test has attached files."""
-        if ATTACHMENTS_RULE in self.rule:
+        """Versions differ only where a binary knows more than the first feature level. Only rsm_test runs the library."""
+        if LIBRARY_RULES.search(self.rule):
             return None
         return "test/quorate_next" if "R-121" in self.rule else "quorate"
 
     def rooms(self):
         if RECOVERY_RULES.search(self.rule):
             return {"diagnosis", "incidents"}
-        if ATTACHMENTS_RULE in self.rule:
+        if LIBRARY_RULES.search(self.rule):
             return {"rsm"}
         modules = {pathlib.Path(file).parts[1] for file in self.files()}
         if "replica" in modules:  # Its objects cannot be linked into the node's tests.

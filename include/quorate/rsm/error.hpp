@@ -1,6 +1,7 @@
 #pragma once
 
-// How calls of quorate::rsm fail. The library throws nothing of its own, apart from std::bad_alloc.
+// How calls of quorate::rsm fail. The library throws nothing of its own, apart from std::bad_alloc and what
+// RecordReader::is_abandoned() describes.
 
 #include <cstdint>
 #include <expected>
@@ -11,12 +12,14 @@
 namespace quorate::rsm {
 
 enum class Code : std::uint8_t {
-  refused,   // The call had no effect and never will. It may be repeated, here or at another member.
-  unknown,   // A write or a change of members was not answered. It may have taken effect, or may still do so.
-  invalid,   // The arguments make no sense, so the same call would fail again. It had no effect.
-  unusable,  // The port or the directory is taken, unwritable, or belongs to another application, member or version.
-  damaged,   // The stored data is damaged, and no other member could repair it. Nothing was deleted.
-  failed,    // The member has stopped, because its disk failed, its state diverged, or the state machine threw.
+  refused,  // The call had no effect and never will. It may be repeated, here or at another member.
+  unknown,  // A write or a change of members was not answered. It may have taken effect, or may still do so.
+  invalid,  // The arguments make no sense, so the same call would fail again. It had no effect.
+  // The port or the directory is taken, unwritable, or belongs to another application, member or version. Or the
+  // process lacks descriptors, threads or memory for a start.
+  unusable,
+  damaged,  // The stored data is damaged, and no other member could repair it. Nothing was deleted.
+  failed,   // The member has stopped, because its disk failed, its state diverged, memory ran out, or your code threw.
 };
 
 struct Error {

@@ -3,9 +3,10 @@
 // One member of a group that replicates a StateMachine with Raft. Link with Quorate::rsm.
 //
 // A member has threads of its own, and any thread may call it. apply(), save(), reads and callbacks run on the member's
-// main thread, one at a time. They must be short, and a call that waits fails there with Code::invalid. The library
-// installs no signal handler, prints nothing, and ends the process only if one of its own assertions fails. It tells
-// OpenSSL not to clean up at exit, so that a member may be a global variable.
+// main thread, one at a time. They may take any time: the member goes on voting and replicating, and only its own calls
+// wait. A call that waits fails on that thread with Code::invalid. The library installs no signal handler, prints
+// nothing, and ends the process only if one of its own assertions fails. It tells OpenSSL not to clean up at exit, so
+// that a member may be a global variable.
 
 #include <chrono>
 #include <concepts>
@@ -49,6 +50,8 @@ struct Status {
   // The newest entry that this member knows to be committed. Without a leader it may be out of date.
   std::uint64_t committed = 0;
   std::uint64_t lag = 0;  // How many of the committed entries it has yet to apply.
+  // Why the latest snapshot has failed. The member goes on and tries again, but its log grows until it succeeds.
+  std::optional<std::string> snapshot_failure{};
 };
 
 struct Options {
@@ -70,7 +73,8 @@ struct Options {
   // A snapshot is saved after a half to all of so many commands, or after 256 MiB of them. 0 chooses 100,000, or more
   // for a large state.
   std::uint64_t snapshot_commands = 0;
-  // Receives the member's log, a line at a time and from any of its threads. It must not throw or call the member.
+  // Receives the member's log, a line at a time on a thread of its own. It must not throw or call the member. While
+  // 4,096 lines wait for it, more are dropped.
   std::function<void(Level level, std::string_view line)> log{};
   // With an empty directory, the member waits until a group admits it, and never founds one. Set it on every member
   // that is added later. `members` must then name a present member too, and may have up to 14 entries.
@@ -83,8 +87,12 @@ struct Options {
   // records.
   std::size_t command_memory_bytes = 0;
   // Called on the member's main thread when the status has changed in more than its indexes and its lag, possibly
-  // before open() has returned. It is a callback like any other, and must not throw.
+  // before open() has returned. It is a callback like any other, and must not throw. While that thread is busy, the
+  // newest 64 changes wait for it.
   std::function<void(const Status& status)> on_status{};
+  // A leader whose main thread has been in one call of your code for this long hands over to a member that has been
+  // ahead of it for half as long. It must be at least `election_timeout`, and 0 chooses ten times that.
+  std::chrono::milliseconds stall_timeout{};
 };
 
 // What Member::rescue() has kept.
@@ -108,8 +116,8 @@ class MemberBase {
   MemberBase(MemberBase&& other) noexcept;
   MemberBase& operator=(MemberBase&& other) noexcept;
   // Stops the member and waits for its threads. A leader first hands over to another voter, and tries that for at most
-  // three election timeouts. Calls under way end as `refused` or `unknown`. From a callback it does not wait. A member
-  // that was moved from may only be destroyed or assigned to.
+  // three election timeouts. Calls under way end as `refused` or `unknown`. A running save() or load() is abandoned.
+  // From a callback it does not wait. A member that was moved from may only be destroyed or assigned to.
   ~MemberBase();
 
   // Has every member apply `command`, and returns the reply of this member's apply(). By then the command is on the
@@ -138,7 +146,7 @@ class MemberBase {
                                                        Timeout timeout = default_timeout);
 
   // Returns when this member has a snapshot on disk with all that it had applied at the call.
-  // Errors: `refused` at the timeout, which does not end a snapshot that has begun.
+  // Errors: `refused` at the timeout, which does not end a snapshot that has begun, and if freeze() or save() fails.
   Result<void> snapshot(Timeout timeout = std::chrono::minutes(10));
   [[nodiscard]] Result<void> snapshot_async(Callback<void> done, Timeout timeout = std::chrono::minutes(10));
 

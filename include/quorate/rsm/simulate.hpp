@@ -1,9 +1,9 @@
 #pragma once
 
-// Tests a StateMachine in a simulated cluster, through crashes, partitions, disk faults and changes of members. The
-// cluster runs the same log, storage and repair code as a Member, on the calling thread and without sockets. Only a
-// state on disk has real files, in the system's temporary directory.
-// Link with Quorate::rsm_simulate.
+// Tests a StateMachine in a simulated cluster, through crashes, partitions, disk faults, slow and failing calls, and
+// changes of members. The cluster runs the same log, storage and repair code as a Member, on the calling thread and
+// without sockets. Only a state on disk has real files, in the system's temporary directory. Link with
+// Quorate::rsm_simulate.
 
 #include <concepts>
 #include <cstdint>

@@ -32,7 +32,7 @@ struct Command {
 class RecordWriter {
  public:
   virtual ~RecordWriter() = default;
-  // Appends a record. One that is longer than bytes_max stops the member.
+  // Appends a record. One that is longer than bytes_max fails the snapshot.
   virtual void write(std::string_view record) = 0;
   // Appends a record that holds this number in decimal digits.
   void write_number(std::int64_t number) { write(std::to_string(number)); }
@@ -41,7 +41,7 @@ class RecordWriter {
   // snapshot has is not read again.
   //
   // The state machine's factory must take a directory, and the file must be on that directory's file system. A
-  // snapshot has at most 100,000 files, with different names. A call that breaks these rules stops the member.
+  // snapshot has at most 100,000 files, with different names. A call that breaks these rules fails the snapshot.
   virtual void attach(const std::filesystem::path& /*file*/) {}
   // The snapshot is no longer wanted, for example because the member is being closed. A long save() should return.
   [[nodiscard]] virtual bool is_abandoned() const { return false; }
@@ -62,6 +62,9 @@ class RecordReader {
   // and is removed with it. Use the files there or move them, but never write to them. The path is empty unless the
   // state machine's factory takes a directory.
   [[nodiscard]] virtual std::filesystem::path attachments() const { return {}; }
+  // The member is being closed and will discard the object, so load() should return. From then on at_end() is true, and
+  // after 16 more records read() throws. Only long work that reads no records has to ask.
+  [[nodiscard]] virtual bool is_abandoned() const { return false; }
 };
 
 // The state as it was at StateMachine::freeze(). It is saved and destroyed on another thread while the state machine
@@ -69,7 +72,7 @@ class RecordReader {
 class FrozenState {
  public:
   virtual ~FrozenState() = default;
-  // As StateMachine::save(), but it may take any time. RecordWriter::write() waits while the disk is behind.
+  // As StateMachine::save(), but no command waits for it. RecordWriter::write() waits while the disk is behind.
   virtual void save(RecordWriter& out) const = 0;
 };
 
@@ -88,8 +91,8 @@ class StateMachine {
   virtual std::string apply(const Command& command) = 0;
 
   // Writes the whole state. Equal states must write equal records, unless the factory takes a directory. The member
-  // does nothing else meanwhile, so a save must be well shorter than Options::election_timeout; otherwise see freeze().
-  // An exception stops the member.
+  // applies and answers nothing meanwhile; freeze() avoids that. An exception fails only this snapshot, which is
+  // reported in Status::snapshot_failure and tried again. So it must leave the state as it was.
   virtual void save(RecordWriter& out) const = 0;
 
   // Reads what save() wrote, into a new object and possibly on another thread. The records come from the disk as they
@@ -104,7 +107,7 @@ class StateMachine {
 
   // Optional: returns at once with a view that later commands do not change, such as a read transaction. A member then
   // saves that view in the background, and does not call save(). It has one view of an object at a time. An exception
-  // stops the member.
+  // fails only this snapshot.
   [[nodiscard]] virtual std::unique_ptr<FrozenState> freeze() const { return nullptr; }
 };
 

@@ -1,6 +1,7 @@
 #include "rsm/machine/call_queue.hpp"
 
 #include <algorithm>
+#include <exception>
 #include <utility>
 
 namespace quorate::rsm {
@@ -71,11 +72,23 @@ std::vector<Call> CallQueue::remove_if(const std::function<bool(const Call&)>& i
   return removed;
 }
 
+std::vector<Call> CallQueue::take_expired(MonoTime now) {
+  return remove_if([now](const Call& call) { return now >= call.deadline; });
+}
+
 void CallQueue::expire(MonoTime now, const std::function<std::string()>& reason) {
-  std::vector<Call> expired = remove_if([now](const Call& call) { return now >= call.deadline; });
+  std::vector<Call> expired = take_expired(now);
   const std::string why = expired.empty() ? std::string() : reason();
+  std::exception_ptr thrown;
   for (Call& call : expired) {
-    call.fail({Code::refused, why});
+    try {
+      call.fail({Code::refused, why});
+    } catch (...) {
+      thrown = std::current_exception();
+    }
+  }
+  if (thrown) {
+    std::rethrow_exception(thrown);
   }
 }
 

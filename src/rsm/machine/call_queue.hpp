@@ -53,7 +53,10 @@ class CallQueue {
   Result<bool> push(Call&& call);
   // Offers the calls to `take` in order, and removes them while it returns true. `take` must not use the queue.
   void take_while(Lane lane, const std::function<bool(Call&)>& take);
-  // Refuses the calls whose deadline has passed, with this reason.
+  // Removes and returns the calls whose deadline has passed.
+  std::vector<Call> take_expired(MonoTime now);
+  // Refuses the calls whose deadline has passed, with this reason. If callbacks throw, it throws the last exception at
+  // the end.
   void expire(MonoTime now, const std::function<std::string()>& reason);
   // Removes this owner's call without running its callback. Returns false if the call has already been taken.
   bool withdraw(const void* owner);

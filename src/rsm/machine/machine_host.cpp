@@ -23,14 +23,21 @@ Folder::Folder(const std::filesystem::path& parent) {
 
 // If the removal fails, the next start cleans up.
 Folder::~Folder() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
+  try {
+    std::filesystem::remove_all(path_);
+  } catch (const std::exception&) {
+    return;  // The overload with an error code would still throw for lack of memory.
+  }
 }
 
 std::shared_ptr<Instance> MachineHost::make_instance() const {
   auto instance = std::make_shared<Instance>();
   instance->directory = has_files() ? make_folder() : nullptr;
-  instance->machine = maker_.make(instance->directory ? instance->directory->path() : std::filesystem::path());
+  try {
+    instance->machine = maker_.make(instance->directory ? instance->directory->path() : std::filesystem::path());
+  } catch (...) {
+    throw std::runtime_error("the state machine's factory or constructor threw: " + describe_exception());
+  }
   if (!instance->machine) {
     throw std::runtime_error("the factory has returned no state machine");
   }

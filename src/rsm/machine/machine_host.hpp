@@ -51,7 +51,7 @@ class MachineHost {
 
   // Returns whether the state machine keeps its state on disk, so that its snapshots may have attachments.
   [[nodiscard]] bool has_files() const { return maker_.takes_directory; }
-  // These pass on the exceptions of the user's code and of the file system.
+  // These pass on the exceptions of the file system. A factory that fails causes a std::runtime_error.
   [[nodiscard]] std::shared_ptr<Instance> make_instance() const;
   [[nodiscard]] std::unique_ptr<Folder> make_folder() const { return std::make_unique<Folder>(scratch_); }
   // Removes the folders that an earlier process has left. The caller must hold the lock on the member's directory.
@@ -63,6 +63,10 @@ class MachineHost {
   virtual quorate::Result<void> link_from_disk(const formats::AttachedFile& file, const std::filesystem::path& to);
   // Calls SaveJob::run(), by default at once.
   virtual void start(const std::shared_ptr<SaveJob>& job);
+  // Called on the saving thread before the user's save(). The simulator throws here to make that fail.
+  virtual void before_save() {}
+  // Returns whether the member is being closed, so that a load is no longer wanted. Any thread may call it.
+  [[nodiscard]] virtual bool is_closing() const { return false; }
   // Converts an entry's time to the time that the user sees in Command::time.
   [[nodiscard]] virtual WallTime time_of_command(WallTime time) const { return time; }
 

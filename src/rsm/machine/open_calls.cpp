@@ -17,8 +17,8 @@ node::Caller caller_of(std::uint64_t number) {
 }  // namespace
 
 bool OpenCalls::take(Call& call, MonoTime now) {
-  if (ended_writes_.size() + ended_reads_.size() >= CallQueue::calls_max) {
-    return false;  // Back-pressure: too many callbacks are waiting to run.
+  if (!has_room()) {
+    return false;
   }
   if (call.kind == Call::Kind::local_read) {
     ended_reads_.emplace_back(std::move(call.on_read), std::nullopt);
@@ -43,9 +43,24 @@ bool OpenCalls::take(Call& call, MonoTime now) {
   const std::uint8_t kind = call.kind == Call::Kind::write ? formats::opaque_kind : set_members_kind;
   ensure(node_.writes().enqueue(caller_of(number), kind, call.bytes) == number,
          "a member's writes have consecutive numbers (R-715)");
-  writes_.push_back(
-      {.number = number, .in_flight = writes_.size() + 1, .deadline = call.deadline, .done = std::move(call.on_reply)});
+  writes_.push_back({.number = number,
+                     .in_flight = writes_.size() + 1,
+                     .deadline = call.deadline,
+                     .done = std::move(call.on_reply),
+                     .is_blocking = call.owner != nullptr});
   return true;
+}
+
+void OpenCalls::end_untaken(Call&& call, Result<std::string> result) {
+  if (call.owner == nullptr && call.on_read) {
+    ended_reads_.emplace_back(std::move(call.on_read), std::move(result.error()));
+  } else if (call.owner == nullptr) {
+    ended_writes_.emplace_back(std::move(call.on_reply), std::move(result));
+  } else if (result) {
+    call.on_reply(std::move(result));
+  } else {
+    call.fail(std::move(result.error()));
+  }
 }
 
 void OpenCalls::tick(MonoTime now) {
@@ -111,7 +126,7 @@ std::optional<OpenCalls::Write> OpenCalls::take_write(std::uint64_t number) {
 
 void OpenCalls::end(Write& write, Result<std::string> reply) {
   if (write.done) {
-    ended_writes_.emplace_back(std::exchange(write.done, nullptr), std::move(reply));
+    ended_writes_.emplace_back(std::exchange(write.done, nullptr), std::move(reply), write.is_blocking);
   }
 }
 
@@ -153,17 +168,22 @@ void OpenCalls::abandon(const std::string& reason) {
 }
 
 // Writes and reads take turns, so that slow callbacks of one kind do not starve the other.
-void OpenCalls::deliver_one(const StateMachine& machine) {
+UserTask::Work OpenCalls::take_callback() {
   was_write_delivered_ = !ended_writes_.empty() && (ended_reads_.empty() || !was_write_delivered_);
   if (was_write_delivered_) {
-    auto [done, reply] = std::move(ended_writes_.front());
+    UserTask::Reply reply = std::move(ended_writes_.front());
     ended_writes_.pop_front();
-    done(std::move(reply));
-    return;
+    return reply;
   }
-  auto [done, why] = std::move(ended_reads_.front());
+  UserTask::Read read = std::move(ended_reads_.front());
   ended_reads_.pop_front();
-  done(why ? std::unexpected(std::move(*why)) : Result<const StateMachine*>(&machine));
+  return read;
+}
+
+void OpenCalls::wake_writers() {
+  for (; !ended_writes_.empty() && ended_writes_.front().is_blocking; ended_writes_.pop_front()) {
+    ended_writes_.front().done(std::move(ended_writes_.front().result));
+  }
 }
 
 }  // namespace quorate::rsm

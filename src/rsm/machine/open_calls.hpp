@@ -1,6 +1,6 @@
 #pragma once
 
-// OpenCalls keeps the calls that a node has taken, until their result is known, and then runs their callbacks. It
+// OpenCalls keeps the calls that a node has taken, until their result is known, and then queues their callbacks. It
 // decides which of them end as refused and which as unknown.
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 #include "base/ring.hpp"
 #include "node/node.hpp"
 #include "rsm/machine/call_queue.hpp"
+#include "rsm/machine/user_task.hpp"
 #include "rsm/machine/write_window.hpp"
 
 namespace quorate::rsm {
@@ -26,6 +27,10 @@ class OpenCalls {
 
   // Passes the call to the node, or refuses it. Returns false, and leaves the call unchanged, if it has to wait.
   bool take(Call& call, MonoTime now);
+  // Ends a call that the node has not taken. A read can only fail in this way.
+  void end_untaken(Call&& call, Result<std::string> result);
+  // Back-pressure: no call is taken or expired while CallQueue::calls_max callbacks are waiting to run.
+  [[nodiscard]] bool has_room() const { return ended_writes_.size() + ended_reads_.size() < CallQueue::calls_max; }
   // Asks for one read barrier for all reads that need one, and ends the calls whose deadline has passed.
   void tick(MonoTime now);
   // Takes the read barriers that have passed or failed.
@@ -44,8 +49,10 @@ class OpenCalls {
   [[nodiscard]] WriteWindow& window() { return window_; }
   [[nodiscard]] bool has_writes() const { return !writes_.empty() || !ended_writes_.empty(); }
   [[nodiscard]] bool has_callbacks() const { return !ended_writes_.empty() || !ended_reads_.empty(); }
-  // Runs the callback of one completed call. The callback may make new calls.
-  void deliver_one(const StateMachine& machine);
+  // Removes the callback of one completed call. It requires has_callbacks().
+  UserTask::Work take_callback();
+  // Lets the blocking writes return that have ended and follow no callback. No callback of a write may be running.
+  void wake_writers();
   [[nodiscard]] bool empty() const { return writes_.empty() && reads_.empty() && !change_; }
 
  private:
@@ -54,6 +61,7 @@ class OpenCalls {
     std::size_t in_flight = 0;  // How many writes were in flight when it was sent, including itself.
     MonoTime deadline{};
     Callback<std::string> done;  // Empty once the deadline has passed.
+    bool is_blocking = false;
   };
   struct Read {
     std::uint64_t barrier = 0;  // 0 until a read barrier has been requested.
@@ -76,8 +84,8 @@ class OpenCalls {
   std::uint64_t last_barrier_ = 0;
   MonoTime next_barrier_{};  // The earliest time to retry after a refused barrier.
   MonoTime next_expiry_{};
-  std::deque<std::pair<Callback<std::string>, Result<std::string>>> ended_writes_;
-  std::deque<std::pair<Callback<const StateMachine*>, std::optional<Error>>> ended_reads_;
+  std::deque<UserTask::Reply> ended_writes_;
+  std::deque<UserTask::Read> ended_reads_;
   bool was_write_delivered_ = false;  // The last callback was that of a write.
 };
 

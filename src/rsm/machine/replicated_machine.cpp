@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "formats/packing.hpp"
 #include "node/common/server_list.hpp"
 #include "node/members/pending_change.hpp"
 
@@ -19,12 +20,12 @@ constexpr std::uint64_t saved_bytes_an_entry = 256;
 }  // namespace
 
 ReplicatedMachine::ReplicatedMachine(MachineHost& host, LoadedState& loaded, const node::NodeConfig& config,
-                                     node::StoredLog stored, Prng prng, Observer observer)
+                                     node::StoredLog stored, Prng prng, std::int64_t stall_us)
     : host_(host),
       is_memory_limited_(config.memory_bytes != 0),
       state_(host),
       machine_(&loaded.machine()),
-      observer_(std::move(observer)),
+      stalls_(stall_us, config.raft.timing.election_us),
       node_(*this, content_format, config, std::move(stored), Blob::copy(term_start_payload), prng) {
   state_.swap(loaded);
 }
@@ -51,6 +52,40 @@ void ReplicatedMachine::on_tick(std::int64_t /*interval_us*/, bool /*is_ready_le
   }
 }
 
+void ReplicatedMachine::report(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out) {
+  if (stalls_.take_report(node_.clock().now()) && is_voter() && node_.disk().disk_space() == node::DiskSpace::enough) {
+    std::string bytes;
+    formats::Packer fields(bytes);
+    fields.write_varint(raw(node_.core().self()));
+    fields.write_varint(raw(node_.applied()));
+    out.emplace_back(leader, formats::ApplicationMessage{.term = term, .bytes = Blob::adopt(std::move(bytes))});
+  }
+}
+
+quorate::Result<void> ReplicatedMachine::on_report(ByteView bytes, bool is_obsolete) {
+  formats::Unpacker fields(bytes);
+  const NodeId member{fields.read_varint()};
+  const Index applied{fields.read_varint()};
+  if (!fields.ok()) {
+    return quorate::failure(ErrorCode::invalid, "a member's report of its applied index is malformed");
+  }
+  if (!is_obsolete && raft::is_voter(node_.core().configuration(), member)) {
+    // The state machine may be at any entry of its task, so only a member that has applied them all is surely ahead.
+    const Index own = task_end_ > node_.applied() ? previous(task_end_) : node_.applied();
+    stalls_.note_report(member, applied, own, node_.clock().now());
+  }
+  return {};
+}
+
+NodeId ReplicatedMachine::take_successor(MonoTime now) {
+  const raft::Core& core = node_.core();
+  return core.role() == raft::Role::leader && !core.transfer() ? stalls_.take_successor(now) : NodeId{};
+}
+
+std::string ReplicatedMachine::describe_task() const {
+  return fmt::format("busy with {} for {} ms", task_name_, stalls_.busy_us(node_.clock().now()) / 1000);
+}
+
 std::string ReplicatedMachine::obstacle() const {
   const raft::Core& core = node_.core();
   const std::uint64_t committed = raw(node_.contact().known_commit());
@@ -70,6 +105,9 @@ std::string ReplicatedMachine::obstacle() const {
   if (core.leader() == NodeId{}) {
     return "there was no leader until the timeout; a majority of the members must run and reach each other";
   }
+  if (task_name_ != nullptr) {
+    return "at the timeout this member had been " + describe_task();
+  }
   if (committed > applied) {
     const char* const cause = core.durable_index() > node_.applied()      ? "apply() is slower than the writes"
                               : core.log().last().index > node_.applied() ? "its disk is slow"
@@ -82,6 +120,9 @@ std::string ReplicatedMachine::obstacle() const {
   }
   if (elapsed_us(core.contact(), node_.clock().now()) > 2 * core.config().timing.heartbeat_us) {
     return "no majority of the members answered until the timeout";
+  }
+  if (node_.snapshots().blocks_proposals()) {
+    return "the log had reached Options::command_memory_bytes, and waited for a snapshot until the timeout";
   }
   return "the group answers, but had not come to this call at its timeout; a disk or apply() is slow, or the timeout "
          "is short";
@@ -112,31 +153,120 @@ void ReplicatedMachine::notice_failure() {
 
 void ReplicatedMachine::take_calls(CallQueue& waiting, MonoTime now) {
   const auto take = [this, now](Call& call) { return calls_.take(call, now); };
-  if (is_serving()) {
-    waiting.take_while(CallQueue::Lane::writes, take);
-    waiting.take_while(CallQueue::Lane::reads, take);
+  // While a task is out, calls stay in the queue, where a timeout can still refuse them.
+  if (task_name_ == nullptr) {
+    if (is_serving()) {
+      waiting.take_while(CallQueue::Lane::writes, take);
+      waiting.take_while(CallQueue::Lane::reads, take);
+    }
+    if (!is_removed() && !node_.is_halted()) {
+      waiting.take_while(CallQueue::Lane::local_reads, take);
+    }
   }
-  if (is_removed()) {
-    waiting.expire(MonoTime{INT64_MAX}, [this] { return obstacle(); });
-  } else if (!node_.is_halted()) {
-    waiting.take_while(CallQueue::Lane::local_reads, take);
-  }
-  if (now >= next_expiry_) {
+  if (now >= next_expiry_ || is_removed()) {
     next_expiry_ = after_ms(now, waiting_expiry_ms);
     notice_failure();
-    waiting.expire(now, [this] { return obstacle(); });
+    if (calls_.has_room()) {
+      for (Call& call : waiting.take_expired(is_removed() ? MonoTime{INT64_MAX} : now)) {
+        calls_.end_untaken(std::move(call), error(Code::refused, obstacle()));
+      }
+    }
   }
   calls_.tick(now);
+  if (task_name_ != nullptr && !is_replying_) {
+    calls_.wake_writers();
+  }
+}
+
+std::optional<UserTask> ReplicatedMachine::begin_work(MonoTime now) {
+  if (failure_) {
+    return std::nullopt;
+  }
+  if (std::shared_ptr<SaveJob> job = saver_.take_job()) {
+    return begin_task(UserTask::Save{std::move(job)}, now);
+  }
+  if (!node_.can_apply()) {
+    return std::nullopt;
+  }
+  if (!position_) {
+    position_ = std::make_shared<node::AppliedState>(node_.state());
+  }
+  ensure(position_->applied() == node_.applied(), "between tasks, the state machine is at the applied index (R-322)");
+  const raft::Core& core = node_.core();
+  const Index next_digest{((raw(node_.applied()) / node::StateDigests::interval) + 1) * node::StateDigests::interval};
+  task_end_ = std::min({core.commit_index(), core.durable_index(), next_digest});
+  UserTask::Apply apply{.host = &host_, .position = position_};
+  core.log().rows(next(node_.applied()), task_end_, apply.rows);
+  apply.replies.reserve(raw(task_end_) - raw(node_.applied()));
+  return begin_task(std::move(apply), now);
+}
+
+std::optional<UserTask> ReplicatedMachine::begin_callback(MonoTime now) {
+  if (!calls_.has_callbacks() || failure_ || node_.has_diverged()) {
+    return std::nullopt;
+  }
+  return begin_task(calls_.take_callback(), now);
+}
+
+UserTask ReplicatedMachine::begin_task(UserTask::Work work, MonoTime now) {
+  ensure(task_name_ == nullptr, "the user's code runs one call at a time (R-322)");
+  is_replying_ = std::holds_alternative<UserTask::Reply>(work);
+  UserTask task{.work = std::move(work), .instance = is_replying_ ? nullptr : state_.instance()};
+  task_name_ = task.name();
+  stalls_.begin_call(now);
+  return task;
+}
+
+void ReplicatedMachine::end_task(UserTask& task) {
+  task_name_ = nullptr;
+  stalls_.end_call();
+  auto* const result = std::get_if<UserTask::Apply>(&task.work);
+  if (result != nullptr && result->position != position_) {
+    return;  // The leader's snapshot has replaced the state on which the task ran.
+  }
+  if (result != nullptr && result->done > 0 && !failure_) {
+    digest_ = result->digest;
+    replies_ = result->replies;
+    node_.apply(result->done);
+    replies_ = {};
+  }
+  if (!failure_) {
+    failure_ = std::move(task.failure);
+  }
+}
+
+bool ReplicatedMachine::apply_alone() {
+  std::optional<UserTask> task = begin_work(node_.clock().now());
+  if (!task) {
+    return node_.apply(1);  // After a failure the remaining entries are skipped, so that the replay ends.
+  }
+  task->run();
+  end_task(*task);
+  return node_.can_apply();
+}
+
+void ReplicatedMachine::abandon_calls(const std::string& reason) {
+  calls_.abandon(reason);
+  while (calls_.has_callbacks()) {
+    UserTask{.work = calls_.take_callback()}.run();
+  }
 }
 
 bool ReplicatedMachine::execute(const node::Committed& committed) {
+  if (failure_) {
+    return false;
+  }
   const raft::Entry& entry = *committed.entry;
   state_.time = std::max(state_.time, entry.time);
-  const bool counts = entry.kind == raft::EntryKind::command && !committed.is_void;
-  if (counts && committed.command.kind == formats::opaque_kind) {
-    apply_command(committed);
-    return !failure_;
+  if (is_for_machine(committed)) {
+    ensure(!replies_.empty(), "the node applies only commands that the state machine has got (R-322)");
+    if (committed.is_own) {
+      calls_.answer(committed.command.number, std::move(replies_.front()));
+    }
+    replies_ = replies_.subspan(1);
+    return true;
   }
+  const bool counts = entry.kind == raft::EntryKind::command && !committed.is_void;
   if (counts && committed.command.kind == set_members_kind) {
     request_members(committed);
   } else if (counts && committed.command.kind == formats::refuse_change_kind) {
@@ -146,29 +276,7 @@ bool ReplicatedMachine::execute(const node::Committed& committed) {
   } else if (committed.is_own) {
     calls_.answer(committed.command.number, error(Code::unknown, "the group no longer takes this member's writes"));
   }
-  if (observer_) {
-    observer_(entry.index, nullptr, nullptr);
-  }
   return true;
-}
-
-void ReplicatedMachine::apply_command(const node::Committed& committed) {
-  const Command command{
-      .bytes = committed.body,
-      .index = raw(committed.entry->index),
-      .time = decltype(Command::time)(std::chrono::milliseconds(raw(host_.time_of_command(committed.entry->time))))};
-  std::string reply;
-  try {
-    reply = machine_->apply(command);
-  } catch (...) {
-    failure_ = fmt::format("apply() threw at index {}: {}", command.index, describe_exception());
-  }
-  if (observer_) {
-    observer_(committed.entry->index, &command, &reply);
-  }
-  if (committed.is_own && !failure_) {
-    calls_.answer(committed.command.number, std::move(reply));
-  }
 }
 
 // The request leaves a pending change in the replicated state, which each leader tries to carry out (F-502).
@@ -241,8 +349,14 @@ void ReplicatedMachine::complete_header(formats::SnapshotHeader& header) const {
   }
 }
 
+// While a task is out, the state machine may be ahead of the snapshot's header.
+bool ReplicatedMachine::may_snapshot() const {
+  return task_name_ == nullptr && !saver_.is_busy() && !awaits_feature_level();
+}
+
 // After a failure the snapshot is abandoned, because the state is not intact.
 void ReplicatedMachine::begin_snapshot(formats::ItemWriter write) {
+  save_failure_.reset();
   if (!failure_) {
     saver_.begin(state_.instance(), state_.time, std::move(write));
   }
@@ -254,7 +368,8 @@ bool ReplicatedMachine::step_snapshot(std::size_t /*items*/) {
     state_.bytes = (*saved)->bytes;
     attached_ = std::move((*saved)->attached);
   } else if (saved) {
-    failure_ = saved->error().message;
+    save_failure_ = saved->error();
+    ++failed_saves_;
   }
   return saved || failure_;
 }
@@ -274,6 +389,7 @@ std::unique_ptr<node::DetachedState> ReplicatedMachine::load() const {
 void ReplicatedMachine::install(const formats::SnapshotHeader& /*header*/, node::DetachedState& state) {
   state_.swap(static_cast<LoadedState&>(state));
   machine_ = &state_.machine();
+  position_.reset();
   calls_.on_installed();
 }
 

@@ -1,18 +1,23 @@
 #pragma once
 
 // ReplicatedMachine runs a user's StateMachine as an application of the replicated log. Its clock, threads and files
-// are those of a MachineHost, so a member and the simulator run the same code. Only one thread may use it.
+// are those of a MachineHost, so a member and the simulator run the same code. Only one thread at a time may use it.
+//
+// The node never calls the user's code. That code is handed out as tasks, one at a time, and the node applies an entry
+// when its task has ended. So the state machine is at the node's applied index whenever no task is out.
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "node/node.hpp"
 #include "rsm/machine/call_queue.hpp"
 #include "rsm/machine/open_calls.hpp"
+#include "rsm/machine/stall_watch.hpp"
 #include "rsm/machine/state_saver.hpp"
 #include "rsm/machine/stored_form.hpp"
 
@@ -20,24 +25,33 @@ namespace quorate::rsm {
 
 class ReplicatedMachine final : private node::Application {
  public:
-  // For the simulator: called after each entry. `command` and `reply` are null unless the user's machine has run.
-  using Observer = std::function<void(Index index, const Command* command, const std::string* reply)>;
-
-  // Takes the state out of `loaded`. `host` outlives this object.
+  // Takes the state out of `loaded`. `host` outlives this object. `stall_us` is the timeout of the StallWatch.
   ReplicatedMachine(MachineHost& host, LoadedState& loaded, const node::NodeConfig& config, node::StoredLog stored,
-                    Prng prng, Observer observer = nullptr);
+                    Prng prng, std::int64_t stall_us);
 
   // Takes the queued calls that can proceed, and fails those that have timed out. Call this once per loop iteration,
   // before taking the node's output.
   void take_calls(CallQueue& waiting, MonoTime now);
-  // These run the callbacks of the calls that have ended: all of them, or the next one.
-  void deliver() {
-    while (has_callbacks()) {
-      deliver_one();
-    }
-  }
-  void deliver_one() { calls_.deliver_one(*machine_); }
-  [[nodiscard]] bool has_callbacks() const { return calls_.has_callbacks(); }
+
+  // ---- Tasks. Run each one, and pass it to end_task() before the next one begins.
+  // Returns the save of a snapshot that has begun, or else the next entries.
+  [[nodiscard]] std::optional<UserTask> begin_work(MonoTime now);
+  // Returns the callback of a call that has ended.
+  [[nodiscard]] std::optional<UserTask> begin_callback(MonoTime now);
+  [[nodiscard]] UserTask begin_task(UserTask::Work work, MonoTime now);
+  void end_task(UserTask& task);
+  // Applies entries without a turn in between, for a node that has no peers. Returns whether more are waiting.
+  bool apply_alone();
+  // Ends all calls and runs their callbacks, because the node has stopped.
+  void abandon_calls(const std::string& reason);
+
+  [[nodiscard]] bool is_stuck(MonoTime now) const { return stalls_.is_stuck(now); }
+  // Says which task is out, and since when. There must be one.
+  [[nodiscard]] std::string describe_task() const;
+  // Returns the member to which this leader must hand over now because it is stuck, or 0.
+  [[nodiscard]] NodeId take_successor(MonoTime now);
+  // The number of snapshots that the user's code has failed to save.
+  [[nodiscard]] std::uint64_t failed_saves() const { return failed_saves_; }
 
   [[nodiscard]] node::Node& node() { return node_; }
   [[nodiscard]] OpenCalls& calls() { return calls_; }
@@ -57,21 +71,24 @@ class ReplicatedMachine final : private node::Application {
 
  private:
   bool execute(const node::Committed& committed) override;
-  void apply_command(const node::Committed& committed);
   void request_members(const node::Committed& committed);
   void refuse_members(const node::Committed& committed);
   void follow_members();
   void notice_failure();
   [[nodiscard]] std::string obstacle() const;
   void on_tick(std::int64_t interval_us, bool is_ready_leader) override;
-  [[nodiscard]] std::uint64_t digest() const override { return machine_->digest(); }
+  void report(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out) override;
+  quorate::Result<void> on_report(ByteView bytes, bool is_obsolete) override;
+  // It is right at the indexes at which the members compare it, and they ignore it at all others.
+  [[nodiscard]] std::uint64_t digest() const override { return digest_; }
   [[nodiscard]] node::StateSize size() const override;
   [[nodiscard]] Settings settings() const override { return {.last_time = state_.time, .allows_reconfig = true}; }
   void complete_header(formats::SnapshotHeader& header) const override;
-  [[nodiscard]] bool may_snapshot() const override { return !saver_.is_busy() && !awaits_feature_level(); }
+  [[nodiscard]] bool may_snapshot() const override;
   void begin_snapshot(formats::ItemWriter write) override;
   bool step_snapshot(std::size_t items) override;
   [[nodiscard]] bool is_snapshot_waiting() const override { return saver_.is_waiting(); }
+  [[nodiscard]] std::optional<quorate::Error> snapshot_failure() const override { return save_failure_; }
   [[nodiscard]] formats::AttachedFiles take_attachments() override;
   void abandon_snapshot() override { saver_.abandon(); }
   [[nodiscard]] bool is_intact() const override { return !failure_; }
@@ -82,9 +99,17 @@ class ReplicatedMachine final : private node::Application {
   const bool is_memory_limited_;  // If set, the log is not allowed to grow as large as the state.
   LoadedState state_;
   StateSaver saver_{host_};
-  formats::AttachedFiles attached_;  // Held from a snapshot's last step until take_attachments().
-  StateMachine* machine_;            // Points into `state_`.
-  Observer observer_;
+  formats::AttachedFiles attached_;               // Held from a snapshot's last step until take_attachments().
+  StateMachine* machine_;                         // Points into `state_`.
+  std::shared_ptr<node::AppliedState> position_;  // For UserTask::Apply. Null until this state has had such a task.
+  Index task_end_{};                              // The last entry that such a task was given.
+  StallWatch stalls_;
+  const char* task_name_ = nullptr;  // Null unless a task is out.
+  bool is_replying_ = false;         // The latest task is a UserTask::Reply.
+  std::span<std::string> replies_;   // Of the commands that the node is about to apply.
+  std::uint64_t digest_ = 0;
+  std::optional<quorate::Error> save_failure_;  // Of the latest snapshot.
+  std::uint64_t failed_saves_ = 0;
   std::optional<std::string> failure_;
   mutable std::mutex refusal_mutex_;
   // Why the user's load() refused the leader's snapshot. A disk thread sets it.

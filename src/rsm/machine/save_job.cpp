@@ -1,8 +1,21 @@
 #include "rsm/machine/save_job.hpp"
 
+#include <new>
+
 #include "formats/disk/snapshot_format.hpp"
 
 namespace quorate::rsm {
+
+void SaveJob::begin() {
+  const char* trouble = "freeze() threw: ";
+  try {
+    view_ = instance_->machine->freeze();
+    trouble = "the save could not begin: ";
+    return view_ ? host_.start(shared_from_this()) : run(SIZE_MAX, [] {});
+  } catch (...) {
+    end(failure(ErrorCode::invalid, trouble + describe_exception()));
+  }
+}
 
 void SaveJob::run(std::size_t batches_max, const std::function<void()>& on_news) {
   Batch batch;
@@ -24,18 +37,29 @@ void SaveJob::run(std::size_t batches_max, const std::function<void()>& on_news)
       hand_over();
     }
   };
-  quorate::Result<SavedState> saved =
-      save_state(host_, [this](RecordWriter& out) { view_->save(out); }, time_, queue, &is_abandoned_);
-  hand_over();
+  const auto save = [this](RecordWriter& out) {
+    host_.before_save();
+    return view_ ? view_->save(out) : instance_->machine->save(out);
+  };
+  try {
+    quorate::Result<SavedState> saved = save_state(host_, save, time_, queue, &is_abandoned_);
+    hand_over();
+    end(std::move(saved));
+  } catch (const std::bad_alloc&) {
+    end(failure(ErrorCode::busy, describe_exception()));
+  }
+  on_news();
+}
+
+void SaveJob::end(quorate::Result<SavedState> outcome) {
   view_.reset();
   instance_.reset();
   const std::scoped_lock lock(mutex_);
   if (!is_abandoned_) {
-    outcome_ = std::move(saved);
+    outcome_ = std::move(outcome);
   }
   has_ended_ = true;
   changed_.notify_all();
-  on_news();
 }
 
 std::optional<quorate::Result<SavedState>> SaveJob::drain(const formats::ItemWriter& write) {

@@ -1,6 +1,7 @@
 #pragma once
 
-// SaveJob saves a frozen view on one thread, and hands its records to the member's thread through a bounded queue.
+// SaveJob saves one state, and hands its records to the member's loop. A frozen view is saved in the background,
+// through a bounded queue. Without one, the queue may take the whole state, so that apply() need not wait for the disk.
 
 #include <atomic>
 #include <condition_variable>
@@ -18,17 +19,19 @@
 
 namespace quorate::rsm {
 
-class SaveJob {
+class SaveJob : public std::enable_shared_from_this<SaveJob> {
  public:
   // The job keeps `instance` alive until the view is destroyed, because the view may refer to it.
-  SaveJob(const MachineHost& host, std::shared_ptr<Instance> instance, std::unique_ptr<FrozenState> view, WallTime time)
-      : host_(host), time_(time), instance_(std::move(instance)), view_(std::move(view)) {}
+  SaveJob(MachineHost& host, std::shared_ptr<Instance> instance, WallTime time)
+      : host_(host), time_(time), instance_(std::move(instance)) {}
 
+  // Runs on the state machine's thread. It has the host save a frozen view, or else saves the state itself.
+  void begin();
   // Runs on the saving thread. It blocks while `batches_max` batches are queued, and calls `on_news` after each change
   // of the queue.
   void run(std::size_t batches_max, const std::function<void()>& on_news);
 
-  // ---- On the member's thread.
+  // ---- In the member's loop.
   // Writes one batch of items, if there is one. Returns the outcome after the last one.
   std::optional<quorate::Result<SavedState>> drain(const formats::ItemWriter& write);
   [[nodiscard]] bool has_news() const;
@@ -42,7 +45,9 @@ class SaveJob {
  private:
   using Batch = std::vector<std::string>;
 
-  const MachineHost& host_;
+  void end(quorate::Result<SavedState> outcome);
+
+  MachineHost& host_;
   const WallTime time_;
   std::shared_ptr<Instance> instance_;
   std::unique_ptr<FrozenState> view_;

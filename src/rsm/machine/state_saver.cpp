@@ -5,42 +5,32 @@
 namespace quorate::rsm {
 
 void StateSaver::begin(const std::shared_ptr<Instance>& instance, WallTime time, formats::ItemWriter write) {
-  const StateMachine& machine = *instance->machine;
-  std::unique_ptr<FrozenState> view;
-  try {
-    view = machine.freeze();
-  } catch (...) {
-    outcome_ = failure(ErrorCode::invalid, "freeze() threw: " + describe_exception());
-    return;
-  }
-  if (!view) {
-    outcome_ = save_state(host_, [&machine](RecordWriter& out) { machine.save(out); }, time, write);
-    return;
-  }
   write_ = std::move(write);
-  job_ = std::make_shared<SaveJob>(host_, instance, std::move(view), time);
-  host_.start(job_);
+  job_ = std::make_shared<SaveJob>(host_, instance, time);
+  is_job_new_ = true;
 }
 
 std::optional<quorate::Result<SavedState>> StateSaver::step() {
-  if (write_) {
-    if (blocks_) {
-      job_->await_news();
+  if (blocks_) {
+    if (take_job()) {
+      job_->begin();
     }
-    outcome_ = job_->drain(write_);
+    job_->await_news();
   }
-  if (outcome_) {
+  std::optional<quorate::Result<SavedState>> outcome = job_->drain(write_);
+  if (outcome) {
     write_ = nullptr;
   }
-  return std::exchange(outcome_, std::nullopt);
+  return outcome;
 }
 
 void StateSaver::abandon() {
-  if (job_) {
+  if (take_job()) {
+    job_.reset();
+  } else if (job_) {
     job_->abandon();
   }
   write_ = nullptr;
-  outcome_.reset();
 }
 
 }  // namespace quorate::rsm

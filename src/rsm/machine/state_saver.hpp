@@ -1,10 +1,11 @@
 #pragma once
 
-// StateSaver produces the items and attachments of one snapshot at a time. If the state machine offers a frozen view,
-// that is saved in the background. Otherwise the state is saved synchronously.
+// StateSaver produces the items and attachments of one snapshot at a time. It calls none of the user's code, and leaves
+// that to the job that it hands out.
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "rsm/machine/save_job.hpp"
 
@@ -17,14 +18,16 @@ class StateSaver {
   StateSaver(const StateSaver&) = delete;
   StateSaver& operator=(const StateSaver&) = delete;
 
-  // Returns true while a view's save() is running, even if that snapshot was abandoned.
+  // Returns true while a save() is running, even if that snapshot was abandoned.
   [[nodiscard]] bool is_busy() const { return job_ && !job_->has_ended(); }
   void begin(const std::shared_ptr<Instance>& instance, WallTime time, formats::ItemWriter write);
+  // Returns the job of a new snapshot once, and otherwise null. It must begin before another command is applied.
+  [[nodiscard]] std::shared_ptr<SaveJob> take_job() { return std::exchange(is_job_new_, false) ? job_ : nullptr; }
   // Writes some more items. Returns the outcome after the last one.
   std::optional<quorate::Result<SavedState>> step();
   // Whether step() would find nothing to do.
   [[nodiscard]] bool is_waiting() const { return write_ && job_ && !job_->has_news(); }
-  // Makes step() block until the background job has output, for callers that have nothing else to do.
+  // Makes step() begin the job and block until it has output, for callers that have nothing else to do.
   void block() { blocks_ = true; }
   void abandon();
 
@@ -32,7 +35,7 @@ class StateSaver {
   MachineHost& host_;
   formats::ItemWriter write_;  // Empty unless a job is being drained.
   std::shared_ptr<SaveJob> job_;
-  std::optional<quorate::Result<SavedState>> outcome_;
+  bool is_job_new_ = false;
   bool blocks_ = false;
 };
 

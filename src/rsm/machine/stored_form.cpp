@@ -2,7 +2,9 @@
 
 #include <exception>
 #include <fmt/format.h>
+#include <new>
 #include <optional>
+#include <stdexcept>
 #include <system_error>
 #include <utility>
 
@@ -72,6 +74,11 @@ quorate::Result<WallTime> read_time(ByteView block) {
   return time ? quorate::Result<WallTime>(WallTime{*time}) : failure(ErrorCode::corrupt, "a snapshot has no time");
 }
 
+// The code is not one of damage, so nothing is repaired or set aside.
+std::unexpected<quorate::Error> abandoned_load() {
+  return failure(ErrorCode::busy, "the member is being closed");
+}
+
 // The first way in which the user's code has broken the rules.
 struct Mistake {
   void note(std::string what) {
@@ -139,11 +146,20 @@ class ItemRecordWriter final : public RecordWriter {
 // Reads records with one block in memory at a time. After a disk error, at_end() is true.
 class BlockRecordReader final : public RecordReader {
  public:
-  explicit BlockRecordReader(const formats::SnapshotContents& contents) : contents_(contents) { fetch(); }
+  BlockRecordReader(const MachineHost& host, const formats::SnapshotContents& contents)
+      : host_(host), contents_(contents) {
+    fetch();
+  }
 
-  [[nodiscard]] bool at_end() const override { return block_.empty(); }
+  [[nodiscard]] bool at_end() const override { return block_.empty() || is_abandoned(); }
+  [[nodiscard]] bool is_abandoned() const override { return host_.is_closing(); }
   std::string read() override {
-    if (at_end()) {
+    // A load() that asks at_end() may finish its item. Only an exception ends one that counts its records.
+    constexpr int late_reads_max = 16;
+    if (is_abandoned() && ++late_reads_ > late_reads_max) {
+      throw std::runtime_error(abandoned_load().error().message);
+    }
+    if (block_.empty()) {
       mistake.note("it reads more records than save() wrote");
       return {};
     }
@@ -180,7 +196,9 @@ class BlockRecordReader final : public RecordReader {
     position_ = 0;
   }
 
+  const MachineHost& host_;
   const formats::SnapshotContents& contents_;
+  int late_reads_ = 0;
   std::string block_;
   std::size_t position_ = 0;
 };
@@ -212,6 +230,8 @@ const formats::ContentFormat content_format{.check_term_start = check_term_start
 std::string describe_exception() {
   try {
     throw;
+  } catch (const std::bad_alloc&) {
+    return "out of memory";  // It is short enough to need none.
   } catch (const std::exception& thrown) {
     return thrown.what();
   } catch (...) {
@@ -242,7 +262,7 @@ formats::SnapshotSink LoadedState::sink() {
                 time = {};
                 bytes = 0;
               },
-          .block = count_items,
+          .block = [this](ByteView block) { return host_.is_closing() ? abandoned_load() : count_items(block); },
           .pull = [this](const formats::SnapshotContents& contents) { return load(contents); }};
 }
 
@@ -251,7 +271,7 @@ quorate::Result<void> LoadedState::load(const formats::SnapshotContents& content
   if (!attachments) {
     return std::unexpected(attachments.error());
   }
-  BlockRecordReader records(contents);
+  BlockRecordReader records(host_, contents);
   records.folder = *attachments ? (*attachments)->path() : std::filesystem::path();
   time = WallTime{records.read_number()};
   try {
@@ -270,6 +290,10 @@ quorate::Result<void> LoadedState::load(const formats::SnapshotContents& content
   }
   if (!records.at_end()) {
     records.mistake.note("it leaves records unread that save() wrote");
+  }
+  // This comes after the last at_end(), so that a part of the records never passes for all of them.
+  if (records.is_abandoned()) {
+    return abandoned_load();
   }
   if (records.mistake.text.empty()) {
     return {};

@@ -84,14 +84,22 @@ MemberBase::~MemberBase() {
 }
 
 Result<std::shared_ptr<Runner>> MemberBase::start(const Options& options, Maker maker) {
-  Result<Settings> settings = settings_of(options);
-  return settings ? Runner::start(std::move(*settings), std::move(maker))
-                  : std::unexpected(std::move(settings.error()));
+  try {
+    Result<Settings> settings = settings_of(options);
+    return settings ? Runner::start(std::move(*settings), std::move(maker))
+                    : std::unexpected(std::move(settings.error()));
+  } catch (...) {
+    return error_of_exception();
+  }
 }
 
 Result<Rescued> MemberBase::rescue_state(const Options& options, const std::filesystem::path& to, const Maker& maker) {
-  const Result<Settings> settings = settings_of(options);
-  return settings ? rescue_directory(*settings, maker, to) : std::unexpected(settings.error());
+  try {
+    const Result<Settings> settings = settings_of(options);
+    return settings ? rescue_directory(*settings, maker, to) : std::unexpected(settings.error());
+  } catch (...) {
+    return error_of_exception();
+  }
 }
 
 Result<std::string> MemberBase::write(std::string_view command, Timeout timeout) {

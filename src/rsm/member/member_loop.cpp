@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
+#include <variant>
 
 #include "host/posix/loop_tags.hpp"
 #include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "rsm/member/wording.hpp"
 #include "storage/directory/acceptance.hpp"
+#include "storage/disk_error.hpp"
 
 namespace quorate::rsm {
 
@@ -16,6 +18,11 @@ namespace {
 
 constexpr std::int64_t busy_wait_ms = 10;  // The longest wait while calls are open, so that their timeouts are noticed.
 constexpr std::int64_t idle_wait_ms = 500;
+// Entries and callbacks each get this much time between two turns, so that neither starves the other or the peers.
+constexpr std::int64_t task_budget_ms = 5;
+// The speed of apply() is measured over this time, or until no entry is left. In a shorter sample, one loss of the
+// processor would look like slow commands.
+constexpr std::int64_t sample_us = 20'000;
 
 node::NodeConfig with_identity(node::NodeConfig config, const storage::Identity& identity) {
   config.raft.self = identity.node;
@@ -31,22 +38,31 @@ MemberLoop::MemberLoop(const Settings& settings, MachineHost& host, OpenedMember
       shared_(shared),
       has_files_(host.has_files()),
       machine_(host, *opened.state, with_identity(settings.node, opened.data.directory->identity()),
-               std::move(opened.data.stored), Prng(host::true_random())),
+               std::move(opened.data.stored), Prng(host::true_random()), settings.stall_us),
       storage_(settings.storage, std::move(opened.data.directory), std::move(opened.data.wal), opened.data.findings,
                node_, inbox_),
       transport_(poller_, std::move(opened.listeners), settings.peers.security),
       member_({node_, storage_, storage_, *this, last_words_, &transport_}, settings.peers, opened.data.cluster) {
-  ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(host::TagKind::inbox)) &&
-             poller_.add(shared_.waker.number(), net::Interest::input_level, make_tag(host::TagKind::signals)),
-         "a new poller watches two more descriptors");
+  poller_.watch(inbox_.waker().number(), make_tag(host::TagKind::inbox));
+  poller_.watch(shared_.waker.number(), make_tag(host::TagKind::signals));
+  storage_.catch_exceptions();
 }
 
 Result<host::Sequel> MemberLoop::run() {
-  publish_refusal();
-  while (!is_over()) {
-    member_.turn(wait());
+  try {
+    publish_refusal();
+    while (!is_over()) {
+      turn();
+      run_work();
+      run_callbacks();
+    }
+    // An exception may have left the node in the middle of a step. Nothing more is written then, as in a crash.
+    if (!thrown_) {
+      member_.finish();
+    }
+  } catch (...) {
+    thrown_ = std::current_exception();
   }
-  member_.finish();
   const Result<host::Sequel> end = report_end();
   shared_.status.update([&end](Status& status) {
     status.is_serving = status.is_voter = status.is_repairing = false;
@@ -57,9 +73,9 @@ Result<host::Sequel> MemberLoop::run() {
   const std::string reason = !end                         ? "the member has stopped: " + end.error().message
                              : *end == host::Sequel::none ? "the member has been closed"
                                                           : "the member is restarting";
-  machine_.calls().abandon(reason);
+  shared_.status.deliver_news();
   requests_.abandon(reason);
-  machine_.deliver();
+  machine_.abandon_calls(reason);
   return end;
 }
 
@@ -67,7 +83,101 @@ bool MemberLoop::is_over() {
   if (shared_.must_stop) {
     member_.request_stop();
   }
-  return member_.is_over();
+  is_over_ = is_over_ || member_.is_over();
+  return is_over_;
+}
+
+void MemberLoop::turn() {
+  const host::Member::Wakeup wakeup = wait();
+  must_turn_ = false;
+  member_.turn(wakeup);
+}
+
+bool MemberLoop::turn_on_standby() {
+  was_slow_ = true;
+  try {
+    if (is_over()) {
+      machine_.saver().abandon();  // The main thread may be in a save() that asks for this.
+      shared_.status.update([](Status& status) { return std::exchange(status.is_serving, false); });
+      return false;
+    }
+    turn();
+    const MonoTime now = net::monotonic_now();
+    if (machine_.is_stuck(now) && !std::exchange(was_stuck_, true)) {
+      settings_.start.logger.warning("this member has been " + machine_.describe_task() + ", and its calls wait");
+    }
+    if (const NodeId successor = machine_.take_successor(now);
+        successor != NodeId{} && member_.hand_over(successor, host::HandoverCause::drained)) {
+      settings_.start.logger.warning(fmt::format("handing over to member {}, which is ahead: this member has been {}",
+                                                 raw(successor), machine_.describe_task()));
+    }
+    return true;
+  } catch (...) {
+    thrown_ = std::current_exception();
+    is_over_ = true;
+    return false;
+  }
+}
+
+void MemberLoop::run_task(UserTask& task, MonoTime end) {
+  was_slow_ = was_stuck_ = false;
+  {
+    const Standby::Absence absence(standby_);
+    task.run([end](auto&&... /*entry*/) { return net::monotonic_now() < end; });
+  }
+  if (!thrown_) {
+    machine_.end_task(task);
+  }
+  // The standby's turns have taken no calls, and a save has left records to write.
+  must_turn_ = must_turn_ || was_slow_ || std::holds_alternative<UserTask::Save>(task.work);
+}
+
+void MemberLoop::run_work() {
+  MonoTime now = net::monotonic_now();
+  const MonoTime end = after_ms(now, task_budget_ms);
+  while (now < end && !is_over_) {
+    std::optional<UserTask> task = machine_.begin_work(now);
+    if (!task) {
+      break;
+    }
+    run_task(*task, end);
+    const MonoTime began = std::exchange(now, net::monotonic_now());
+    if (const auto* const applied = std::get_if<UserTask::Apply>(&task->work)) {
+      sampled_entries_ += applied->done;
+      sampled_us_ += elapsed_us(began, now);
+    }
+  }
+  if (sampled_entries_ > 0 && !is_over_) {
+    if (sampled_us_ >= sample_us || !node_.can_apply()) {
+      machine_.calls().window().note_applied(std::exchange(sampled_entries_, 0), std::exchange(sampled_us_, 0));
+    }
+    // Applying may have completed reads, and made room in the window for queued writes.
+    must_turn_ = must_turn_ || node_.has_output() || shared_.calls.has_writes();
+    publish();
+  }
+}
+
+void MemberLoop::run_callbacks() {
+  MonoTime now = net::monotonic_now();
+  const MonoTime end = after_ms(now, task_budget_ms);
+  const auto begin_report = [&](Status status) {
+    auto report = [this, status = std::move(status)](const Result<std::string>& /*none*/) {
+      settings_.on_status(status);
+    };
+    return machine_.begin_task(UserTask::Reply{.done = std::move(report)}, now);
+  };
+  for (; now < end && !is_over_; now = net::monotonic_now()) {
+    std::optional<Status> news = shared_.status.take_news();
+    std::optional<UserTask> task = news ? begin_report(std::move(*news)) : machine_.begin_callback(now);
+    if (!task) {
+      break;
+    }
+    run_task(*task, end);
+  }
+  must_turn_ = must_turn_ || now >= end;
+  if (!machine_.calls().has_writes() && !shared_.calls.has_writes()) {
+    machine_.calls().window().note_idle();
+  }
 }
 
 host::Member::Wakeup MemberLoop::wait() {
@@ -80,6 +190,7 @@ host::Member::Wakeup MemberLoop::wait() {
     const host::TagKind kind = host::kind_of(ready.tag);
     if (kind == host::TagKind::inbox) {
       host::run_tasks(inbox_, tasks_);
+      storage_.rethrow();
     } else if (kind == host::TagKind::signals) {
       shared_.waker.drain();
     } else {
@@ -93,6 +204,13 @@ host::Member::Wakeup MemberLoop::wait() {
 }
 
 Result<host::Sequel> MemberLoop::report_end() const {
+  try {
+    if (thrown_) {
+      std::rethrow_exception(thrown_);
+    }
+  } catch (...) {
+    return error(Code::failed, describe_exception());
+  }
   if (machine_.failure()) {
     return error(Code::failed, *machine_.failure());
   }
@@ -105,7 +223,8 @@ Result<host::Sequel> MemberLoop::report_end() const {
     settings_.start.logger.error(what + ". It fetches the state again, and stops if this happens twice within a day");
   }
   if (const std::optional<quorate::Error>& failure = member_.disk_failure()) {
-    return error(Code::failed, "a write to the disk has failed; check the disk. " + failure->message);
+    const char* const advice = storage::is_environmental(*failure) ? ": " : "; check the disk. ";
+    return error(Code::failed, fmt::format("a write to the disk has failed{}{}", advice, failure->message));
   }
   return member_.sequel();
 }
@@ -117,7 +236,6 @@ MonoTime MemberLoop::deadline(MonoTime now) const {
 
 // A lease has to be checked against a time after the reads arrived, so the clock is read again.
 void MemberLoop::take_requests(MonoTime /*now*/) {
-  has_new_room_ = false;
   if (!shared_.must_stop) {
     machine_.take_calls(shared_.calls, net::monotonic_now());
     shared_.calls.take_while(CallQueue::Lane::requests,
@@ -125,43 +243,9 @@ void MemberLoop::take_requests(MonoTime /*now*/) {
   }
 }
 
-bool MemberLoop::apply(std::int64_t budget_ms) {
-  const MonoTime began = net::monotonic_now();
-  const MonoTime end = after_ms(began, budget_ms);
-  MonoTime now = began;
-  std::uint64_t entries = 0;
-  has_entries_left_ = node_.can_apply();
-  for (; has_entries_left_ && !machine_.failure() && now < end; ++entries) {
-    has_entries_left_ = node_.apply(1);
-    now = net::monotonic_now();  // The user's apply() may be slow, so the clock is read after each entry.
-  }
-  machine_.calls().window().note_applied(entries, elapsed_us(began, now));
-  has_new_room_ = entries > 0 && shared_.calls.has_writes();
-  return false;
-}
-
-// The user's save() runs in the step that begins a snapshot.
-void MemberLoop::after_snapshot_step(std::int64_t took_us) {
-  const std::int64_t took_ms = took_us / 1000;
-  if (2 * took_ms > settings_.start.cluster.election_ms) {
-    settings_.start.logger.warning(fmt::format(
-        "save() or freeze() took {} ms, in which this member was silent; raise Options::election_timeout well above "
-        "that, or save a frozen view in the background",
-        took_ms));
-  }
-}
-
-void MemberLoop::deliver(MonoTime until) {
+void MemberLoop::deliver(MonoTime /*until*/) {
   publish();
-  for (MonoTime now = net::monotonic_now(); requests_.deliver_one(now) && now < until;) {
-    now = net::monotonic_now();
-  }
-  while (machine_.has_callbacks() && net::monotonic_now() < until) {
-    machine_.deliver_one();
-  }
-  if (!machine_.calls().has_writes() && !shared_.calls.has_writes()) {
-    machine_.calls().window().note_idle();
-  }
+  requests_.settle(node_.clock().now());
 }
 
 // This runs before the callbacks, so that a caller sees the effect of its own call in the status.
@@ -176,6 +260,8 @@ void MemberLoop::publish() {
     status.committed = std::max(status.applied, raw(node_.contact().known_commit()));
     status.lag = status.committed - status.applied;
     status.is_repairing = node_.core().repair().is_active();
+    const std::optional<quorate::Error>& setback = storage_.snapshotter().setback();
+    status.snapshot_failure = setback ? std::optional(setback->message) : std::nullopt;
     const node::AppliedState& applied = node_.state();
     if (!node_.is_serving() ||
         std::exchange(published_members_, applied.configuration_entry()) == applied.configuration_entry()) {

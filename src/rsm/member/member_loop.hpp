@@ -1,9 +1,11 @@
 #pragma once
 
 // MemberLoop is a member's event loop, from one start until it stops or restarts. It runs a host::Member whose
-// application is the user's state machine and the calls to it.
+// application is the user's state machine and the calls to it. The main thread runs the user's code between two turns,
+// and the Standby takes the turns that fall into a long call.
 
 #include <atomic>
+#include <exception>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -18,6 +20,7 @@
 #include "rsm/machine/replicated_machine.hpp"
 #include "rsm/member/member_requests.hpp"
 #include "rsm/member/member_start.hpp"
+#include "rsm/member/standby.hpp"
 #include "rsm/member/status_board.hpp"
 
 namespace quorate::rsm {
@@ -47,18 +50,20 @@ class MemberLoop final : private host::MemberApplication {
 
  private:
   [[nodiscard]] bool is_over();
+  void turn();
+  bool turn_on_standby();
+  void run_work();
+  void run_callbacks();
+  void run_task(UserTask& task, MonoTime end);
   [[nodiscard]] host::Member::Wakeup wait();
   [[nodiscard]] Result<host::Sequel> report_end() const;
 
-  [[nodiscard]] bool has_work() const override {
-    return has_entries_left_ || has_new_room_ || machine_.has_callbacks();
-  }
+  [[nodiscard]] bool has_work() const override { return must_turn_; }
   [[nodiscard]] MonoTime deadline(MonoTime now) const override;
   void take_requests(MonoTime now) override;
   void on_output(const node::Output& output, MonoTime now) override { machine_.calls().on_output(output, now); }
-  bool apply(std::int64_t budget_ms) override;
+  bool apply(std::int64_t /*budget_ms*/) override { return false; }
   [[nodiscard]] bool wants_snapshot(MonoTime /*now*/) override { return requests_.wants_snapshot(); }
-  void after_snapshot_step(std::int64_t took_us) override;
   void deliver(MonoTime until) override;
   void tick(MonoTime now) override;
   [[nodiscard]] bool has_failed() const override { return machine_.failure().has_value(); }
@@ -80,10 +85,16 @@ class MemberLoop final : private host::MemberApplication {
   std::optional<raft::LogId> published_members_;
   std::vector<net::Ready> ready_;
   std::vector<host::Task> tasks_;
-  bool has_entries_left_ = false;  // The last iteration ran out of time before applying all entries.
-  bool has_new_room_ = false;      // Applying may have made room in the write window for queued writes.
+  std::uint64_t sampled_entries_ = 0;  // Applied entries that the write window has not been told of, and their time.
+  std::int64_t sampled_us_ = 0;
+  std::exception_ptr thrown_;  // What has ended the loop, such as a lack of memory.
+  bool is_over_ = false;
+  bool must_turn_ = false;  // The tasks have left work behind, so the next turn must not wait.
+  bool was_slow_ = false;   // The standby has taken a turn during the present task.
+  bool was_stuck_ = false;  // The log has reported the present task.
   bool was_removed_ = false;
   std::uint64_t ticks_without_level_ = 0;
+  Standby standby_{[this] { return turn_on_standby(); }, shared_.waker};
 };
 
 }  // namespace quorate::rsm

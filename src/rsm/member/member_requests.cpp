@@ -1,6 +1,5 @@
 #include "rsm/member/member_requests.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
@@ -8,7 +7,7 @@ namespace quorate::rsm {
 
 bool MemberRequests::take(Call& call) {
   constexpr std::size_t requests_max = 64;
-  if (open_.size() == requests_max) {
+  if (open_.size() == requests_max || !machine_.calls().has_room()) {
     return false;
   }
   const node::Node& node = machine_.node();
@@ -54,6 +53,10 @@ std::optional<Result<std::string>> MemberRequests::outcome_of(const Request& req
     if (snapshotter_.newest() >= request.index) {
       return std::string();
     }
+    const bool has_failed = request.failed_saves && machine_.failed_saves() > *request.failed_saves;
+    if (snapshotter_.setback() && (has_failed || (is_late && !snapshotter_.is_running()))) {
+      return error(Code::refused, "the snapshot failed, and will be tried again: " + snapshotter_.setback()->message);
+    }
     const char* const why = machine_.awaits_feature_level()
                                 ? "no snapshot is taken until every member has connected with version 0.4.0 or later"
                                 : "the snapshot was not on disk at the timeout";
@@ -74,28 +77,35 @@ std::optional<Result<std::string>> MemberRequests::outcome_of(const Request& req
   return std::nullopt;
 }
 
-bool MemberRequests::wants_snapshot() const {
-  return std::ranges::any_of(open_, [this](const Request& request) {
-    return request.call.kind == Call::Kind::snapshot && snapshotter_.newest() < request.index;
-  });
-}
-
-bool MemberRequests::deliver_one(MonoTime now) {
-  for (auto request = open_.begin(); request != open_.end(); ++request) {
-    if (auto outcome = request->outcome ? request->outcome : outcome_of(*request, now)) {
-      Callback<std::string> done = std::move(request->call.on_reply);
-      open_.erase(request);
-      done(std::move(*outcome));
-      return true;
+bool MemberRequests::wants_snapshot() {
+  bool is_wanted = false;
+  for (Request& request : open_) {
+    if (request.call.kind == Call::Kind::snapshot && snapshotter_.newest() < request.index) {
+      is_wanted = true;
+      if (!request.failed_saves && !snapshotter_.is_running()) {
+        request.failed_saves = machine_.failed_saves();
+        snapshotter_.retry_now();
+      }
     }
   }
-  return false;
+  return is_wanted;
+}
+
+void MemberRequests::settle(MonoTime now) {
+  for (auto request = open_.begin(); request != open_.end();) {
+    if (auto outcome = request->outcome ? request->outcome : outcome_of(*request, now)) {
+      machine_.calls().end_untaken(std::move(request->call), std::move(*outcome));
+      request = open_.erase(request);
+    } else {
+      ++request;
+    }
+  }
 }
 
 void MemberRequests::abandon(const std::string& reason) {
   for (Request& request : std::exchange(open_, {})) {
     const Code code = request.call.kind == Call::Kind::transfer ? Code::unknown : Code::refused;
-    request.call.on_reply(request.outcome.value_or(error(code, reason)));
+    machine_.calls().end_untaken(std::move(request.call), request.outcome.value_or(error(code, reason)));
   }
 }
 

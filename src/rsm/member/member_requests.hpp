@@ -2,6 +2,7 @@
 
 // MemberRequests carries out the calls that concern this member and not the log: transfers of leadership and snapshots.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,9 +21,10 @@ class MemberRequests {
   // Starts the call. Returns false, and leaves the call unchanged, if too many are open.
   bool take(Call& call);
   [[nodiscard]] bool empty() const { return open_.empty(); }
-  [[nodiscard]] bool wants_snapshot() const;
-  // Runs the callback of one call that has ended, and returns whether there was one.
-  bool deliver_one(MonoTime now);
+  // Each call for a snapshot gets one attempt that does not wait for the backoff after a failure.
+  [[nodiscard]] bool wants_snapshot();
+  // Ends the calls whose outcome is known.
+  void settle(MonoTime now);
   // Ends all calls, because the node stops.
   void abandon(const std::string& reason);
 
@@ -32,6 +34,7 @@ class MemberRequests {
     Index index{};  // The index that a requested snapshot must cover.
     Term term{};    // The term in which a transfer began.
     std::optional<Result<std::string>> outcome{};
+    std::optional<std::uint64_t> failed_saves{};  // Their number before the attempt of a requested snapshot.
   };
 
   [[nodiscard]] std::optional<Result<std::string>> begin_transfer(Request& request);

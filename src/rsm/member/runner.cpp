@@ -1,20 +1,18 @@
 #include "rsm/member/runner.hpp"
 
 #include <algorithm>
-#include <csignal>
-#include <pthread.h>
+#include <new>
 #include <system_error>
 #include <utility>
 
 #include "net/clock.hpp"
+#include "rsm/member/member_thread.hpp"
 #include "rsm/member/threaded_host.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::rsm {
 
 namespace {
-
-constexpr std::chrono::hours timeout_max{24 * 365};  // A longer one would overflow the clock.
 
 constexpr const char* no_group_yet =
     "this member had not joined its group until the timeout; the others must run, with the same application, secret "
@@ -29,25 +27,27 @@ Timeout bounded(Timeout timeout) {
 
 thread_local const Runner* running_here = nullptr;
 
-// Blocks signals on this thread, so that they go to the program's own threads. The disk threads inherit the mask.
-void block_signals() {
-  sigset_t signals;
-  sigfillset(&signals);
-  for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGPROF}) {
-    sigdelset(&signals, fault);
-  }
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-}
-
 }  // namespace
+
+std::unexpected<Error> error_of_exception() {
+  try {
+    try {
+      throw;
+    } catch (const std::system_error& trouble) {
+      return error(Code::unusable, trouble.what());
+    } catch (const std::bad_alloc&) {
+      throw;
+    } catch (...) {
+      return error(Code::failed, describe_exception());
+    }
+  } catch (const std::bad_alloc&) {  // Making the other messages needs memory too.
+    return error(Code::unusable, describe_exception());
+  }
+}
 
 Result<std::shared_ptr<Runner>> Runner::start(Settings settings, Maker maker) {
   auto runner = std::make_shared<Runner>(std::move(settings), std::move(maker));
-  try {
-    runner->thread_ = std::thread([runner] { runner->run(); });
-  } catch (const std::system_error& trouble) {
-    return error(Code::unusable, std::string("cannot start the member's thread: ") + trouble.what());
-  }
+  runner->thread_ = start_member_thread("rsm", [runner] { runner->run(); });
   if (const auto opened = runner->opening_.wait(timeout_max).value_or(std::string()); !opened) {
     runner->stop();
     return std::unexpected(opened.error());
@@ -109,30 +109,32 @@ void Runner::announce(const Result<void>& opened) {
 
 void Runner::run() {
   running_here = this;
-  pthread_setname_np(pthread_self(), "rsm");
-  block_signals();
   Result<void> outcome;
   try {
     outcome = serve();
   } catch (...) {
-    // A user's constructor has thrown, or a thread could not be started.
-    outcome = error(Code::failed, describe_exception());
+    outcome = error_of_exception();
   }
-  if (!outcome && is_open_ && !shared_.must_stop) {
-    settings_.start.logger.error("the member has stopped: " + outcome.error().message);
-    try {
-      shared_.status.update([&outcome](Status& status) {
-        status.is_serving = status.is_voter = false;
-        status.leader = 0;
-        status.failure = outcome.error();
-        return false;
-      });
-    } catch (...) {
-      settings_.start.logger.error("Options::on_status threw: " + describe_exception());
+  try {
+    if (!outcome && is_open_ && !shared_.must_stop) {
+      report_failure(outcome.error());
     }
+    announce(outcome);
+    shared_.calls.close(outcome ? "the member has been closed" : "the member has stopped: " + outcome.error().message);
+  } catch (...) {
+    opening_.finish(error_of_exception());  // Memory is still lacking, or a last callback has thrown.
   }
-  announce(outcome);
-  shared_.calls.close(outcome ? "the member has been closed" : "the member has stopped: " + outcome.error().message);
+}
+
+void Runner::report_failure(const Error& why) {
+  shared_.status.update([&why](Status& status) {
+    status.is_serving = status.is_voter = false;
+    status.leader = 0;
+    status.failure = why;
+    return false;
+  });
+  settings_.start.logger.error("the member has stopped: " + why.message);
+  shared_.status.deliver_news();
 }
 
 Result<void> Runner::serve() {
@@ -146,7 +148,7 @@ Result<void> Runner::serve() {
                                     });
                                   }};
   for (;;) {
-    ThreadedHost host(maker_, settings_.start.paths.data, [this] { shared_.waker.wake(); });
+    ThreadedHost host(maker_, settings_.start.paths.data, [this] { shared_.waker.wake(); }, hooks.should_stop);
     Result<OpenedMember> opened = open_member(settings_, host, disk, hooks);
     if (!opened) {
       return shared_.must_stop ? Result<void>() : std::unexpected(std::move(opened.error()));

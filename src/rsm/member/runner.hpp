@@ -11,6 +11,10 @@
 
 namespace quorate::rsm {
 
+// Converts the exception that is being handled. A lack of descriptors, threads or memory is Code::unusable, and all
+// else is Code::failed.
+[[nodiscard]] std::unexpected<Error> error_of_exception();
+
 class Runner {
  public:
   Runner(Settings settings, Maker maker) : settings_(std::move(settings)), maker_(std::move(maker)) {}
@@ -34,6 +38,7 @@ class Runner {
  private:
   void run();
   Result<void> serve();
+  void report_failure(const Error& why);
   void announce(const Result<void>& opened);
 
   Settings settings_;

@@ -10,6 +10,7 @@
 #include "host/posix/true_random.hpp"
 #include "node/state/snapshot_policy.hpp"
 #include "rsm/machine/stored_form.hpp"
+#include "rsm/member/log_relay.hpp"
 #include "rsm/member/wording.hpp"
 
 namespace quorate::rsm {
@@ -58,6 +59,9 @@ Result<void> check_options(const Options& options) {
   if (options.election_timeout < election_timeout_min || options.election_timeout > election_timeout_max) {
     return error(Code::invalid, "Options::election_timeout must be between 50 ms and 10 minutes");
   }
+  if (options.stall_timeout != Timeout{} && options.stall_timeout < options.election_timeout) {
+    return error(Code::invalid, "Options::stall_timeout must be 0, or at least Options::election_timeout");
+  }
   if (options.command_memory_bytes != 0 && options.command_memory_bytes < command_memory_bytes_min) {
     return error(Code::invalid, "Options::command_memory_bytes must be 0, or at least 16 MiB");
   }
@@ -75,12 +79,19 @@ std::size_t command_memory_of(const Options& options) {
   return options.command_memory_bytes != 0 ? options.command_memory_bytes : command_memory_bytes_usual;
 }
 
+std::int64_t stall_us_of(const Options& options) {
+  constexpr int usual_election_timeouts = 10;
+  const Timeout timeout =
+      options.stall_timeout != Timeout{} ? options.stall_timeout : usual_election_timeouts * options.election_timeout;
+  return std::min<Timeout>(timeout, timeout_max).count() * 1000;
+}
+
 host::Logger logger_of(const Options& options) {
   if (!options.log) {
     return {};
   }
-  return {[log = options.log](host::LogLevel level, std::string_view line) {
-    log(static_cast<Level>(level), in_library_words(line));
+  return {[relay = std::make_shared<LogRelay>(options.log)](host::LogLevel level, std::string_view line) {
+    relay->write(static_cast<Level>(level), in_library_words(line));
   }};
 }
 
@@ -190,6 +201,7 @@ Result<Settings> settings_of(const Options& options) {
                                         ? std::nullopt
                                         : std::optional(*net::parse_host_port(options.listen_address, 0)),
                   .queued_bytes_max = command_memory_of(options) / 2,
+                  .stall_us = stall_us_of(options),
                   .on_status = options.on_status};
 }
 

@@ -2,7 +2,9 @@
 
 // Validates a user's Options, and converts them to the settings of the host and the node.
 
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <quorate/rsm/member.hpp>
@@ -18,6 +20,7 @@
 namespace quorate::rsm {
 
 inline constexpr std::size_t members_max = 7;
+inline constexpr std::chrono::hours timeout_max{24 * 365};  // A longer one would overflow the clock.
 
 struct Settings {
   std::string application;
@@ -27,6 +30,7 @@ struct Settings {
   node::NodeConfig node;  // Lacks the identity, which is read from the data directory.
   std::optional<net::HostPort> listen_address;
   std::size_t queued_bytes_max = 0;
+  std::int64_t stall_us = 0;
   std::function<void(const Status&)> on_status;
 };
 

@@ -4,13 +4,15 @@
 #include <tuple>
 #include <utility>
 
+#include "rsm/machine/stored_form.hpp"
+
 namespace quorate::rsm {
 
 namespace {
 
 auto news_in(const Status& status) {
   return std::tuple(status.is_serving, status.is_voter, status.leader, status.term, status.is_disk_full,
-                    status.is_repairing, status.failure.has_value());
+                    status.is_repairing, status.failure.has_value(), status.snapshot_failure);
 }
 
 }  // namespace
@@ -37,7 +39,29 @@ void StatusBoard::update(const std::function<bool(Status&)>& change) {
     settings_.start.logger.info(fmt::format("member {} is no longer known to be the leader", led.first));
   }
   if (settings_.on_status) {
-    settings_.on_status(status);
+    if (news_.size() == news_max) {
+      news_.pop_front();
+    }
+    news_.push_back(status);
+  }
+}
+
+std::optional<Status> StatusBoard::take_news() {
+  if (news_.empty()) {
+    return std::nullopt;
+  }
+  Status status = std::move(news_.front());
+  news_.pop_front();
+  return status;
+}
+
+void StatusBoard::deliver_news() {
+  while (const std::optional<Status> status = take_news()) {
+    try {
+      settings_.on_status(*status);
+    } catch (...) {
+      settings_.start.logger.error("Options::on_status threw: " + describe_exception());
+    }
   }
 }
 

@@ -25,7 +25,7 @@ namespace {
 // The state machine keeps its working files in the new directory, because the old disk may be full or read-only.
 quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& maker, storage::DataDirectory& directory,
                                        const std::string& path) {
-  ThreadedHost host(maker, path, [] {});
+  ThreadedHost host(maker, path, [] {}, [] { return false; });
   LoadedState loaded(host);
   auto inspection = storage::inspect_log(directory, storage::recover(directory, loaded.sink(), {}));
   if (const auto added = inspection ? storage::add_salvaged_entries(directory, inspection->recovery)
@@ -83,8 +83,8 @@ quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, 
                                         const node::NewCluster& cluster, const node::WriteFirstSnapshot& write) {
   node::hand_to_rescuer(stored.log, stored.header);
   stored.is_forming = false;
-  ReplicatedMachine machine(host, loaded, node::rescuer_config(), std::move(stored), Prng(0));
-  node::replay_alone(machine.node(), [&machine] { return machine.node().apply(1); });
+  ReplicatedMachine machine(host, loaded, node::rescuer_config(), std::move(stored), Prng(0), INT64_MAX);
+  node::replay_alone(machine.node(), [&machine] { return machine.apply_alone(); });
   formats::SnapshotHeader header = node::first_header(machine.node(), cluster);
   header.point.index = Index{node::skip_numbers(raw(header.point.index), machine.node().core().newest_time(), cluster)};
   machine.saver().block();

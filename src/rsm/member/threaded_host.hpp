@@ -14,8 +14,11 @@ namespace quorate::rsm {
 class ThreadedHost final : public MachineHost {
  public:
   // `wake` is called on the saving thread when records are ready. The destructor waits for a running save().
-  ThreadedHost(Maker maker, const std::filesystem::path& directory, std::function<void()> wake)
-      : MachineHost(std::move(maker), directory / "scratch"), wake_(std::move(wake)) {}
+  ThreadedHost(Maker maker, const std::filesystem::path& directory, std::function<void()> wake,
+               std::function<bool()> is_closing)
+      : MachineHost(std::move(maker), directory / "scratch"),
+        wake_(std::move(wake)),
+        is_closing_(std::move(is_closing)) {}
 
   void start(const std::shared_ptr<SaveJob>& job) override {
     constexpr std::size_t batches_max = 16;
@@ -24,9 +27,11 @@ class ThreadedHost final : public MachineHost {
     }
     worker_->post([this, job] { job->run(batches_max, wake_); });
   }
+  [[nodiscard]] bool is_closing() const override { return is_closing_(); }
 
  private:
   std::function<void()> wake_;
+  std::function<bool()> is_closing_;
   std::optional<host::Worker> worker_;
 };
 

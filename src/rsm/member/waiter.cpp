@@ -11,10 +11,10 @@ Waiter::~Waiter() {
 }
 
 void Waiter::attach(Call& call, const Reader* reader) {
-  // If an exception stops the member, callbacks are destroyed without being called. This deleter still wakes the
+  // If memory runs out, a callback may be destroyed without being called. This deleter still wakes the
   // waiter.
   const auto on_drop = [self = shared_from_this()](Waiter* /*same*/) {
-    self->finish(error(Code::unknown, "the member has stopped, because a callback threw"));
+    self->finish(error(Code::unknown, "out of memory"));
   };
   std::unique_ptr<Waiter, std::remove_const_t<decltype(on_drop)>> self(this, on_drop);
   call.owner = this;

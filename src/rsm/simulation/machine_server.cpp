@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <utility>
+#include <variant>
 
 #include "sim/cluster/machine_start.hpp"
 #include "storage/snapshot/install.hpp"
@@ -15,7 +16,8 @@ constexpr std::int64_t save_us = 10'000;
 
 }  // namespace
 
-void MachineServer::set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor) {
+void MachineServer::set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor,
+                                const TaskFaults& faults) {
   checker_ = &checker;
   const auto schedule = [this] {
     // Delay the save, so that more commands are applied first. The frozen view must not reflect them.
@@ -24,7 +26,7 @@ void MachineServer::set_subject(const Subject& subject, LogChecker& checker, std
       turn();
     });
   };
-  host_.emplace(subject.maker, disk(), schedule, time_factor);
+  host_.emplace(subject.maker, disk(), faults_.emplace(faults), schedule, time_factor);
 }
 
 void MachineServer::boot(host::StartOptions& options, sim::Counters& /*counters*/) {
@@ -70,8 +72,7 @@ formats::SnapshotSink MachineServer::sink() {
 
 node::Node& MachineServer::begin(sim::Restart restart, sim::Counters& /*counters*/) {
   waiting_.emplace();
-  machine_.emplace(*host_, *loaded_, restart.config, std::move(restart.stored), restart.prng,
-                   std::bind_front(&MachineServer::observe, this));
+  machine_.emplace(*host_, *loaded_, restart.config, std::move(restart.stored), restart.prng, faults_->stall_us());
   if (machine_->node().applied() != Index{}) {
     after_installation();
   }
@@ -81,10 +82,11 @@ node::Node& MachineServer::begin(sim::Restart restart, sim::Counters& /*counters
 
 void MachineServer::ended(bool /*power*/) {
   if (machine_) {
-    machine_->calls().abandon("the process has ended");
-    machine_->deliver();
+    machine_->abandon_calls("the process has ended");
     waiting_->close("the process has ended");
   }
+  task_.reset();
+  has_thrown_ = false;
   machine_.reset();
   waiting_.reset();
   loaded_.reset();
@@ -99,7 +101,9 @@ void MachineServer::submit(Call&& call, std::int64_t timeout_us) {
 
 void MachineServer::poll() {
   later(poll_us, [this] { poll(); });
-  if (!waiting_->empty() || !machine_->calls().empty()) {
+  if (const NodeId successor = machine_->take_successor(now()); successor != NodeId{}) {
+    (void)transfer(successor);
+  } else if (!waiting_->empty() || !machine_->calls().empty()) {
     take_calls();
   }
 }
@@ -109,15 +113,53 @@ void MachineServer::take_calls() {
   turn();
 }
 
-void MachineServer::apply_all() {
-  if (!machine_->failure()) {
-    machine_->node().apply(SIZE_MAX);
+void MachineServer::run_tasks() {
+  while (!task_) {
+    task_ = machine_->begin_work(now());
+    if (!task_) {
+      task_ = machine_->begin_callback(now());
+    }
+    if (!task_) {
+      return;
+    }
+    const bool leads = core().leader() == id();
+    std::int64_t took_us = faults_->draw_duration_us(*task_, Index{}, leads);
+    task_->run([&](Index index, const Command* command, const std::string* reply) {
+      observe(index, command, reply);
+      took_us = faults_->draw_duration_us(*task_, index, leads);
+      return took_us == 0;
+    });
+    if (took_us > 0) {
+      return later(took_us, [this, took_us] { end_slow_task(took_us); });
+    }
+    if (std::holds_alternative<UserTask::Save>(task_->work)) {
+      turn();  // Another turn follows this one, and writes the records.
+    }
+    machine_->end_task(*task_);
+    task_.reset();
   }
+}
+
+void MachineServer::end_slow_task(std::int64_t duration_us) {
+  if (faults_->requires_handover(duration_us) && core().leader() == id()) {
+    around().judges.violate("R-508", fmt::format("member {} still leads, although it alone is stuck", raw(id())));
+  }
+  has_thrown_ = !task_->failure && !std::holds_alternative<UserTask::Save>(task_->work) && faults_->draw_exception();
+  if (has_thrown_) {
+    task_->failure = injected_failure;
+  }
+  machine_->end_task(*task_);
+  task_.reset();
+  return has_thrown_ ? stop() : take_calls();
 }
 
 void MachineServer::answer_reads(const node::Output& output) {
   machine_->calls().on_output(output, now());
-  machine_->deliver();
+  // A member survives a save that fails by itself, but the user's test must not pass.
+  if (const auto why = node().application().snapshot_failure(); why && !why->message.ends_with(injected_failure)) {
+    around().judges.violate(std::string(), why->message);
+  }
+  run_tasks();
   pass_on_failure();
 }
 

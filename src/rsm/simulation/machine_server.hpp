@@ -17,7 +17,7 @@ class MachineServer final : public sim::Server {
   using sim::Server::Server;
 
   // Call it before the first start. `checker` must outlive this object.
-  void set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor);
+  void set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor, const TaskFaults& faults);
   [[nodiscard]] bool takes_calls() const { return is_serving() && !is_paused(); }
   // The call's callback runs unless the process ends first.
   void submit(Call&& call, std::int64_t timeout_us);
@@ -31,10 +31,15 @@ class MachineServer final : public sim::Server {
   void configure(host::PeerOptions& options) override;
   formats::SnapshotSink sink() override;
   node::Node& begin(sim::Restart restart, sim::Counters& counters) override;
-  void apply_all() override;
+  void apply_all() override {}  // As in a real member, the tasks run after the turn's work on a snapshot.
+  [[nodiscard]] bool is_in_slow_call() const override { return task_.has_value(); }
+  [[nodiscard]] bool has_failed() const override { return has_thrown_; }
+  [[nodiscard]] std::uint64_t true_digest() const override { return machine_->machine().digest(); }
   void answer_reads(const node::Output& output) override;
   void after_installation() override;
   void ended(bool power) override;
+  void run_tasks();
+  void end_slow_task(std::int64_t duration_us);
   void poll();
   void take_calls();
   void observe(Index index, const Command* command, const std::string* reply);
@@ -44,10 +49,13 @@ class MachineServer final : public sim::Server {
   }
 
   LogChecker* checker_ = nullptr;
+  std::optional<TaskFaults> faults_;
   std::optional<SimulatedHost> host_;
   std::unique_ptr<LoadedState> loaded_;  // The state that is loaded from a snapshot at startup.
   std::optional<CallQueue> waiting_;     // `waiting_` and `machine_` exist only while a process runs.
   std::optional<ReplicatedMachine> machine_;
+  std::optional<UserTask> task_;  // It has run, but its simulated time has not passed yet.
+  bool has_thrown_ = false;       // An injected exception is stopping the process.
 };
 
 }  // namespace quorate::rsm

@@ -20,7 +20,8 @@ constexpr std::array<std::int64_t, 4> time_factors{1'000'000, 1, 100, 10'000};
 std::unique_ptr<sim::Server> MachineWorkload::make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                                           std::uint64_t seed) {
   auto server = std::make_unique<MachineServer>(id, around_, founding, is_founder, seed);
-  server->set_subject(subject_, checker_, time_factors[seed_ % time_factors.size()]);
+  server->set_subject(subject_, checker_, time_factors[seed_ % time_factors.size()],
+                      TaskFaults(around_, tasks_, ~seed));
   servers_.push_back(server.get());
   return server;
 }

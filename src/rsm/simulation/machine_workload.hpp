@@ -15,8 +15,15 @@ namespace quorate::rsm {
 
 class MachineWorkload final : public sim::Workload {
  public:
-  MachineWorkload(const sim::Surroundings& around, std::uint64_t seed, const Subject& subject, LogChecker& checker)
-      : around_(around), subject_(subject), checker_(checker), prng_(sim::fork(seed, 4)), random_(seed), seed_(seed) {}
+  MachineWorkload(const sim::Surroundings& around, std::uint64_t seed, const Subject& subject, LogChecker& checker,
+                  TaskPlan tasks)
+      : around_(around),
+        subject_(subject),
+        checker_(checker),
+        prng_(sim::fork(seed, 4)),
+        random_(seed),
+        seed_(seed),
+        tasks_(tasks) {}
 
   std::unique_ptr<sim::Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                            std::uint64_t seed) override;
@@ -44,6 +51,7 @@ class MachineWorkload final : public sim::Workload {
   Prng prng_;
   Random random_;  // Passed to the user's next_command().
   std::uint64_t seed_;
+  TaskPlan tasks_;
   std::vector<MachineServer*> servers_;
   std::size_t open_calls_ = 0;
   std::set<std::string> last_calls_;

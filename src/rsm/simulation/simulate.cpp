@@ -32,14 +32,30 @@ sim::Plan plan_of(std::uint64_t seed, bool has_files) {
   return plan;
 }
 
+// Runs without other faults check when the leader changes. Half of the others have no slow or failing task, because
+// those leave time for fewer commands and snapshots.
+TaskPlan add_task_faults(sim::Plan& plan) {
+  using enum TaskPlan::Kind;
+  const bool is_chosen = sim::fork(plan.seed, 5).chance(1, 2);
+  TaskPlan tasks{.end = MonoTime{plan.safety_us}};
+  if (plan.knobs.is_calm && plan.faults.empty()) {
+    tasks.kind = is_chosen ? stuck_leader : equally_slow;
+    plan.profile = is_chosen ? "stalls" : plan.profile;  // A calm run must keep its leader (I-403).
+  } else if (is_chosen && plan.profile != "episodes") {  // An episode has one fault at a time.
+    tasks.kind = random;
+  }
+  return tasks;
+}
+
 // Returns what went wrong, if anything.
 std::optional<std::string> run_seed(std::uint64_t seed, const Subject& subject, LogChecker& checker, Report& report) {
   if (checker.failure()) {
     return checker.failure();
   }
-  const sim::Plan plan = plan_of(seed, subject.maker.takes_directory);
+  sim::Plan plan = plan_of(seed, subject.maker.takes_directory);
+  const TaskPlan tasks = add_task_faults(plan);
   const auto make_workload = [&](const sim::Surroundings& around) {
-    return std::make_unique<MachineWorkload>(around, seed, subject, checker);
+    return std::make_unique<MachineWorkload>(around, seed, subject, checker, tasks);
   };
   const std::optional<sim::Violation> violation = sim::World(plan, make_workload).run().violation;
   ++report.runs;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <stdexcept>
 
 #include "base/checksum.hpp"
 #include "rsm/machine/save_job.hpp"
@@ -30,6 +31,12 @@ void SimulatedHost::start(const std::shared_ptr<SaveJob>& job) {
 
 void SimulatedHost::save() {
   MachineHost::start(std::exchange(job_, nullptr));
+}
+
+void SimulatedHost::before_save() {
+  if (faults_.draw_failed_save()) {
+    throw std::runtime_error(injected_failure);
+  }
 }
 
 void SimulatedHost::forget() {

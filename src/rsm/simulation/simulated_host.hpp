@@ -11,9 +11,13 @@
 #include <utility>
 
 #include "rsm/machine/machine_host.hpp"
+#include "rsm/simulation/task_faults.hpp"
 #include "sim/kernel/disk.hpp"
 
 namespace quorate::rsm {
+
+// The message of the exceptions that the simulator throws in place of the user's code.
+inline constexpr const char* injected_failure = "a failure that the simulator has injected";
 
 // Throws if the file cannot be read.
 [[nodiscard]] std::string contents_of(const std::filesystem::path& file);
@@ -21,9 +25,11 @@ namespace quorate::rsm {
 class SimulatedHost final : public MachineHost {
  public:
   // `schedule` makes the simulator call save() a little later. Command::time runs `time_factor` times as fast.
-  SimulatedHost(Maker maker, sim::Disk& disk, std::function<void()> schedule, std::int64_t time_factor)
+  SimulatedHost(Maker maker, sim::Disk& disk, TaskFaults& faults, std::function<void()> schedule,
+                std::int64_t time_factor)
       : MachineHost(std::move(maker), std::filesystem::temp_directory_path()),
         disk_(disk),
+        faults_(faults),
         schedule_(std::move(schedule)),
         time_factor_(time_factor) {}
 
@@ -34,6 +40,7 @@ class SimulatedHost final : public MachineHost {
   void move_to_disk(formats::AttachedFiles& attached) override;
   quorate::Result<void> link_from_disk(const formats::AttachedFile& file, const std::filesystem::path& to) override;
   void start(const std::shared_ptr<SaveJob>& job) override;
+  void before_save() override;
   [[nodiscard]] WallTime time_of_command(WallTime time) const override;
 
  private:
@@ -43,6 +50,7 @@ class SimulatedHost final : public MachineHost {
   [[nodiscard]] std::string next_path();
 
   sim::Disk& disk_;
+  TaskFaults& faults_;
   std::function<void()> schedule_;
   std::int64_t time_factor_;
   std::shared_ptr<SaveJob> job_;

@@ -177,7 +177,7 @@ TEST_F(DiskGroup, a_member_serves_while_a_view_is_saved_and_abandons_it_when_it_
   EXPECT_EQ(saves, 1);
 }
 
-TEST_F(DiskGroup, a_view_that_attaches_a_missing_file_stops_the_member) {
+TEST_F(DiskGroup, a_view_that_attaches_a_missing_file_fails_its_snapshot) {
   struct Careless : Lines {
     struct View final : FrozenState {
       void save(RecordWriter& out) const override { out.attach("missing"); }
@@ -188,6 +188,7 @@ TEST_F(DiskGroup, a_view_that_attaches_a_missing_file_stops_the_member) {
   auto member = Member<Careless>::open(options(1, list({1})), make_store<Careless>).value();
   ASSERT_TRUE(member.write("a", 60s));
   EXPECT_THAT(message_of(member.snapshot()), ::testing::HasSubstr("save() attached missing"));
+  EXPECT_TRUE(member.write("b", 60s));
 }
 
 }  // namespace

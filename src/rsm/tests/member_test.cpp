@@ -230,6 +230,9 @@ TEST_F(Group, options_that_make_no_sense_are_invalid) {
                                  Members{{1, "a:7001"}, {2, "a:7001"}}}) {
     EXPECT_EQ(code_of(Member<Lines>::open(options(1, members))), Code::invalid) << members.size();
   }
+  Options hasty = options(1, list({1}));
+  hasty.stall_timeout = hasty.election_timeout - 1ms;
+  EXPECT_EQ(code_of(Member<Lines>::open(hasty)), Code::invalid);
   EXPECT_FALSE(std::filesystem::exists(options(1, {}).directory));
 }
 

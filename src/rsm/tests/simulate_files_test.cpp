@@ -1,4 +1,4 @@
-// simulate() with frozen views and attached files.
+// simulate() with frozen views and attached files, and with slow and failing calls.
 
 #include <cstdlib>
 #include <gmock/gmock.h>
@@ -40,6 +40,23 @@ TEST(SimulateFiles, a_correct_store_holds_through_faults) {
   const Report report = simulate_store<RunStore>({first, first + from_environment("QUORATE_SEEDS", 24) - 1});
   EXPECT_TRUE(report.passed) << report.message;
   EXPECT_GT(report.loads, report.runs / 2);
+}
+
+// A state this small makes runs cheap. It has a digest and no frozen view, unlike the store.
+TEST(SimulateTasks, a_group_holds_through_slow_and_failing_calls) {
+  struct Count : StateMachine {
+    std::int64_t count = 0;
+    std::string apply(const Command& /*command*/) override { return std::to_string(++count); }
+    void save(RecordWriter& out) const override { out.write_number(count); }
+    Result<void> load(RecordReader& in) override {
+      count = in.read_number();
+      return {};
+    }
+    [[nodiscard]] std::uint64_t digest() const override { return static_cast<std::uint64_t>(count); }
+  };
+  const std::uint64_t first = from_environment("QUORATE_FIRST_SEED", 1);
+  const Report report = simulate<Count>({first, first + from_environment("QUORATE_SEEDS", 36) - 1}, next_pair);
+  EXPECT_TRUE(report.passed) << report.message;
 }
 
 TEST(SimulateStore, finds_a_frozen_view_that_changes) {

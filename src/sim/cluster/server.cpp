@@ -276,6 +276,10 @@ void Server::run_turn(host::Member::Wakeup wakeup) {
     return end_member();
   }
   if (!process.node->has_diverged()) {
+    // Entries that wait for a slow call are output too, but the core has nothing more to do.
+    if (is_in_slow_call() && !process.node->has_batch() && process.node->has_output()) {
+      conduct_.rests(core(), now());
+    }
     process.checker->after_turn(now());
   }
   watch_repair();
