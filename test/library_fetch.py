@@ -48,7 +48,8 @@ def builds_and_runs(folder):
     (source / "CMakeLists.txt").write_text(PROJECT.format(fetch=fetch))
     (source / "empty.cpp").write_text("")
     shutil.copy(EXAMPLES / "counter.cpp", source)
-    shutil.copy(EXAMPLES.parent / "unique_ids.cpp", source)
+    for name in ("unique_ids.cpp", "example.hpp"):
+        shutil.copy(EXAMPLES.parent / name, source)
     run(
         "cmake",
         "-S",

@@ -139,10 +139,24 @@ void Runner::report_failure(const Error& why) {
 
 Result<void> Runner::serve() {
   storage::PosixDisk disk;
+  // A group of one normally waits for nobody, so open() stays to return the errors of its whole start.
+  constexpr std::int64_t lone_wait_ms_max = 5000;
+  const MonoTime returns_at = after_ms(net::monotonic_now(), may_found_alone() ? lone_wait_ms_max : 0);
+  bool is_waiting = false;
+  const auto announce_wait = [&](MonoTime now) {
+    if (is_waiting && !is_open_ && now >= returns_at) {
+      announce({});
+    }
+  };
   const host::WaitHooks hooks{.should_stop = [this] { return shared_.must_stop.load(); },
-                              .on_waiting = [this] { announce({}); },
+                              .on_waiting =
+                                  [&] {
+                                    is_waiting = true;
+                                    announce_wait(net::monotonic_now());
+                                  },
                               .attend =
-                                  [this](MonoTime now) {
+                                  [&](MonoTime now) {
+                                    announce_wait(now);
                                     shared_.calls.expire(now, [this] {
                                       return settings_.peers.cluster.only_joins ? not_admitted_yet : no_group_yet;
                                     });

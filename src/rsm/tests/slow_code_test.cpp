@@ -154,6 +154,20 @@ TEST_F(SlowCode, a_stuck_leader_hands_over_to_the_member_that_is_ahead) {
   EXPECT_TRUE(becomes_true([this] { return message_of(member(1).write("b", 20ms)).contains("busy with apply()"); }));
 }
 
+TEST_F(SlowCode, no_snapshot_begins_during_a_command) {
+  start(list({1}));
+  traps_[1].blocks = Site::apply;
+  send(1, 1);
+  ASSERT_TRUE(becomes_true([this] { return traps_[1].caught == Site::apply; }));
+  std::atomic<bool> is_saved = false;
+  ASSERT_TRUE(member(1).snapshot_async([&is_saved](const Result<void>& saved) { is_saved = saved.has_value(); }));
+  EXPECT_TRUE(elects(1)) << "this call follows the other one, so the member has seen both";
+  traps_[1].blocks = Site::none;
+  EXPECT_TRUE(becomes_true([&is_saved] { return is_saved.load(); }));
+  start_one(1, list({1}));
+  EXPECT_EQ(member(1).read(&Lines::lines, 60s).value().size(), 2U);
+}
+
 TEST_F(SlowCode, a_failed_save_is_reported_and_costs_only_its_snapshot) {
   start(list({1}));
   for (const Site site : {Site::freeze, Site::save, Site::view}) {
@@ -168,6 +182,15 @@ TEST_F(SlowCode, a_failed_save_is_reported_and_costs_only_its_snapshot) {
   EXPECT_EQ(member(1).status().snapshot_failure, std::nullopt);
   start_one(1, list({1}));
   EXPECT_EQ(member(1).read(&Lines::lines, 60s).value().size(), 4U);
+}
+
+TEST_F(SlowCode, the_first_open_of_a_lone_member_returns_the_error_of_its_factory) {
+  const auto make = []() -> std::unique_ptr<Lines> { throw std::runtime_error("no database"); };
+  const auto tells = [&] {  // On a very slow disk, open() may return before the start has ended.
+    std::filesystem::remove_all(options(1, {}).directory);
+    return message_of(Member<Lines>::open(options(1, list({1})), make)).contains("constructor threw: no database");
+  };
+  EXPECT_TRUE(becomes_true(tells));
 }
 
 TEST_F(SlowCode, a_rescue_says_which_call_has_failed) {
