@@ -102,9 +102,11 @@ void Node::take_output(Output& into) {
     return;
   }
   notice_leader();
+  // Proposals may wait for a snapshot's disk, but not for the user's code, which may take any time.
+  const bool awaits_snapshot = snapshots_.blocks_proposals() && !application_.is_snapshot_waiting();
   // Proposals normally wait until the voters agree on the time. A forming cluster has too few voters for that, but may
   // have to propose a higher feature level to admit a server. So it does not wait. It accepts no client writes.
-  forwarder_.propose(snapshots_.blocks_proposals() || (clock_.blocks_proposals() && !is_forming_));
+  forwarder_.propose(awaits_snapshot || (clock_.blocks_proposals() && !is_forming_));
   // A follower starts serving once it has applied what was committed when it found a leader.
   if (!is_serving_ && !is_barrier_pending_ && is_following() && clock_.now() >= barrier_not_before_) {
     is_barrier_pending_ = true;

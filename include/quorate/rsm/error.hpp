@@ -1,7 +1,6 @@
 #pragma once
 
-// How calls of quorate::rsm fail. The library throws nothing of its own, apart from std::bad_alloc and what
-// RecordReader::is_abandoned() describes.
+// How calls of quorate::rsm fail. The library throws nothing of its own, apart from std::bad_alloc.
 
 #include <cstdint>
 #include <expected>

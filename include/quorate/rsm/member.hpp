@@ -91,7 +91,8 @@ struct Options {
   // newest 64 changes wait for it.
   std::function<void(const Status& status)> on_status{};
   // A leader whose main thread has been in one call of your code for this long hands over to a member that has been
-  // ahead of it for half as long. It must be at least `election_timeout`, and 0 chooses ten times that.
+  // ahead of it for half as long, and so does a leader that is this far behind after several calls. It must be at least
+  // `election_timeout`, and 0 chooses ten times that.
   std::chrono::milliseconds stall_timeout{};
 };
 

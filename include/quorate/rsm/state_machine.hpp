@@ -63,7 +63,7 @@ class RecordReader {
   // state machine's factory takes a directory.
   [[nodiscard]] virtual std::filesystem::path attachments() const { return {}; }
   // The member is being closed and will discard the object, so load() should return. From then on at_end() is true, and
-  // after 16 more records read() throws. Only long work that reads no records has to ask.
+  // after 16 more records read() returns empty ones. Long work that does not ask at_end() should ask this.
   [[nodiscard]] virtual bool is_abandoned() const { return false; }
 };
 

@@ -121,11 +121,11 @@ std::string ReplicatedMachine::obstacle() const {
   if (elapsed_us(core.contact(), node_.clock().now()) > 2 * core.config().timing.heartbeat_us) {
     return "no majority of the members answered until the timeout";
   }
-  if (node_.snapshots().blocks_proposals()) {
+  if (node_.snapshots().blocks_proposals() && !is_snapshot_waiting()) {
     return "the log had reached Options::command_memory_bytes, and waited for a snapshot until the timeout";
   }
-  return "the group answers, but had not come to this call at its timeout; a disk or apply() is slow, or the timeout "
-         "is short";
+  return "the group answers, but had not come to this call at its timeout; a disk or apply() is slow, a member that "
+         "the majority needs is fetching or loading a snapshot, or the timeout is short";
 }
 
 bool ReplicatedMachine::is_serving() const {
@@ -219,18 +219,17 @@ UserTask ReplicatedMachine::begin_task(UserTask::Work work, MonoTime now) {
 
 void ReplicatedMachine::end_task(UserTask& task) {
   task_name_ = nullptr;
-  stalls_.end_call();
   auto* const result = std::get_if<UserTask::Apply>(&task.work);
-  if (result != nullptr && result->position != position_) {
-    return;  // The leader's snapshot has replaced the state on which the task ran.
-  }
-  if (result != nullptr && result->done > 0 && !failure_) {
+  // The leader's snapshot may have replaced the state on which the task ran.
+  const bool is_void = result != nullptr && result->position != position_;
+  if (result != nullptr && !is_void && result->done > 0 && !failure_) {
     digest_ = result->digest;
     replies_ = result->replies;
     node_.apply(result->done);
     replies_ = {};
   }
-  if (!failure_) {
+  stalls_.end_call(node_.applied());
+  if (!failure_ && !is_void) {
     failure_ = std::move(task.failure);
   }
 }

@@ -2,9 +2,9 @@
 
 namespace quorate::rsm {
 
-void StallWatch::end_call() {
+void StallWatch::end_call(Index own) {
   began_.reset();
-  leads_.clear();
+  std::erase_if(leads_, [own](const auto& lead) { return lead.second.index <= own; });
 }
 
 bool StallWatch::take_report(MonoTime now) {
@@ -17,18 +17,21 @@ bool StallWatch::take_report(MonoTime now) {
 
 void StallWatch::note_report(NodeId member, Index applied, Index own, MonoTime now) {
   if (began_ && applied > own) {
-    leads_.try_emplace(member, Lead{.first = now}).first->second.last = now;
+    leads_.try_emplace(member, Lead{.index = applied, .first = now});
+  }
+  if (const auto lead = leads_.find(member); lead != leads_.end() && applied >= lead->second.index) {
+    lead->second.last = now;
   } else {
     leads_.erase(member);
   }
 }
 
 NodeId StallWatch::take_successor(MonoTime now) {
-  if (!is_stuck(now) || now < next_attempt_) {
+  if (!began_ || now < next_attempt_) {
     return NodeId{};
   }
   NodeId successor{};
-  MonoTime earliest = after_us(now, -stall_us_ / 2);
+  MonoTime earliest = after_us(now, is_stuck(now) ? -stall_us_ / 2 : -stall_us_);
   for (const auto& [member, lead] : leads_) {
     if (lead.first <= earliest && elapsed_us(lead.last, now) <= election_us_) {
       successor = member;

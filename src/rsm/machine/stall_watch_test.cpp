@@ -34,15 +34,25 @@ TEST_F(Stalls, a_member_that_is_level_or_barely_ahead_or_silent_is_no_successor)
   hear(3, 6, 151, 200);
   hear(4, 6, 1, 189);
   EXPECT_EQ(successor(200), 0U);
-  watch_.end_call();
+  watch_.end_call(Index{6});
   watch_.begin_call(MonoTime{200});
   hear(3, 6, 300, 300);
-  EXPECT_EQ(successor(300), 0U) << "a lead ends with the call";
+  EXPECT_EQ(successor(300), 0U) << "a lead ends when the leader has caught up";
+}
+
+TEST_F(Stalls, a_leader_with_many_shorter_calls_hands_over_when_it_is_a_timeout_behind) {
+  hear(2, 9, 1, 79);
+  watch_.end_call(Index{6});
+  hear(2, 9, 80, 80);
+  watch_.begin_call(MonoTime{80});
+  hear(2, 9, 90, 100);
+  EXPECT_EQ(successor(100), 0U);
+  EXPECT_EQ(successor(101), 2U);
 }
 
 TEST_F(Stalls, a_follower_reports_only_between_calls) {
   EXPECT_FALSE(watch_.take_report(MonoTime{50}));
-  watch_.end_call();
+  watch_.end_call(Index{5});
   EXPECT_TRUE(watch_.take_report(MonoTime{50}));
   EXPECT_FALSE(watch_.take_report(MonoTime{54}));
   EXPECT_TRUE(watch_.take_report(MonoTime{55}));

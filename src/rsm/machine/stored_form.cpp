@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <new>
 #include <optional>
-#include <stdexcept>
 #include <system_error>
 #include <utility>
 
@@ -154,10 +153,11 @@ class BlockRecordReader final : public RecordReader {
   [[nodiscard]] bool at_end() const override { return block_.empty() || is_abandoned(); }
   [[nodiscard]] bool is_abandoned() const override { return host_.is_closing(); }
   std::string read() override {
-    // A load() that asks at_end() may finish its item. Only an exception ends one that counts its records.
+    // A load() that asks at_end() may finish its item. Then the records end, as after a disk error.
+    // An exception would end the process of a load() that does not expect one.
     constexpr int late_reads_max = 16;
-    if (is_abandoned() && ++late_reads_ > late_reads_max) {
-      throw std::runtime_error(abandoned_load().error().message);
+    if (!block_.empty() && is_abandoned() && ++late_reads_ > late_reads_max) {
+      block_.clear();
     }
     if (block_.empty()) {
       mistake.note("it reads more records than save() wrote");

@@ -97,9 +97,8 @@ Result<std::string> Runner::await(Call&& call, Timeout timeout, const Waiter::Re
     return std::move(*result);
   }
   const bool was_taken = !shared_.calls.withdraw(waiter.get());
-  return error(
-      was_taken && has_effect ? Code::unknown : Code::refused,
-      "at the timeout this member was busy with its start, or with a slow apply(), save(), reader or callback");
+  return error(was_taken && has_effect ? Code::unknown : Code::refused,
+               "at the timeout this member was busy with its start or its end, or its process was overloaded");
 }
 
 void Runner::announce(const Result<void>& opened) {

@@ -35,10 +35,13 @@ struct Trap {
 
 struct Trapped : Lines {
   struct View final : FrozenState {
+    explicit View(Trap& given) : trap(given) {}
     void save(RecordWriter& out) const override {
       out.write("a part");
+      trap.pass(Site::view);
       throw std::runtime_error("no space for the copy");
     }
+    Trap& trap;
   };
   explicit Trapped(Trap& given) : trap(given) {}
 
@@ -52,18 +55,19 @@ struct Trapped : Lines {
   }
   [[nodiscard]] std::unique_ptr<FrozenState> freeze() const override {
     trap.pass(Site::freeze);
-    return trap.throws == Site::view ? std::make_unique<View>() : nullptr;
+    return trap.throws == Site::view || trap.blocks == Site::view ? std::make_unique<View>(trap) : nullptr;
   }
   void save(RecordWriter& out) const override {
     trap.pass(Site::save);
     Lines::save(out);
   }
-  // A blocked load asks the reader nothing, like one that has very many records to count.
   Result<void> load(RecordReader& in) override {
-    while (trap.blocks == Site::load) {
+    while (trap.blocks == Site::load && !in.at_end()) {
       trap.caught = Site::load;
-      (void)in.read();
       ::poll(nullptr, 0, 2);
+    }
+    for (int counted = 0; in.is_abandoned() && counted < 100; ++counted) {
+      EXPECT_NO_THROW((void)in.read());
     }
     return Lines::load(in);
   }
@@ -87,6 +91,7 @@ class SlowCode : public Group {
     trap.thread = 0;
     Options given = options(id, members);
     given.stall_timeout = stall_timeout;
+    given.command_memory_bytes = command_memory_bytes_;
     given.on_status = [&trap](const Status& /*status*/) { trap.pass(Site::status); };
     given.log = [&trap, log = given.log](Level level, std::string_view line) {
       trap.pass(Site::log);
@@ -116,6 +121,7 @@ class SlowCode : public Group {
     }
   }
 
+  std::size_t command_memory_bytes_ = 0;
   std::array<Trap, 4> traps_;
   std::map<std::uint32_t, Member<Trapped>> group_;
 };
@@ -166,6 +172,16 @@ TEST_F(SlowCode, no_snapshot_begins_during_a_command) {
   EXPECT_TRUE(becomes_true([&is_saved] { return is_saved.load(); }));
   start_one(1, list({1}));
   EXPECT_EQ(member(1).read(&Lines::lines, 60s).value().size(), 2U);
+}
+
+TEST_F(SlowCode, writes_go_on_beyond_the_memory_limit_during_a_background_save) {
+  command_memory_bytes_ = 16U << 20;
+  traps_[1].blocks = Site::view;
+  start(list({1}));
+  for (int each = 0; each < 40; ++each) {
+    ASSERT_EQ(message_of(member(1).write(std::string(600'000, 'x'), 60s)), "no error");
+  }
+  EXPECT_TRUE(becomes_true([this] { return traps_[1].caught == Site::view; }));
 }
 
 TEST_F(SlowCode, a_failed_save_is_reported_and_costs_only_its_snapshot) {
