@@ -58,7 +58,8 @@ def a_departure(site):
     clients.append(site.session("stranger", session=disguised.session.id, password=disguised.session.password))
     token = json.loads(site.http("gone", "POST", "/api/v1/login", {"scheme": "x509"})[1])["token"]
     bearer = {"Authorization": f"Bearer {token}"}
-    same(site.http(None, "GET", "/api/v1/locks", headers=bearer)[0], 200, "the token")
+    same([site.http(who, "GET", "/api/v1/locks", headers=bearer)[0] for who in ("gone", "stranger", None)],
+         [200, 401, 401], "the token with and without its certificate")
     feed = site.begin_http("gone", "GET", "/api/v1/changes", {"path": "/quiet", "wait_ms": 30_000})
     check("check its spelling" in site.access("revoke", "x509:CN=gone"), "no warning for an identity without rules")
     for client in clients:
@@ -68,7 +69,8 @@ def a_departure(site):
     same(feed.getresponse().status, 403, "the feed")
     check(all(is_refused(site, "gone", server) for server in site.cluster), "a member admits it")
     site.access("reinstate", "x509:CN=gone")
-    same((is_refused(site, "gone"), site.http(None, "GET", "/api/v1/locks", headers=bearer)[0]), (False, 401), "later")
+    same((is_refused(site, "gone"), site.http("gone", "GET", "/api/v1/locks", headers=bearer)[0]), (False, 401),
+         "after it was reinstated")
     await_audit(site.first, "operation=access:add:revoked\tacl=x509:CN=gone\tresult=success")
 
 
@@ -172,6 +174,10 @@ def stock_clients_make_their_paths(site):
     same([writer.create("/open").error, writer.create(TEAM, flags=2).error, writer.children("/open").error,
           writer.get("/zookeeper/config").error, writer.get("/keeper/api_version").error],
          [-110, NO_AUTH, NO_AUTH, 0, 0], "requests beside the grant")
+    writer.create(f"{TEAM}/moving")
+    for verb in ("mv", "cp"):
+        code, said = site.run("writer", verb, f"{TEAM}/moving", "/open/elsewhere")
+        check(code != 0 and "exists" not in said and " rm " not in said, said)
 
 
 def rules_outlive_the_cluster(site):

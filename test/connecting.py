@@ -29,6 +29,9 @@ CONNECTING = {
     "members remove": "@ 1", "why leader": "@", "why session": "@ 0x1",
     "backup": "@ saved", "sessions": "@", "sessions show": "@ 0x1", "sessions end": "@ 0x1", "locks": "@",
     "limit set": "@ --subtree /capped --requests 1000", "limit list": "@", "limit remove": "@ --subtree /capped",
+    "sessions spread": "@", "access list": "@", "access check": "@ anyone /g", "access grant": "@ anyone read /g",
+    "access remove": "@ anyone /g", "access close": "@ /g", "access open": "@ /g", "access operator": "@ sasl:carol",
+    "access revoke": "@ sasl:dave", "access reinstate": "@ sasl:dave",
     "top": "@", "doctor": "@", "correct-time": "@", **{f"migrate {name}": "@" for name in MIGRATING},
 }
 OFFLINE = {"serve", "up", "init", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim",

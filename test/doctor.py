@@ -420,6 +420,9 @@ def teams_in_an_open_tree(options):
         subprocess.run([options.quorate, "access", "close", "/", "--server", f"127.0.0.1:{server.port}",
                         "--auth", "super:secret"], check=True, capture_output=True)
         check("shared_open_tree" not in doctor(options, server).stdout, "a warning after the root was closed")
+        subprocess.run([options.quorate, "access", "grant", "anyone", "write", "/", "--server",
+                        f"127.0.0.1:{server.port}", "--auth", "super:secret"], check=True, capture_output=True)
+        finds(options, server, "shared_open_tree", "warning", "every client may change /")
 
 
 def every_finding_is_provoked():

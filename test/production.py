@@ -168,6 +168,10 @@ def clients_get_certificates(world):
     client = "quorate ls /billing --server zk2.example.org:2281 --tls-ca quorate-cluster/operator/ca.pem --tls-key "
     world.shell(client + "quorate-cluster/operator/clients/billing.pem")
     world.shell(client + "quorate-cluster/operator/clients/operator.pem", 1)
+    world.operator("quorate access operator x509:CN=billing")
+    revoke = client.replace("ls /billing", "access revoke x509:CN=operator")
+    check("nobody can revoke" in world.shell(revoke + "quorate-cluster/operator/clients/billing.pem", 1), "a lock-out")
+    world.operator("quorate access operator --remove x509:CN=billing")
 
 
 def backups_are_kept_and_restored(world):
@@ -199,7 +203,10 @@ def commands_need_no_word_conf(world):
     check("would be lost: 4lw.commands.whitelist" in said, said)
     said = world.shell(f"sed -i s/,conf,/,/ quorate-cluster/*/zoo.cfg; {deploy}")
     check("needs a restart" in said, said)
+    append = "printf 'maxClientCnxns=%s\\n' {} >>quorate-cluster/zk1.example.org/zoo.cfg; " + deploy
+    world.shell(append.format("70 80"))
     world.follow("Restart the cluster")
+    check("needs a restart" in world.shell(append.format("70")), "a repeated line has overridden another in silence")
     world.operator("quorate members check; quorate sessions; quorate locks /; quorate top")
     world.operator("quorate why leader; quorate backup today")
     world.shell("ssh zk3.example.org systemctl stop quorate")

@@ -317,8 +317,8 @@ void SessionCore::on_bytes(ConnectionId connection, ByteView bytes, MonoTime now
 void SessionCore::on_closed(ConnectionId connection, std::string_view reason, MonoTime now) {
   advance(now);
   if (link_.is_current(connection)) {
-    const bool is_refusal = link_.phase() == Phase::handshake;
-    lose_connection(std::string(reason) + (is_refusal ? " during the handshake (it may have no leader)" : ""), true);
+    constexpr const char* refusal = " during the handshake (it may have no leader, or refuse this client)";
+    lose_connection(std::string(reason) + (link_.phase() == Phase::handshake ? refusal : ""), true);
   }
 }
 

@@ -20,7 +20,9 @@ void Destination::find_parent(std::string path) {
   using Found = std::optional<zk::Stat>;
   context_.read<Found>([this, path](auto attempt) { context_.scope().exists(path, std::move(attempt)); },
                        [this, path](const zk::Result<Found>& stat) {
-                         if (!stat && stat.error().code != zk::Code::no_auth) {
+                         // In a guarded subtree, NoAuth does not show that the znode exists.
+                         const bool must_know = path == root_ && options_.existing == Existing::refused;
+                         if (!stat && (must_know || stat.error().code != zk::Code::no_auth)) {
                            finish(outcome_of(stat));
                          } else if (!stat || *stat) {
                            has_root_ = path == root_;

@@ -90,7 +90,8 @@ void check_open_tree(const OpenTree& open, Diagnoses& findings) {
                                   "does not protect the znodes below it.",
                                   examples, open.path),
                       "First give every application its subtrees with quorate access grant IDENTITY write PATH, which "
-                      "shuts out all who have no grant there. Then run quorate access close /."});
+                      "shuts out all who have no grant there. Then run quorate access close /, and remove the root's "
+                      "grant for \"anyone\" if it has one."});
 }
 
 void check_sizes(const LargeZnodes& large, Diagnoses& findings) {

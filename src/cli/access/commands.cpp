@@ -67,8 +67,8 @@ zk::Error explained(zk::Error error) {
   } else if (error.code == zk::Code::bad_arguments) {
     error.code = zk::Code::system_error;
     error.message =
-        "nobody can revoke the super user, a server, or the login of the request itself. Replace the password or the "
-        "authority of the first two, and use another login for the third";
+        "nobody can revoke the super user, its certificate from quorate init, or a server: replace the password or the "
+        "authority instead. To revoke the login that you are using, log in as another operator";
   }
   return error;
 }
@@ -142,8 +142,8 @@ std::string outcome_text(const zk::Client& session, const tree::AccessChange& ch
   if (rule.is_grant() || !decision) {
     return decision ? decision_text(*decision) : "The rule is changed.";
   }
-  return fmt::format("{} is {}closed. For a client without a grant of its own: {}", name_for_stdout(rule.target),
-                     change.removes ? "no longer " : "", text_at(*decision, "reason"));
+  return fmt::format("{} is {}closed. Grants at or above it still apply. For a client without a grant of its own: {}",
+                     name_for_stdout(rule.target), change.removes ? "no longer " : "", text_at(*decision, "reason"));
 }
 
 // A misspelled revocation succeeds, and shuts nobody out.

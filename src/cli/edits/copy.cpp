@@ -42,8 +42,10 @@ std::string remove_command(const std::string& path) {
 // Returns instructions for finishing an interrupted move. They repeat the copy, because the remaining source znodes may
 // have changed since.
 std::string how_to_finish(const Arguments& arguments) {
-  return fmt::format("stop the clients that write to either, and run {} and then {}, with the same connection flags",
-                     copy_command(arguments, arguments.path, arguments.destination), remove_command(arguments.path));
+  return fmt::format(
+      "stop the clients that write to either, and run {} and, only if that succeeds, {}, with the same connection "
+      "flags",
+      copy_command(arguments, arguments.path, arguments.destination), remove_command(arguments.path));
 }
 
 std::string incomplete_copy(const Arguments& arguments, const subtree::MoveState& state) {

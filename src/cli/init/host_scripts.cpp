@@ -58,9 +58,10 @@ check_new_host() {
   check_names
 }
 
-# Prints the settings that a running server does not reload.
+# Prints the settings that a running server does not reload. The last line of a name counts.
 fixed_settings() {
-  grep -hEv '^([#!]|[[:space:]]*$|server\.[0-9]|DigestAuthenticationProvider\.superDigest=)' "$@" | sort -u
+  grep -hEv '^([#!]|[[:space:]]*$|server\.[0-9]|DigestAuthenticationProvider\.superDigest=)' "$@" |
+    tac | sort -s -u -t= -k1,1
 }
 
 check_update() {
@@ -71,7 +72,7 @@ check_update() {
   [ ! -e $etc/revision ] || grep -qxF "$(tail -n 1 $etc/revision)" revision ||
     refuse "this host has files from a newer or different copy of the cluster's directory. Use that copy." \
       "If it is lost, remove $etc/revision on every host."
-  fixed_settings -s "$work/zoo.cfg" $etc/zoo.cfg.installed >"$work/known"
+  for file in "$work/zoo.cfg" $etc/zoo.cfg.installed; do fixed_settings -s "$file"; done >"$work/known"
   edited=$(fixed_settings $etc/zoo.cfg | grep -vxFf "$work/known" | cut -d= -f1 | tr '\n' ' ')
   [ -z "$edited" ] || refuse "these settings were edited in $etc/zoo.cfg, and would be lost: ${edited% }." \
     "Copy their lines to $host/zoo.cfg in the cluster's directory."

@@ -132,6 +132,12 @@ replica::Owners owners_of(const Config& config) {
     for (const auto& own : net::tls::name_leaves(auth::load_key_store(config.client_tls->tls.key_store).value_or(""))) {
       add(owners.servers, "x509", own.subject);
     }
+    // On a cluster of `quorate init`, the super user needs this certificate to reach a port at all.
+    const std::string trusted = auth::load_trust_store(config.client_tls->tls.trust_store).value_or("");
+    const auto is_from_init = [](const auto& authority) { return authority.subject.contains("CN=Quorate authority "); };
+    if (std::ranges::any_of(net::tls::name_leaves(trusted), is_from_init)) {
+      add(owners.servers, "x509", "CN=operator");
+    }
   }
   return owners;
 }

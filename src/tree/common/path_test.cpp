@@ -186,7 +186,7 @@ TEST(path, fast_and_obvious_judgement_agree_on_random_bytes) {
     }
     const bool expected = is_valid_by_the_book(path);
     valid += expected ? 1 : 0;
-    ASSERT_EQ(is_valid_path(path), expected) << testing::PrintToString(path);
+    ASSERT_EQ(is_valid_path(path), expected) << ::testing::PrintToString(path);
   }
   EXPECT_GT(valid, 10'000U);
 }

@@ -408,7 +408,7 @@ TEST(snapshot_items, every_cut_is_corrupt_and_the_unknown_is_unsupported) {
     ASSERT_FALSE(taken) << length;
     EXPECT_EQ(taken.error().code, ErrorCode::corrupt);
   }
-  EXPECT_EQ(decode_item("\x06xyz", scratch, item).error().code, ErrorCode::unsupported);
+  EXPECT_EQ(decode_item("\x07xyz", scratch, item).error().code, ErrorCode::unsupported);
   std::string flags = bytes;
   flags[1] = '\x41';
   EXPECT_EQ(decode_item(flags, scratch, item).error().code, ErrorCode::unsupported);

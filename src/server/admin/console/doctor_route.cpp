@@ -84,8 +84,10 @@ admin::OpenTree find_open_tree(const replica::Replica& replica, const Caller& ca
   for (std::size_t next = 0; next < paths.size(); ++next) {
     const std::string path = paths[next];
     const tree::AclId acl = tree.find(path).value_or(tree::ZnodeView{}).acl;
-    // A grant to anyone is the operator's own decision.
-    if (open.path.empty() && tree.access().guard_of(path).empty() && tree.allows(acl, tree::permission::write, {})) {
+    // A grant to anyone below the root is the operator's own decision. One at the root undoes all other grants.
+    const bool is_unguarded =
+        path == "/" ? tree.access().permits({}, path, tree::Right::write) : tree.access().guard_of(path).empty();
+    if (open.path.empty() && is_unguarded && tree.allows(acl, tree::permission::write, {})) {
       open.path = path;
     }
     for (const tree::AclEntry& entry : tree.acls().entries(acl)) {

@@ -59,7 +59,7 @@ zk::Result<dump::DumpImages> images_of_dump(std::string_view text, const Subtree
 }
 
 std::string how_to_finish_move(const std::string& from, const std::string& to) {
-  return fmt::format("export {0}, import that file at {1}, and delete {0}", from, to);
+  return fmt::format("export {0}, import that file at {1}, and, only if that succeeds, delete {0}", from, to);
 }
 
 std::string after_failed_move(const subtree::MoveState& state, const std::string& from, const std::string& to) {

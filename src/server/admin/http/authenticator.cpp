@@ -34,6 +34,12 @@ bool has_old_super_password(const Config& config, const replica::VerifiedIdentit
          !is_super_digest(config, identity.id);
 }
 
+// Without this, a token would outlive its certificate's expiry, and the replacement of the authority.
+bool lacks_certificate(const LoginRules& rules, const net::http::Request& request,
+                       const replica::VerifiedIdentity& identity) {
+  return identity.scheme == "x509" && (request.client_subject != identity.id || rules.refusal_of_certificate(request));
+}
+
 std::size_t held_bytes(const net::http::Request& request) {
   return net::http::Limits{}.header_bytes_max + request.body.size();
 }
@@ -64,7 +70,8 @@ void Authenticator::identify(const net::http::Request& request, const Receiver& 
   } else if (scheme != "bearer") {
     verify(request, scheme, secret, then);
   } else if (auto identity = logins_.find(secret, net::monotonic_now());
-             identity && !has_old_super_password(config_, *identity)) {
+             identity && !has_old_super_password(config_, *identity) &&
+             !lacks_certificate(rules_, request, *identity)) {
     then(rules_.vet({.ip = request.peer_host,
                      .identity = std::move(identity),
                      .has_client_certificate = rules_.has_client_certificate(request)}));
