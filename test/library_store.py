@@ -175,6 +175,7 @@ def main():
     parser.add_argument("--megabytes", type=int, default=100, help="of the state")
     parser.add_argument("--kills", type=int, default=4, help="of which the last one also loses the disk")
     parser.add_argument("--seeds", type=int, default=2, help="of the store's simulation")
+    parser.add_argument("--long", action="store_true", help="also make more table files than may be open")
     options = parser.parse_args()
     report = cases.Report(options.only)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-store-") as name:
@@ -186,7 +187,8 @@ def main():
             DRIVER.format(source=servers.ROOT / "test/library/store_driver.cpp"),
         )
         report.run("the example keeps its keys", example_keeps_its_keys, folder)
-        report.run("the example bounds its open files", example_bounds_its_open_files, folder)
+        if options.long:
+            report.run("the example bounds its open files", example_bounds_its_open_files, folder)
         report.run("a directory of 0.4.0 opens", sample_opens, folder)
         report.run("the store holds through faults", holds_through_faults, folder, options.megabytes, options.kills)
         if os.access("/dev/shm", os.W_OK):

@@ -122,7 +122,7 @@ long_containers() { /usr/bin/python3 test/live_containers.py --quorate "$quorate
 long_kubernetes() { /usr/bin/python3 test/kubernetes.py; }
 long_hosts() { tools/setup.sh hosts && /usr/bin/python3 test/hosts.py --quorate "${QUORATE_BINARY:-$quorate}"; }
 long_library() {
-  /usr/bin/python3 test/library_store.py --quorate "$quorate" --megabytes 2000 --kills 20 --seeds 20 &&
+  /usr/bin/python3 test/library_store.py --quorate "$quorate" --long --megabytes 2000 --kills 20 --seeds 20 &&
     QUORATE_FIRST_SEED=$((RANDOM * 10000)) QUORATE_SEEDS=2000 build/release/rsm_test --gtest_filter='SimulateFiles.*:SimulateTasks.*'
 }
 long_package() { ./check package; }
