@@ -35,7 +35,8 @@ void limit_descriptors(long count) {
 }
 
 void open_with_ever_more(const rsm::Options& options, void (*limit)(long), long step, const std::string& cause) {
-  for (long count = 0;; count += step) {
+  // The steps grow, because an interrupted start can leave a file that the next one has to read.
+  for (long count = 0;; count += step + (count / 32)) {
     limit(count);
     const auto member = rsm::Member<Store>::open(options);
     limit(plenty);
