@@ -202,6 +202,7 @@ TEST(Protections, a_line_that_asks_for_nothing_more_is_no_error) {
 TEST(Protections, every_setting_that_sounds_like_one_is_marked) {
   const std::set<std::string_view> grant_or_fail_closed = {"ensembleAuthName",
                                                            "letAnySaslUserDoX",
+                                                           "admin.wantClientAuth",
                                                            "enableEagerACLCheck",
                                                            "security.auth_to_local",
                                                            "sslQuorumReloadCertFiles",

@@ -74,8 +74,8 @@ TEST(Amplification, an_ephemeral_may_have_as_long_a_path_as_other_znodes) {
 TEST(Amplification, a_large_multi_read_is_refused_only_with_unusually_many_credentials) {
   const std::vector<wire::ReadOperation> reads(300'000);
   const wire::MultiReadRequest multi{.operations = reads};
-  EXPECT_EQ(judge_amplification(multi, {.count = 4, .bytes = 300}), Status::ok);
-  EXPECT_EQ(judge_amplification(multi, {.count = 5, .bytes = 300}), Status::bad_arguments);
+  EXPECT_EQ(judge_amplification(multi, {.count = 5, .bytes = 300}), Status::ok);
+  EXPECT_EQ(judge_amplification(multi, {.count = 6, .bytes = 300}), Status::bad_arguments);
 }
 
 TEST(Amplification, clients_get_the_error_in_its_turn) {
