@@ -142,7 +142,8 @@ void MachineServer::run_tasks() {
 
 void MachineServer::end_slow_task(std::int64_t duration_us) {
   if (faults_->requires_handover(duration_us) && core().leader() == id()) {
-    around().judges.violate("R-508", fmt::format("member {} still leads, although it alone is stuck", raw(id())));
+    around().judges.violate(std::string(),
+                            fmt::format("member {} still leads, although it alone is stuck (R-508)", raw(id())));
   }
   has_thrown_ = !task_->failure && !std::holds_alternative<UserTask::Save>(task_->work) && faults_->draw_exception();
   if (has_thrown_) {
