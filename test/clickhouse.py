@@ -220,7 +220,8 @@ class Comparison:
                           *((*grant, top) for top in tops)):
                 subprocess.run([self.options.quorate, *words, "--server", f"127.0.0.1:{server.port}",
                                 "--auth", "super:secret"], check=True, capture_output=True)
-            run_queries(self.options, server.port, f"<identity>house:pw</identity><root>{chroot}</root>", QUERIES[:4])
+            root = f"<root>{chroot}</root>" if chroot else ""
+            run_queries(self.options, server.port, f"<identity>house:pw</identity>{root}", QUERIES[:4])
         finally:
             server.destroy()
 

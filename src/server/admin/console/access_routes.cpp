@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "replica/common/access_reports.hpp"
@@ -28,9 +29,9 @@ void answer_access_query(const ApiCall& call, const tree::Tree& tree, const repl
 
 void add_access_routes(ConsoleApi& api) {
   const auto owners = std::make_shared<const replica::Owners>(owners_of(api.router().config()));
-  for (const char* route : {"access", "access/check"}) {
-    api.add(route, [&api, owners](const ApiCall& call) {
-      if (!call.parameter("path") || call.path()) {
+  for (const std::string_view route : {"access", "access/check"}) {
+    api.add(route, [&api, owners, route](const ApiCall& call) {
+      if (route == "access" || call.path()) {
         api.on_loop(call, [call, owners](LoopView& loop) { answer_access_query(call, loop.replica.tree(), *owners); });
       }
     });
