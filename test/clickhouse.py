@@ -215,7 +215,7 @@ class Comparison:
         server = servers.tested(self.options, {**SETTINGS, **settings}).start()
         try:
             grant = ("access", "grant", "digest:" + digest_entry("house:pw")[2], "write")
-            tops = [chroot] if chroot else ["/maps/kv", "/functions", "/collections"]
+            tops = [chroot] if chroot else ["/clickhouse", "/maps/kv", "/functions", "/collections"]
             for words in (("create", "-p", chroot or "/maps", ""), ("access", "close", "/"),
                           *((*grant, top) for top in tops)):
                 subprocess.run([self.options.quorate, *words, "--server", f"127.0.0.1:{server.port}",
