@@ -29,7 +29,7 @@ CONNECTING = {
     "members remove": "@ 1", "why leader": "@", "why session": "@ 0x1",
     "backup": "@ saved", "sessions": "@", "sessions show": "@ 0x1", "sessions end": "@ 0x1", "locks": "@",
     "limit set": "@ --subtree /capped --requests 1000", "limit list": "@", "limit remove": "@ --subtree /capped",
-    "sessions spread": "@", "access list": "@", "access check": "@ anyone /g", "access grant": "@ anyone read /g",
+    "access list": "@", "access check": "@ anyone /g", "access grant": "@ anyone read /g",
     "access remove": "@ anyone /g", "access close": "@ /g", "access open": "@ /g", "access operator": "@ sasl:carol",
     "access revoke": "@ sasl:dave", "access reinstate": "@ sasl:dave",
     "top": "@", "doctor": "@", "correct-time": "@", **{f"migrate {name}": "@" for name in MIGRATING},
@@ -114,6 +114,7 @@ def no_command_is_left_out(site):
     names = [name.removeprefix("quorate").strip() for name, _ in messages.help_texts(site.options)]
     leaves = {name for name in names if name and not any(other.startswith(name + " ") for other in names)}
     leaves -= {"migrate seal", "migrate unseal"}  # They need a ZooKeeper server; see live_migration.py.
+    leaves -= {"sessions spread"}  # It needs several servers; see spreading.py.
     same({name for name in leaves if name.split()[0] not in OFFLINE} | {"sessions"}, set(CONNECTING),
          "the commands that connect")
 
