@@ -108,7 +108,7 @@ def the_cluster_starts(site):
               tar -c -C quorate-cluster/$host . | ssh $host 'tar -x && sudo sh install.sh'
               ssh $host sudo dpkg --install /root/quorate.deb
             done""")
-        site.follow("hosts", "Upgrade the directory")
+        site.follow("upgrading", "Upgrade the directory")
     else:
         site.follow("production", "Write the files")
         site.hosts.run("zk3", "sudo sed -i s/10.89.0.13/10.89.0.99/ /etc/hosts")
@@ -155,10 +155,10 @@ def everything_is_rotated(site):
 def a_host_is_added_and_removed_while_it_leads(site):
     runs = site.runs("zk1", "zk2", "zk3")
     site.hosts.boot("zk4")
-    site.follow("hosts", "Add a host")
+    site.follow("membership", "Add a host")
     same(site.members(), ["zk1", "zk2", "zk3", "zk4"], "the voters")
     site.shell(OPERATOR + "quorate members transfer 4")
-    site.follow("hosts", "Remove a host")
+    site.follow("membership", "Remove a host")
     same(site.members(), ["zk1", "zk2", "zk3"], "the voters")
     site.hosts.run("zk4", "systemctl is-active quorate quorate-backup.timer", 3)
     same(site.runs("zk1", "zk2", "zk3"), runs, "the servers' runs")
@@ -193,7 +193,7 @@ def a_leader_dies_during_a_rotation_and_is_replaced(site):
     site.shell(*printed("hosts", "Restart the cluster"), 1)
     check(site.metric("zk1", "quorate_unplanned_elections_total") > 0, "the failure was not counted")
     site.hosts.boot("zk5")
-    site.follow("hosts", "Replace a host")
+    site.follow("membership", "Replace a host")
     check("step 3 of 3" in site.follow("rotation", "Replace the cluster secret"), "the rotation does not go on")
     same(site.members(), ["zk1", "zk2", "zk5"], "the voters")
     same(site.runs("zk1", "zk2"), runs, "the servers' runs")

@@ -16,7 +16,8 @@ from harness import cases, manual, servers, waiting
 from harness.cases import check, same
 
 HOSTS = {f"zk{number}.example.org": f"10.89.0.1{number}" for number in (1, 2, 3, 4)}
-PAGE = "".join((servers.ROOT / f"docs/{name}.md").read_text() for name in ("production", "hosts", "rotation"))
+PAGES = ("production", "hosts", "membership", "rotation")
+PAGE = "".join((servers.ROOT / f"docs/{name}.md").read_text() for name in PAGES)
 END_JOBS = "trap 'jobs -p | xargs -r kill' EXIT\n"
 STAND_INS = {
     "sudo": 'exec "$@"',

@@ -1,4 +1,4 @@
-"""A live migration from a StatefulSet in Bitnami's layout, by the commands that docs/kubernetes.md prints."""
+"""A live migration from a StatefulSet in Bitnami's layout, by the commands of docs/kubernetes-migration.md."""
 
 import contextlib
 import os
@@ -27,7 +27,7 @@ org.apache.zookeeper.server.quorum.QuorumPeerMain {CONFIG}"""
 
 
 def manual_blocks(language):
-    text = (servers.ROOT / "docs/kubernetes.md").read_text()
+    text = (servers.ROOT / "docs/kubernetes-migration.md").read_text()
     section = text.split("## Move from a running ZooKeeper\n")[1].split("\n## ")[0]
     return re.findall(rf"^```{language}\n(.*?)^```", section, re.M | re.S)
 
