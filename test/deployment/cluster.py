@@ -33,6 +33,20 @@ def _await(*words):
     waiting.until(lambda: succeeds(*words), 180, " ".join(words), every=1)
 
 
+def kubelet_configuration(state):
+    return {
+        "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
+        "authentication": {"anonymous": {"enabled": True}, "webhook": {"enabled": False}},
+        "authorization": {"mode": "AlwaysAllow"}, "cgroupsPerQOS": False, "enforceNodeAllocatable": [],
+        "protectKernelDefaults": True, "oomScoreAdj": 0, "maxOpenFiles": 20000, "makeIPTablesUtilChains": False,
+        "clusterDNS": [NODE_ADDRESS], "clusterDomain": "cluster.local", "resolvConf": "",
+        "imageGCHighThresholdPercent": 100, "evictionHard": {"memory.available": "1Mi"},
+        # GitHub's runners have swap, and by default the kubelet refuses to start on such a machine.
+        "failSwapOn": False,
+        "volumePluginDir": f"{state}/volume-plugins",
+        "containerRuntimeEndpoint": "unix:///run/containerd/containerd.sock"}
+
+
 def _write_configuration(state):
     token = secrets.token_hex(16)
     runc = state / "runc"
@@ -61,15 +75,7 @@ def _write_configuration(state):
             runtime_type = "io.containerd.runc.v2"
             options = {{BinaryName = "{runc}"}}
             """,
-        "kubelet.json": {
-            "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
-            "authentication": {"anonymous": {"enabled": True}, "webhook": {"enabled": False}},
-            "authorization": {"mode": "AlwaysAllow"}, "cgroupsPerQOS": False, "enforceNodeAllocatable": [],
-            "protectKernelDefaults": True, "oomScoreAdj": 0, "maxOpenFiles": 20000, "makeIPTablesUtilChains": False,
-            "clusterDNS": [NODE_ADDRESS], "clusterDomain": "cluster.local", "resolvConf": "",
-            "imageGCHighThresholdPercent": 100, "evictionHard": {"memory.available": "1Mi"},
-            "volumePluginDir": f"{state}/volume-plugins",
-            "containerRuntimeEndpoint": "unix:///run/containerd/containerd.sock"},
+        "kubelet.json": kubelet_configuration(state),
         # The caching of kubeadm's default Corefile.
         "Corefile": f".:53 {{\nbind {NODE_ADDRESS}\nkubernetes cluster.local in-addr.arpa {{\n"
                     f"kubeconfig {state}/kubeconfig test\nttl 30\n}}\ncache 30\n}}\n"}
