@@ -15,15 +15,25 @@ need() {  # packages program...
   done
 }
 
-# Sets `version` from what `quorate --version` prints. It and all file times come from the binary's commit, so that a
-# later commit is an upgrade and the same binary gives the same package.
+is_ancestor() { git -C "$top" merge-base --is-ancestor "$1" "$2" 2>/dev/null; }
+
+# Sets `plain_version` and the packages' `version` from what `quorate --version` prints. They are equal for the commit
+# with the tag vVERSION, and for sources without git. Other commits get a suffix, so that a later commit is an upgrade:
+# dpkg and rpm sort ~ before the release, and + after it. File times come from the commit too, so that a package can be
+# reproduced.
 read_version() {  # identity
-  local pattern='^quorate ([^ ]+) \(([^,]+), (.+)\)$' commit committed
+  local pattern='^quorate ([^ ]+) \(([^,]+), (.+)\)$' commit committed tag sign
   [[ $1 =~ $pattern ]] || fail "cannot read the version in: $1"
   version=${BASH_REMATCH[1]} commit=${BASH_REMATCH[2]} committed=${BASH_REMATCH[3]}
   [[ $committed == *UTC ]] || committed=now
   export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date -d "$committed" +%s)}
-  [[ $commit == release ]] || version+=+git$(date -u -d "$committed" +%Y%m%d%H%M).$commit
+  plain_version=$version tag=refs/tags/v$version sign='~'
+  [[ $commit != release ]] || return 0
+  if is_ancestor "$tag" "$commit"; then
+    if is_ancestor "$commit" "$tag"; then return 0; fi
+    sign=+
+  fi
+  version+=${sign}git$(date -u -d "$committed" +%Y%m%d%H%M).$commit
 }
 
 # Lays a tarball of build-tarball out below `root` as a package, and sets `identity` and `processor`.
