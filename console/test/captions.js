@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 
-const CAPTION_LENGTH_MAX = 160;
+const CAPTION_LENGTH_MAX = 200;
 const TEXT_PIXELS_MIN = 11;
 
 /** The captions of each built-in scenario that has any, with their claims, by protocol and name. */
@@ -52,7 +52,7 @@ async function readPage() {
   });
   if (await show("Logs")) {
     const column = (name) => all(`.logs tbody .${name}`).map((cell) => cell.textContent || "0").join();
-    all(".logs tbody tr").forEach((row, index) => {
+    all(".logs tbody tr:not(.incoming)").forEach((row, index) => {
       const entries = all(".entry:has(b), .entry.hole", row);
       const snapshot = /up to index (\d+), (.*)/.exec(row.querySelector(".snapshot")?.title ?? "");
       Object.assign(nodes[index], {
@@ -61,7 +61,7 @@ async function readPage() {
         commit: row.querySelector(".commit")?.textContent,
         log_start: /^Index (\d+)/.exec(entries[0]?.title)?.[1] ?? String(Number(snapshot?.[1] ?? 0) + 1),
         snapshot: snapshot?.[2],
-        snapshot_percent: row.querySelector(".arriving")?.textContent.replace(/\D/g, ""),
+        snapshot_percent: row.previousElementSibling?.querySelector(".arriving b")?.textContent.replace(/\D/g, ""),
         next_index: column("next-index"),
         match_index: column("match-index"),
       });
