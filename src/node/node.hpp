@@ -68,11 +68,6 @@ class Node {
   // Has the application execute up to `entries` committed entries, and returns whether more are waiting.
   bool apply(std::size_t entries);
   [[nodiscard]] bool can_apply() { return !pump_.committed().empty() && !divergence_; }
-  // Returns the entry that apply(1) would execute, or null. It is valid until the node is called again.
-  [[nodiscard]] const raft::Entry* next_entry() {
-    const std::span<const raft::Entry> committed = pump_.committed();
-    return committed.empty() || divergence_ ? nullptr : committed.data();
-  }
 
   // ---- Snapshots. A snapshot captures the header and the state at the current applied index.
   // Application::step_snapshot() then writes its items. Every snapshot is either abandoned or becomes durable.

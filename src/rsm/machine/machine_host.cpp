@@ -7,6 +7,7 @@
 #include <string>
 #include <system_error>
 
+#include "rsm/machine/load_job.hpp"
 #include "rsm/machine/save_job.hpp"
 
 namespace quorate::rsm {
@@ -64,6 +65,10 @@ quorate::Result<void> MachineHost::link_from_disk(const formats::AttachedFile& f
 
 void MachineHost::start(const std::shared_ptr<SaveJob>& job) {
   job->run(SIZE_MAX, [] {});
+}
+
+void MachineHost::start_load(const std::shared_ptr<LoadJob>& job) {
+  job->run();
 }
 
 }  // namespace quorate::rsm

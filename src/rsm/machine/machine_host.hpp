@@ -1,7 +1,7 @@
 #pragma once
 
 // MachineHost provides what a user's state machine needs besides the log. It creates the state machines and their
-// directories, moves files between those directories and the member's disk, and runs background saves. The defaults
+// directories, moves files between those directories and the member's disk, and runs saves and loads. The defaults
 // suit a real disk. The simulator overrides them, because there the user's files are real but the member's disk is
 // simulated.
 
@@ -38,6 +38,7 @@ struct Instance {
   std::unique_ptr<StateMachine> machine;
 };
 
+class LoadJob;
 class SaveJob;
 
 // Any thread may call the functions that are not virtual.
@@ -59,10 +60,14 @@ class MachineHost {
 
   // Replaces the paths of the user's files by paths on the member's disk.
   virtual void move_to_disk(formats::AttachedFiles& /*attached*/) {}
-  // Makes an attachment appear at `to`. It is called on the loading thread.
+  // Makes an attachment appear at `to`. It is called on the thread that verifies the snapshot.
   virtual quorate::Result<void> link_from_disk(const formats::AttachedFile& file, const std::filesystem::path& to);
   // Calls SaveJob::run(), by default at once.
   virtual void start(const std::shared_ptr<SaveJob>& job);
+  // Calls LoadJob::run(), by default at once.
+  virtual void start_load(const std::shared_ptr<LoadJob>& job);
+  // Releases a state that a load has replaced, before the next load begins. That takes long if the state is large.
+  virtual void discard(std::shared_ptr<Instance> former) { former.reset(); }
   // Called on the saving thread before the user's save(). The simulator throws here to make that fail.
   virtual void before_save() {}
   // Returns whether the member is being closed, so that a load is no longer wanted. Any thread may call it.

@@ -105,18 +105,23 @@ void OpenCalls::end_reads(const std::optional<Error>& why, Predicate has_ended) 
   std::erase_if(reads_, [](const Read& read) { return !read.done; });
 }
 
-void OpenCalls::on_output(const node::Output& output, MonoTime now) {
-  for (const std::uint64_t barrier : output.reads) {
-    end_reads(std::nullopt, [barrier](const Read& read) { return read.barrier == barrier; });
-  }
-  for (const std::uint64_t barrier : output.refused_reads) {
+void OpenCalls::on_output(const node::Output& output, bool is_behind, MonoTime now) {
+  const auto repeat = [&](std::uint64_t barrier) {
     next_barrier_ = after_ms(now, expiry_interval_ms);
     for (Read& read : reads_) {
       if (read.barrier == barrier) {
         read.barrier = 0;
       }
     }
+  };
+  for (const std::uint64_t barrier : output.reads) {
+    if (is_behind) {
+      repeat(barrier);
+    } else {
+      end_reads(std::nullopt, [barrier](const Read& read) { return read.barrier == barrier; });
+    }
   }
+  std::ranges::for_each(output.refused_reads, repeat);
 }
 
 // Returns nothing for the node's internal commands, which share the numbering with the user's writes.

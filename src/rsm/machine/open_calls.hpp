@@ -33,8 +33,8 @@ class OpenCalls {
   [[nodiscard]] bool has_room() const { return ended_writes_.size() + ended_reads_.size() < CallQueue::calls_max; }
   // Asks for one read barrier for all reads that need one, and ends the calls whose deadline has passed.
   void tick(MonoTime now);
-  // Takes the read barriers that have passed or failed.
-  void on_output(const node::Output& output, MonoTime now);
+  // Takes the read barriers that have passed or failed. While the state machine `is_behind` the node, none passes.
+  void on_output(const node::Output& output, bool is_behind, MonoTime now);
 
   // Completes this member's command with this number, which has been applied.
   void answer(std::uint64_t number, Result<std::string> reply);

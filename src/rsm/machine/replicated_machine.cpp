@@ -19,16 +19,15 @@ constexpr std::uint64_t saved_bytes_an_entry = 256;
 
 }  // namespace
 
-ReplicatedMachine::ReplicatedMachine(MachineHost& host, LoadedState& loaded, const node::NodeConfig& config,
+ReplicatedMachine::ReplicatedMachine(MachineHost& host, StoredState& state, const node::NodeConfig& config,
                                      node::StoredLog stored, Prng prng, std::int64_t stall_us)
     : host_(host),
       is_memory_limited_(config.memory_bytes != 0),
-      state_(host),
-      machine_(&loaded.machine()),
+      time_(state.time),
+      saved_bytes_(state.bytes),
       stalls_(stall_us, config.raft.timing.election_us),
-      node_(*this, content_format, config, std::move(stored), Blob::copy(term_start_payload), prng) {
-  state_.swap(loaded);
-}
+      node_(*this, content_format, config, std::move(stored), Blob::copy(term_start_payload), prng),
+      state_(host, std::move(state.job), node_.applied()) {}
 
 bool ReplicatedMachine::is_removed() const {
   const raft::Config& own = node_.core().config();
@@ -71,7 +70,7 @@ quorate::Result<void> ReplicatedMachine::on_report(ByteView bytes, bool is_obsol
   }
   if (!is_obsolete && raft::is_voter(node_.core().configuration(), member)) {
     // The state machine may be at any entry of its task, so only a member that has applied them all is surely ahead.
-    const Index own = task_end_ > node_.applied() ? previous(task_end_) : node_.applied();
+    const Index own = task_end_ > applied_ ? previous(task_end_) : applied_;
     stalls_.note_report(member, applied, own, node_.clock().now());
   }
   return {};
@@ -83,7 +82,8 @@ NodeId ReplicatedMachine::take_successor(MonoTime now) {
 }
 
 std::string ReplicatedMachine::describe_task() const {
-  return fmt::format("busy with {} for {} ms", task_name_, stalls_.busy_us(node_.clock().now()) / 1000);
+  return fmt::format("busy with {} for {} ms", is_loading() ? "load()" : task_name_,
+                     stalls_.busy_us(node_.clock().now()) / 1000);
 }
 
 std::string ReplicatedMachine::obstacle() const {
@@ -105,7 +105,7 @@ std::string ReplicatedMachine::obstacle() const {
   if (core.leader() == NodeId{}) {
     return "there was no leader until the timeout; a majority of the members must run and reach each other";
   }
-  if (task_name_ != nullptr) {
+  if (task_name_ != nullptr || is_loading()) {
     return "at the timeout this member had been " + describe_task();
   }
   if (committed > applied) {
@@ -125,17 +125,18 @@ std::string ReplicatedMachine::obstacle() const {
     return "the log had reached Options::command_memory_bytes, and waited for a snapshot until the timeout";
   }
   return "the group answers, but had not come to this call at its timeout; a disk or apply() is slow, a member that "
-         "the majority needs is fetching or loading a snapshot, or the timeout is short";
+         "the majority needs is fetching a snapshot, or the timeout is short";
 }
 
 bool ReplicatedMachine::is_serving() const {
-  return node_.is_serving() && node_.core().leader() != NodeId{} && !node_.is_halted() && !is_removed();
+  return node_.is_serving() && !is_loading() && node_.core().leader() != NodeId{} && !node_.is_halted() &&
+         !is_removed();
 }
 
 bool ReplicatedMachine::is_voter() const {
   const raft::Config& own = node_.core().config();
   const raft::Member* const member = raft::find_member(node_.state().configuration(), own.self);
-  return node_.is_serving() && member != nullptr && member->role == raft::MemberRole::voter &&
+  return node_.is_serving() && !is_loading() && member != nullptr && member->role == raft::MemberRole::voter &&
          member->incarnation_high == own.incarnation.value_or(raft::Incarnation{}).high;
 }
 
@@ -147,8 +148,6 @@ void ReplicatedMachine::notice_failure() {
         "their versions compute digest() differently",
         raw(*disputed));
   }
-  const std::scoped_lock lock(refusal_mutex_);
-  failure_ = failure_ ? failure_ : refusal_;
 }
 
 void ReplicatedMachine::take_calls(CallQueue& waiting, MonoTime now) {
@@ -159,7 +158,7 @@ void ReplicatedMachine::take_calls(CallQueue& waiting, MonoTime now) {
       waiting.take_while(CallQueue::Lane::writes, take);
       waiting.take_while(CallQueue::Lane::reads, take);
     }
-    if (!is_removed() && !node_.is_halted()) {
+    if (has_state() && !is_removed() && !node_.is_halted()) {
       waiting.take_while(CallQueue::Lane::local_reads, take);
     }
   }
@@ -182,10 +181,13 @@ std::optional<UserTask> ReplicatedMachine::begin_work(MonoTime now) {
   if (failure_) {
     return std::nullopt;
   }
+  if (std::shared_ptr<LoadJob> job = state_.take_first()) {
+    return begin_task(UserTask::Load{std::move(job)}, now);
+  }
   if (std::shared_ptr<SaveJob> job = saver_.take_job()) {
     return begin_task(UserTask::Save{std::move(job)}, now);
   }
-  if (!node_.can_apply()) {
+  if (is_loading() || !node_.can_apply()) {
     return std::nullopt;
   }
   if (!position_) {
@@ -220,7 +222,7 @@ UserTask ReplicatedMachine::begin_task(UserTask::Work work, MonoTime now) {
 void ReplicatedMachine::end_task(UserTask& task) {
   task_name_ = nullptr;
   auto* const result = std::get_if<UserTask::Apply>(&task.work);
-  // The leader's snapshot may have replaced the state on which the task ran.
+  // The leader's snapshot may have superseded the state on which the task ran.
   const bool is_void = result != nullptr && result->position != position_;
   if (result != nullptr && !is_void && result->done > 0 && !failure_) {
     digest_ = result->digest;
@@ -228,10 +230,33 @@ void ReplicatedMachine::end_task(UserTask& task) {
     node_.apply(result->done);
     replies_ = {};
   }
-  stalls_.end_call(node_.applied());
-  if (!failure_ && !is_void) {
+  if (!is_loading()) {
+    stalls_.end_call(applied_);
+  }
+  if (!failure_) {
     failure_ = std::move(task.failure);
   }
+}
+
+bool ReplicatedMachine::finish_load() {
+  const std::optional<quorate::Result<Index>> loaded = failure_ ? std::nullopt : state_.finish();
+  if (!loaded) {
+    return false;
+  }
+  if (!*loaded) {
+    failure_ = (has_state() ? "it cannot use the leader's snapshot, because " : "") + loaded->error().message;
+    return false;
+  }
+  applied_ = **loaded;
+  if (!is_loading()) {
+    stalls_.end_call(applied_);
+  }
+  return true;
+}
+
+void ReplicatedMachine::abandon_jobs() {
+  saver_.abandon();
+  state_.abandon();
 }
 
 bool ReplicatedMachine::apply_alone() {
@@ -241,6 +266,7 @@ bool ReplicatedMachine::apply_alone() {
   }
   task->run();
   end_task(*task);
+  finish_load();
   return node_.can_apply();
 }
 
@@ -256,7 +282,8 @@ bool ReplicatedMachine::execute(const node::Committed& committed) {
     return false;
   }
   const raft::Entry& entry = *committed.entry;
-  state_.time = std::max(state_.time, entry.time);
+  time_ = std::max(time_, entry.time);
+  applied_ = entry.index;
   if (is_for_machine(committed)) {
     ensure(!replies_.empty(), "the node applies only commands that the state machine has got (R-322)");
     if (committed.is_own) {
@@ -335,8 +362,8 @@ void ReplicatedMachine::follow_members() {
 }
 
 node::StateSize ReplicatedMachine::size() const {
-  return {.bytes = is_memory_limited_ ? 0 : state_.bytes,
-          .entries_worth_snapshot = state_.bytes / saved_bytes_an_entry};
+  return {.bytes = is_memory_limited_ ? 0 : saved_bytes_,
+          .entries_worth_snapshot = saved_bytes_ / saved_bytes_an_entry};
 }
 
 void ReplicatedMachine::complete_header(formats::SnapshotHeader& header) const {
@@ -348,23 +375,23 @@ void ReplicatedMachine::complete_header(formats::SnapshotHeader& header) const {
   }
 }
 
-// While a task is out, the state machine may be ahead of the snapshot's header.
+// While a task is out, the state machine may be ahead of the snapshot's header. During a load, it is behind.
 bool ReplicatedMachine::may_snapshot() const {
-  return task_name_ == nullptr && !saver_.is_busy() && !awaits_feature_level();
+  return task_name_ == nullptr && !is_loading() && !saver_.is_busy() && !awaits_feature_level();
 }
 
 // After a failure the snapshot is abandoned, because the state is not intact.
 void ReplicatedMachine::begin_snapshot(formats::ItemWriter write) {
   save_failure_.reset();
   if (!failure_) {
-    saver_.begin(state_.instance(), state_.time, std::move(write));
+    saver_.begin(state_.instance(), time_, std::move(write));
   }
 }
 
 bool ReplicatedMachine::step_snapshot(std::size_t /*items*/) {
   std::optional<quorate::Result<SavedState>> saved = failure_ ? std::nullopt : saver_.step();
   if (saved && *saved) {
-    state_.bytes = (*saved)->bytes;
+    saved_bytes_ = (*saved)->bytes;
     attached_ = std::move((*saved)->attached);
   } else if (saved) {
     save_failure_ = saved->error();
@@ -379,15 +406,15 @@ formats::AttachedFiles ReplicatedMachine::take_attachments() {
 }
 
 std::unique_ptr<node::DetachedState> ReplicatedMachine::load() const {
-  return std::make_unique<LoadedState>(host_, [this](const std::string& why) {
-    const std::scoped_lock lock(refusal_mutex_);
-    refusal_ = "it cannot use the leader's snapshot, because " + why;
-  });
+  return std::make_unique<StoredState>(host_);
 }
 
-void ReplicatedMachine::install(const formats::SnapshotHeader& /*header*/, node::DetachedState& state) {
-  state_.swap(static_cast<LoadedState&>(state));
-  machine_ = &state_.machine();
+void ReplicatedMachine::install(const formats::SnapshotHeader& header, node::DetachedState& state) {
+  auto& stored = static_cast<StoredState&>(state);
+  time_ = stored.time;
+  saved_bytes_ = stored.bytes;
+  state_.add(std::move(stored.job), header.point.index);
+  stalls_.begin_call(node_.clock().now());
   position_.reset();
   calls_.on_installed();
 }

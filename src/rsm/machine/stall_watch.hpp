@@ -17,8 +17,9 @@ class StallWatch {
  public:
   StallWatch(std::int64_t stall_us, std::int64_t election_us) : stall_us_(stall_us), election_us_(election_us) {}
 
-  // These mark the two ends of each call of the user's code. This member has then applied up to `own`.
-  void begin_call(MonoTime now) { began_ = now; }
+  // These mark the two ends of each call of the user's code. This member has then applied up to `own`. Calls that
+  // overlap, as a load and local reads do, count as one.
+  void begin_call(MonoTime now) { began_ = began_.value_or(now); }
   void end_call(Index own);
   // Returns how long the present call has taken, or 0 if there is none.
   [[nodiscard]] std::int64_t busy_us(MonoTime now) const { return began_ ? elapsed_us(*began_, now) : 0; }

@@ -50,6 +50,8 @@ void UserTask::run(const AfterEntry& after_entry) {
     } else if (Read* const read = std::get_if<Read>(&work)) {
       std::exchange(read->done, nullptr)(read->refusal ? std::unexpected(std::move(*read->refusal))
                                                        : Result<const StateMachine*>(instance->machine.get()));
+    } else if (const Load* const load = std::get_if<Load>(&work)) {
+      load->job->run();
     } else {
       std::get<Save>(work).job->begin();
     }
@@ -65,6 +67,9 @@ const char* UserTask::name() const {
   }
   if (std::holds_alternative<Save>(work)) {
     return "freeze() or save()";
+  }
+  if (std::holds_alternative<Load>(work)) {
+    return "load()";
   }
   return std::holds_alternative<Read>(work) ? "a reader" : "a callback";
 }

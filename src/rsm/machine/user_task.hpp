@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/state/applied_state.hpp"
+#include "rsm/machine/load_job.hpp"
 #include "rsm/machine/save_job.hpp"
 
 namespace quorate::rsm {
@@ -36,6 +37,9 @@ struct UserTask {
   struct Save {
     std::shared_ptr<SaveJob> job;
   };
+  struct Load {
+    std::shared_ptr<LoadJob> job;
+  };
   struct Reply {
     Callback<std::string> done;
     Result<std::string> result{};
@@ -45,7 +49,7 @@ struct UserTask {
     Callback<const StateMachine*> done;
     std::optional<Error> refusal{};
   };
-  using Work = std::variant<Apply, Save, Reply, Read>;
+  using Work = std::variant<Apply, Save, Load, Reply, Read>;
   // Called after each entry, also if it has failed, and returns whether to apply the next one. `command` and `reply`
   // are null if the entry was not for the state machine.
   using AfterEntry = std::function<bool(Index index, const Command* command, const std::string* reply)>;

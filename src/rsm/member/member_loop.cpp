@@ -48,11 +48,23 @@ MemberLoop::MemberLoop(const Settings& settings, MachineHost& host, OpenedMember
   storage_.catch_exceptions();
 }
 
+bool MemberLoop::load() {
+  publish_refusal();
+  const MonoTime now = net::monotonic_now();
+  if (std::optional<UserTask> task = machine_.is_loading() ? machine_.begin_work(now) : std::nullopt) {
+    run_task(*task, now);
+    machine_.finish_load();
+  }
+  return machine_.has_state();
+}
+
 Result<host::Sequel> MemberLoop::run() {
   try {
-    publish_refusal();
     while (!is_over()) {
       turn();
+      if (machine_.is_loading()) {
+        watch_stall();
+      }
       run_work();
       run_callbacks();
     }
@@ -73,7 +85,9 @@ Result<host::Sequel> MemberLoop::run() {
   const std::string reason = !end                         ? "the member has stopped: " + end.error().message
                              : *end == host::Sequel::none ? "the member has been closed"
                                                           : "the member is restarting";
-  shared_.status.deliver_news();
+  if (machine_.has_state()) {  // Otherwise open() may be about to return the error.
+    shared_.status.deliver_news();
+  }
   requests_.abandon(reason);
   machine_.abandon_calls(reason);
   return end;
@@ -97,20 +111,12 @@ bool MemberLoop::turn_on_standby() {
   was_slow_ = true;
   try {
     if (is_over()) {
-      machine_.saver().abandon();  // The main thread may be in a save() that asks for this.
+      machine_.abandon_jobs();  // The main thread may be in a call that asks for this.
       shared_.status.update([](Status& status) { return std::exchange(status.is_serving, false); });
       return false;
     }
     turn();
-    const MonoTime now = net::monotonic_now();
-    if (machine_.is_stuck(now) && !std::exchange(was_stuck_, true)) {
-      settings_.start.logger.warning("this member has been " + machine_.describe_task() + ", and its calls wait");
-    }
-    if (const NodeId successor = machine_.take_successor(now);
-        successor != NodeId{} && member_.hand_over(successor, host::HandoverCause::drained)) {
-      settings_.start.logger.warning(fmt::format("handing over to member {}, which is ahead: this member has been {}",
-                                                 raw(successor), machine_.describe_task()));
-    }
+    watch_stall();
     return true;
   } catch (...) {
     thrown_ = std::current_exception();
@@ -119,8 +125,21 @@ bool MemberLoop::turn_on_standby() {
   }
 }
 
+void MemberLoop::watch_stall() {
+  const MonoTime now = net::monotonic_now();
+  if (machine_.is_stuck(now) && !std::exchange(was_stuck_, true)) {
+    settings_.start.logger.warning("this member has been " + machine_.describe_task() + ", and its calls wait");
+  }
+  if (const NodeId successor = machine_.take_successor(now);
+      successor != NodeId{} && member_.hand_over(successor, host::HandoverCause::drained)) {
+    settings_.start.logger.warning(fmt::format("handing over to member {}, which is ahead: this member has been {}",
+                                               raw(successor), machine_.describe_task()));
+  }
+}
+
 void MemberLoop::run_task(UserTask& task, MonoTime end) {
-  was_slow_ = was_stuck_ = false;
+  was_slow_ = false;
+  was_stuck_ = was_stuck_ && machine_.is_loading();
   {
     const Standby::Absence absence(standby_);
     task.run([end](auto&&... /*entry*/) { return net::monotonic_now() < end; });
@@ -133,6 +152,7 @@ void MemberLoop::run_task(UserTask& task, MonoTime end) {
 }
 
 void MemberLoop::run_work() {
+  must_turn_ = machine_.finish_load() || must_turn_;
   MonoTime now = net::monotonic_now();
   const MonoTime end = after_ms(now, task_budget_ms);
   while (now < end && !is_over_) {
@@ -212,7 +232,7 @@ Result<host::Sequel> MemberLoop::report_end() const {
     return error(Code::failed, describe_exception());
   }
   if (machine_.failure()) {
-    return error(Code::failed, *machine_.failure());
+    return error(machine_.has_state() ? Code::failed : Code::unusable, *machine_.failure());
   }
   if (const std::optional<node::Divergence>& divergence = member_.divergence()) {
     const std::string what = "this member's state differs from the group's: " + in_library_words(divergence->reason);
@@ -256,7 +276,7 @@ void MemberLoop::publish() {
     status.is_disk_full = node_.disk().disk_space() != node::DiskSpace::enough;
     status.leader = static_cast<std::uint32_t>(raw(node_.core().leader()));
     status.term = raw(node_.core().term());
-    status.applied = raw(node_.applied());
+    status.applied = raw(machine_.applied());
     status.committed = std::max(status.applied, raw(node_.contact().known_commit()));
     status.lag = status.committed - status.applied;
     status.is_repairing = node_.core().repair().is_active();

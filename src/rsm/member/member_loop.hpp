@@ -45,6 +45,9 @@ class MemberLoop final : private host::MemberApplication {
   MemberLoop(const MemberLoop&) = delete;
   MemberLoop& operator=(const MemberLoop&) = delete;
 
+  // Loads the member's own snapshot, while the Standby takes its turns. Returns whether there is a state now. If not,
+  // run() returns the reason at once.
+  bool load();
   // Returns when the member has to stop or restart. Every call that the node had taken has ended by then.
   Result<host::Sequel> run();
 
@@ -52,6 +55,7 @@ class MemberLoop final : private host::MemberApplication {
   [[nodiscard]] bool is_over();
   void turn();
   bool turn_on_standby();
+  void watch_stall();
   void run_work();
   void run_callbacks();
   void run_task(UserTask& task, MonoTime end);
@@ -61,7 +65,7 @@ class MemberLoop final : private host::MemberApplication {
   [[nodiscard]] bool has_work() const override { return must_turn_; }
   [[nodiscard]] MonoTime deadline(MonoTime now) const override;
   void take_requests(MonoTime now) override;
-  void on_output(const node::Output& output, MonoTime now) override { machine_.calls().on_output(output, now); }
+  void on_output(const node::Output& output, MonoTime now) override { machine_.on_output(output, now); }
   bool apply(std::int64_t /*budget_ms*/) override { return false; }
   [[nodiscard]] bool wants_snapshot(MonoTime /*now*/) override { return requests_.wants_snapshot(); }
   void deliver(MonoTime until) override;
@@ -91,7 +95,7 @@ class MemberLoop final : private host::MemberApplication {
   bool is_over_ = false;
   bool must_turn_ = false;  // The tasks have left work behind, so the next turn must not wait.
   bool was_slow_ = false;   // The standby has taken a turn during the present task.
-  bool was_stuck_ = false;  // The log has reported the present task.
+  bool was_stuck_ = false;  // The log has reported the present task or load.
   bool was_removed_ = false;
   std::uint64_t ticks_without_level_ = 0;
   Standby standby_{[this] { return turn_on_standby(); }, shared_.waker};

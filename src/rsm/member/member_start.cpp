@@ -58,7 +58,7 @@ class MemberStart final : public host::PeerStart {
       : PeerStart(options, hooks, opened.listeners), host_(host), opened_(opened) {}
 
   std::optional<quorate::Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
-    opened_.state = std::make_unique<LoadedState>(host_);
+    opened_.state = std::make_unique<StoredState>(host_);
     host_.clear_scratch();
     return storage::recover(directory, opened_.state->sink(), {});
   }

@@ -8,7 +8,7 @@
 
 #include "host/startup/open_data.hpp"
 #include "net/listener.hpp"
-#include "rsm/machine/stored_form.hpp"
+#include "rsm/machine/load_job.hpp"
 #include "rsm/member/settings.hpp"
 
 namespace quorate::rsm {
@@ -16,7 +16,7 @@ namespace quorate::rsm {
 struct OpenedMember {
   std::vector<net::Listener> listeners;
   host::OpenedData data;
-  std::unique_ptr<LoadedState> state;
+  std::unique_ptr<StoredState> state;
 };
 
 // Opens the member's port and data. It waits for the other members if the directory belongs to no group yet, or has to

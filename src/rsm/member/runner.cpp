@@ -167,7 +167,9 @@ Result<void> Runner::serve() {
       return shared_.must_stop ? Result<void>() : std::unexpected(std::move(opened.error()));
     }
     MemberLoop loop(settings_, host, std::move(*opened), shared_);
-    announce({});
+    if (loop.load()) {
+      announce({});
+    }
     const Result<host::Sequel> sequel = loop.run();
     if (!sequel || *sequel == host::Sequel::none) {
       return sequel ? Result<void>() : std::unexpected(sequel.error());

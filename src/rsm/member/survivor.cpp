@@ -26,8 +26,8 @@ namespace {
 quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& maker, storage::DataDirectory& directory,
                                        const std::string& path) {
   ThreadedHost host(maker, path, [] {}, [] { return false; });
-  LoadedState loaded(host);
-  auto inspection = storage::inspect_log(directory, storage::recover(directory, loaded.sink(), {}));
+  StoredState state(host);
+  auto inspection = storage::inspect_log(directory, storage::recover(directory, state.sink(), {}));
   if (const auto added = inspection ? storage::add_salvaged_entries(directory, inspection->recovery)
                                     : std::unexpected(inspection.error());
       !added) {
@@ -53,7 +53,7 @@ quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& ma
   const auto write = [&](node::Node& node, const formats::SnapshotHeader& header) {
     return host::write_restored(content_format, directory.disk(), path, node, header, backup);
   };
-  quorate::Result<void> done = write_first_state(host, loaded, std::move(stored), cluster, write);
+  quorate::Result<void> done = write_first_state(host, state, std::move(stored), cluster, write);
   done = done ? write_claim(directory.disk(), path, settings.application) : done;
   return done ? quorate::Result<Rescued>(rescued) : std::unexpected(done.error());
 }
@@ -79,11 +79,17 @@ std::unexpected<Error> rescue_error(const quorate::Error& why) {
 
 // The new group's log index jumps past all that may have been lost, because programs use Command::index as a fencing
 // token.
-quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, node::StoredLog stored,
+quorate::Result<void> write_first_state(MachineHost& host, StoredState& state, node::StoredLog stored,
                                         const node::NewCluster& cluster, const node::WriteFirstSnapshot& write) {
   node::hand_to_rescuer(stored.log, stored.header);
   stored.is_forming = false;
-  ReplicatedMachine machine(host, loaded, node::rescuer_config(), std::move(stored), Prng(0), INT64_MAX);
+  ReplicatedMachine machine(host, state, node::rescuer_config(), std::move(stored), Prng(0), INT64_MAX);
+  if (machine.is_loading()) {
+    machine.apply_alone();
+  }
+  if (!machine.has_state()) {
+    return failure(ErrorCode::refused, machine.failure().value_or("the member is being closed"));
+  }
   node::replay_alone(machine.node(), [&machine] { return machine.apply_alone(); });
   formats::SnapshotHeader header = node::first_header(machine.node(), cluster);
   header.point.index = Index{node::skip_numbers(raw(header.point.index), machine.node().core().newest_time(), cluster)};

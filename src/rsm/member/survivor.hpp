@@ -5,13 +5,13 @@
 #include <filesystem>
 
 #include "node/rescue.hpp"
-#include "rsm/machine/stored_form.hpp"
+#include "rsm/machine/load_job.hpp"
 #include "rsm/member/settings.hpp"
 
 namespace quorate::rsm {
 
-// See host::StartEnvironment::rescue(). Takes the state out of `loaded`.
-quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, node::StoredLog stored,
+// See host::StartEnvironment::rescue(). Takes the job out of `state`.
+quorate::Result<void> write_first_state(MachineHost& host, StoredState& state, node::StoredLog stored,
                                         const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
 
 // Implements Member::rescue().

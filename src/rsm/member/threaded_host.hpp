@@ -1,19 +1,21 @@
 #pragma once
 
-// ThreadedHost is the MachineHost of a real member. It saves frozen views on a thread that it starts for the first one.
+// ThreadedHost is the MachineHost of a real member. It saves frozen views on one thread, and loads the leader's
+// snapshots on another. Each thread is started for its first job.
 
 #include <functional>
 #include <optional>
 #include <utility>
 
 #include "host/posix/worker.hpp"
+#include "rsm/machine/load_job.hpp"
 #include "rsm/machine/save_job.hpp"
 
 namespace quorate::rsm {
 
 class ThreadedHost final : public MachineHost {
  public:
-  // `wake` is called on the saving thread when records are ready. The destructor waits for a running save().
+  // `wake` is called on those threads when records or a state are ready. The destructor waits for their jobs.
   ThreadedHost(Maker maker, const std::filesystem::path& directory, std::function<void()> wake,
                std::function<bool()> is_closing)
       : MachineHost(std::move(maker), directory / "scratch"),
@@ -22,17 +24,28 @@ class ThreadedHost final : public MachineHost {
 
   void start(const std::shared_ptr<SaveJob>& job) override {
     constexpr std::size_t batches_max = 16;
-    if (!worker_) {
-      worker_.emplace("save", host::Worker::Priority::background);
-    }
-    worker_->post([this, job] { job->run(batches_max, wake_); });
+    started(saver_, "save").post([this, job] { job->run(batches_max, wake_); });
+  }
+  void start_load(const std::shared_ptr<LoadJob>& job) override {
+    started(loader_, "load").post([this, job] {
+      job->run();
+      wake_();
+    });
+  }
+  void discard(std::shared_ptr<Instance> former) override {
+    started(loader_, "load").post([former = std::move(former)] {});
   }
   [[nodiscard]] bool is_closing() const override { return is_closing_(); }
 
  private:
+  static host::Worker& started(std::optional<host::Worker>& worker, const char* name) {
+    return worker ? *worker : worker.emplace(name, host::Worker::Priority::background);
+  }
+
   std::function<void()> wake_;
   std::function<bool()> is_closing_;
-  std::optional<host::Worker> worker_;
+  std::optional<host::Worker> saver_;
+  std::optional<host::Worker> loader_;
 };
 
 }  // namespace quorate::rsm

@@ -19,10 +19,11 @@ constexpr std::int64_t save_us = 10'000;
 void MachineServer::set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor,
                                 const TaskFaults& faults) {
   checker_ = &checker;
-  const auto schedule = [this] {
-    // Delay the save, so that more commands are applied first. The frozen view must not reflect them.
-    later(save_us * static_cast<std::int64_t>(1 + raw(node().applied()) % 8), [this] {
-      host_->save();
+  const auto schedule = [this](SimulatedHost::Job job) {
+    // Delay a save, so that more commands are applied first. The frozen view must not reflect them.
+    const std::int64_t delay_us = save_us * static_cast<std::int64_t>(1 + raw(node().applied()) % 8);
+    later(job == SimulatedHost::Job::save ? delay_us : faults_->draw_load_us(), [this, job] {
+      host_->run(job);
       turn();
     });
   };
@@ -66,16 +67,13 @@ std::string MachineServer::unfinished_membership_work() const {
 }
 
 formats::SnapshotSink MachineServer::sink() {
-  loaded_ = std::make_unique<LoadedState>(*host_);
-  return loaded_->sink();
+  stored_ = std::make_unique<StoredState>(*host_);
+  return stored_->sink();
 }
 
 node::Node& MachineServer::begin(sim::Restart restart, sim::Counters& /*counters*/) {
   waiting_.emplace();
-  machine_.emplace(*host_, *loaded_, restart.config, std::move(restart.stored), restart.prng, faults_->stall_us());
-  if (machine_->node().applied() != Index{}) {
-    after_installation();
-  }
+  machine_.emplace(*host_, *stored_, restart.config, std::move(restart.stored), restart.prng, faults_->stall_us());
   later(poll_us, [this] { poll(); });
   return machine_->node();
 }
@@ -89,7 +87,7 @@ void MachineServer::ended(bool /*power*/) {
   has_thrown_ = false;
   machine_.reset();
   waiting_.reset();
-  loaded_.reset();
+  stored_.reset();
   host_->forget();
 }
 
@@ -115,6 +113,7 @@ void MachineServer::take_calls() {
 
 void MachineServer::run_tasks() {
   while (!task_) {
+    finish_load();
     task_ = machine_->begin_work(now());
     if (!task_) {
       task_ = machine_->begin_callback(now());
@@ -155,7 +154,7 @@ void MachineServer::end_slow_task(std::int64_t duration_us) {
 }
 
 void MachineServer::answer_reads(const node::Output& output) {
-  machine_->calls().on_output(output, now());
+  machine_->on_output(output, now());
   // A member survives a save that fails by itself, but the user's test must not pass.
   if (const auto why = node().application().snapshot_failure(); why && !why->message.ends_with(injected_failure)) {
     around().judges.violate(std::string(), why->message);
@@ -172,15 +171,17 @@ void MachineServer::observe(Index index, const Command* command, const std::stri
   around().judges.applied(machine_->node().core(), index, machine_->machine().digest());
 }
 
-void MachineServer::after_installation() {
-  if (is_checked()) {
-    checker_->loaded(id(), machine_->node().applied(), machine_->machine());
+void MachineServer::finish_load() {
+  if (machine_->finish_load() && is_checked()) {
+    checker_->loaded(id(), applied(), machine_->machine());
     pass_on_failure();
   }
+  // The disk may fail between the verification of a snapshot and its load. The member stops then.
+  has_thrown_ = has_thrown_ || machine_->failure().value_or("").contains(unreadable_snapshot);
 }
 
 void MachineServer::pass_on_failure() {
-  if (is_checked() && (checker_->failure() || (machine_ && machine_->failure()))) {
+  if (is_checked() && (checker_->failure() || (machine_ && machine_->failure() && !has_thrown_))) {
     around().judges.violate(std::string(), checker_->failure() ? *checker_->failure() : *machine_->failure());
   }
 }

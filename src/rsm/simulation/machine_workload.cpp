@@ -80,7 +80,7 @@ void MachineWorkload::read(MachineServer& server, Then then) {
   auto on_read = [this, &server, floor = checker_.newest(), then = std::move(then)](const auto& state) {
     --open_calls_;
     if (state && around_.judges.checks("I-502", around_.judges.unless_rolled_back())) {
-      checker_.read(server.id(), server.node().applied(), floor);
+      checker_.read(server.id(), server.applied(), floor);
     }
     then(state.has_value());
   };

@@ -99,8 +99,8 @@ std::optional<std::string> Replay::step(const Command& command) {
     return fmt::format("two objects with the same history reply {} and {}. {}", quote(reply_), quote(other),
                        impure_advice);
   }
-  const std::string reloaded_reply = reloaded_->machine().apply(command);
-  const Appearance reloaded = Appearance::of(reloaded_->machine(), subject_);
+  const std::string reloaded_reply = reloaded_->machine->apply(command);
+  const Appearance reloaded = Appearance::of(*reloaded_->machine, subject_);
   if (std::optional<std::string> wrong = check_state()) {
     return wrong;
   }
@@ -135,7 +135,7 @@ std::optional<std::string> Replay::check_state() {
   if (wrong = wrong ? wrong : reload([&reference](RecordWriter& out) { reference.save(out); }); wrong) {
     return wrong;
   }
-  const std::string other = Appearance::of(reloaded_->machine(), subject_).difference_from(appearance_);
+  const std::string other = Appearance::of(*reloaded_->machine, subject_).difference_from(appearance_);
   if (!other.empty()) {
     return fmt::format("a saved and loaded copy {}. load() does not restore the state that was saved", other);
   }
@@ -161,7 +161,7 @@ std::optional<std::string> Replay::check_view() {
   if (!view || wrong) {
     return wrong;
   }
-  const std::string other = Appearance::of(reloaded_->machine(), subject_).difference_from(frozen_as_);
+  const std::string other = Appearance::of(*reloaded_->machine, subject_).difference_from(frozen_as_);
   if (other.empty()) {
     return std::nullopt;
   }
@@ -180,9 +180,15 @@ std::optional<std::string> Replay::reload(const std::function<void(RecordWriter&
   for (const formats::AttachedFile& file : attached_.files) {
     checksums_.push_back(checksum(contents_of(file.path)));
   }
-  reloaded_ = std::make_unique<LoadedState>(host_);
+  reloaded_.reset();
+  StoredState stored(host_);
   const auto next_block = [&block] { return quorate::Result<std::string>(std::exchange(block, {})); };
-  const quorate::Result<void> loaded = reloaded_->sink().pull({.next_block = next_block, .files = attached_.files});
+  if (const auto pulled = stored.sink().pull({.next_block = next_block, .files = attached_.files}); !pulled) {
+    return pulled.error().message;
+  }
+  stored.job->run();
+  const quorate::Result<std::shared_ptr<Instance>> loaded = stored.job->take_outcome();
+  reloaded_ = loaded.value_or(nullptr);
   return loaded ? std::nullopt : std::optional(loaded.error().message);
 }
 

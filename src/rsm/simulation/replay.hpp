@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "rsm/machine/stored_form.hpp"
+#include "rsm/machine/load_job.hpp"
 
 namespace quorate::rsm {
 
@@ -69,7 +69,7 @@ class Replay {
   MachineHost host_;
   std::shared_ptr<Instance> reference_;
   std::shared_ptr<Instance> twin_;
-  std::unique_ptr<LoadedState> reloaded_;
+  std::shared_ptr<Instance> reloaded_;
   std::string reply_;
   Appearance appearance_;
   std::uint64_t commands_ = 0;

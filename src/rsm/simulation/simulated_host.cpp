@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "base/checksum.hpp"
+#include "rsm/machine/load_job.hpp"
 #include "rsm/machine/save_job.hpp"
 #include "sim/kernel/clock.hpp"
 
@@ -25,12 +26,21 @@ std::string contents_of(const std::filesystem::path& file) {
 }
 
 void SimulatedHost::start(const std::shared_ptr<SaveJob>& job) {
-  job_ = job;
-  schedule_();
+  save_ = job;
+  schedule_(Job::save);
 }
 
-void SimulatedHost::save() {
-  MachineHost::start(std::exchange(job_, nullptr));
+void SimulatedHost::start_load(const std::shared_ptr<LoadJob>& job) {
+  load_ = job;
+  schedule_(Job::load);
+}
+
+void SimulatedHost::run(Job job) {
+  if (job == Job::save) {
+    MachineHost::start(std::exchange(save_, nullptr));
+  } else {
+    MachineHost::start_load(std::exchange(load_, nullptr));
+  }
 }
 
 void SimulatedHost::before_save() {
@@ -40,7 +50,8 @@ void SimulatedHost::before_save() {
 }
 
 void SimulatedHost::forget() {
-  job_.reset();
+  save_.reset();
+  load_.reset();
   twins_.clear();
   disk_.erase_all(twin_directory);
 }

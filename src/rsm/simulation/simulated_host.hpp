@@ -24,8 +24,10 @@ inline constexpr const char* injected_failure = "a failure that the simulator ha
 
 class SimulatedHost final : public MachineHost {
  public:
-  // `schedule` makes the simulator call save() a little later. Command::time runs `time_factor` times as fast.
-  SimulatedHost(Maker maker, sim::Disk& disk, TaskFaults& faults, std::function<void()> schedule,
+  enum class Job : std::uint8_t { save, load };
+
+  // `schedule` makes the simulator call run() a little later. Command::time runs `time_factor` times as fast.
+  SimulatedHost(Maker maker, sim::Disk& disk, TaskFaults& faults, std::function<void(Job)> schedule,
                 std::int64_t time_factor)
       : MachineHost(std::move(maker), std::filesystem::temp_directory_path()),
         disk_(disk),
@@ -33,13 +35,14 @@ class SimulatedHost final : public MachineHost {
         schedule_(std::move(schedule)),
         time_factor_(time_factor) {}
 
-  void save();
-  // Discards the pending save and all twins. Call it when a process ends or starts.
+  void run(Job job);
+  // Discards the pending jobs and all twins. Call it when a process ends or starts.
   void forget();
 
   void move_to_disk(formats::AttachedFiles& attached) override;
   quorate::Result<void> link_from_disk(const formats::AttachedFile& file, const std::filesystem::path& to) override;
   void start(const std::shared_ptr<SaveJob>& job) override;
+  void start_load(const std::shared_ptr<LoadJob>& job) override;
   void before_save() override;
   [[nodiscard]] WallTime time_of_command(WallTime time) const override;
 
@@ -51,9 +54,10 @@ class SimulatedHost final : public MachineHost {
 
   sim::Disk& disk_;
   TaskFaults& faults_;
-  std::function<void()> schedule_;
+  std::function<void(Job)> schedule_;
   std::int64_t time_factor_;
-  std::shared_ptr<SaveJob> job_;
+  std::shared_ptr<SaveJob> save_;
+  std::shared_ptr<LoadJob> load_;
   Twins twins_;
   std::uint64_t paths_ = 0;
 };

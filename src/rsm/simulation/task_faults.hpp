@@ -30,6 +30,8 @@ class TaskFaults {
   [[nodiscard]] std::int64_t stall_us() const { return 2 * around_.knobs.timing.election_us; }
   // Returns 0 for most calls. `entry` is the one that the task has just applied, or 0.
   [[nodiscard]] std::int64_t draw_duration_us(const UserTask& task, Index entry, bool leads);
+  // The time that a load of the leader's snapshot takes.
+  [[nodiscard]] std::int64_t draw_load_us();
   // Returns whether a slow task ends with an exception, which stops its member.
   [[nodiscard]] bool draw_exception();
   [[nodiscard]] bool draw_failed_save();

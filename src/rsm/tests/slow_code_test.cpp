@@ -1,8 +1,10 @@
 // Members in one process, whose user's code blocks or fails.
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <gmock/gmock.h>
+#include <thread>
 
 #include "rsm/testing/group.hpp"
 
@@ -120,6 +122,17 @@ class SlowCode : public Group {
           member(id).write_async("a", [this, id](auto&& /*reply*/) { traps_.at(id).pass(Site::callback); }, 60s));
     }
   }
+  // Writes until these members have released the beginning of their logs.
+  void compact(std::initializer_list<std::uint32_t> ids) {
+    for (int each = 0; each < 4; ++each) {
+      ASSERT_TRUE(member(1).write(std::string(600'000, 'x'), 60s));
+    }
+    const auto has_first_segment = [this](std::uint32_t id) {
+      return std::filesystem::exists(options(id, {}).directory / "log/00000000000000000001.log");
+    };
+    ASSERT_TRUE(
+        becomes_true([&] { return member(1).write("a", 60s) && std::ranges::none_of(ids, has_first_segment); }));
+  }
 
   std::size_t command_memory_bytes_ = 0;
   std::array<Trap, 4> traps_;
@@ -235,17 +248,54 @@ TEST_F(SlowCode, a_callback_that_throws_stops_its_member_and_the_other_calls_end
   EXPECT_EQ(ended, 1);
 }
 
+TEST_F(SlowCode, a_member_acknowledges_and_hands_over_while_it_loads_the_leaders_snapshot) {
+  const Members members = list({1, 2, 3});
+  start(members);
+  group_.erase(3);
+  compact({1, 2});
+  traps_[3].blocks = Site::load;
+  start_one(3, members, 300ms);
+  ASSERT_TRUE(becomes_true([this] { return traps_[3].caught == Site::load; }));
+  group_.erase(2);
+  ASSERT_EQ(message_of(member(1).write("with the loading member", 60s)), "no error");
+
+  EXPECT_FALSE(member(3).status().is_serving);
+  EXPECT_LT(member(3).status().applied, 40U) << "the status describes the state that local reads get";
+  EXPECT_LE(member(3).read_local(&Lines::lines, 60s).value().size(), 3U);
+  EXPECT_TRUE(becomes_true([this] { return message_of(member(3).read(&Lines::lines, 20ms)).contains("with load()"); }));
+  EXPECT_TRUE(becomes_true([this] {
+    (void)member(1).transfer_leadership(3);
+    const std::scoped_lock lock(mutex_);
+    return log_.contains("3: handing over to member 1");
+  }));
+  traps_[3].blocks = Site::none;
+  EXPECT_TRUE(member(3).read(&Lines::lines, 60s).value() == member(1).read(&Lines::lines, 60s).value());
+}
+
+TEST_F(SlowCode, a_starting_member_votes_and_acknowledges_while_it_loads_its_own_snapshot) {
+  const Members members = list({1, 2});
+  start(members);
+  ASSERT_TRUE(member(2).snapshot());
+  group_.clear();
+  start_one(1, members);
+  Member<Trapped>& other = member(1);
+  traps_[2].blocks = Site::load;
+  std::atomic<bool> is_open = false;
+  std::thread opener([&] {
+    start_one(2, members);
+    is_open = true;
+  });
+  EXPECT_EQ(message_of(other.write("during the start", 60s)), "no error");
+  EXPECT_FALSE(is_open) << "open() has to return the error of a load";
+  traps_[2].blocks = Site::none;
+  opener.join();
+  EXPECT_THAT(member(2).read(&Lines::lines, 60s).value(), ::testing::ElementsAre("first", "first", "during the start"));
+}
+
 TEST_F(SlowCode, closing_abandons_a_load_and_keeps_no_part_of_it) {
   const Members members = list({1, 2, 3});
   start(members);
-  for (int each = 0; each < 4; ++each) {
-    ASSERT_TRUE(member(1).write(std::string(600'000, 'x'), 60s));
-  }
-  const auto has_first_segment = [this](std::uint32_t id) {
-    return std::filesystem::exists(options(id, {}).directory / "log/00000000000000000001.log");
-  };
-  ASSERT_TRUE(
-      becomes_true([&] { return member(1).write("a", 60s) && !has_first_segment(1) && !has_first_segment(2); }));
+  compact({1, 2});
   group_.erase(3);
   std::filesystem::remove_all(options(3, {}).directory);
   traps_[3].blocks = Site::load;

@@ -545,11 +545,13 @@ void Judges::snapshot_saved(raft::LogId point, std::uint64_t digest) {
   }
 }
 
-void Judges::snapshot_installed(NodeId id, raft::LogId point, std::uint64_t digest) {
+void Judges::snapshot_installed(NodeId id, raft::LogId point, std::optional<std::uint64_t> digest) {
   if (ignores({"I-112"})) {
     return;
   }
-  snapshot_saved(point, digest);
+  if (digest) {
+    snapshot_saved(point, *digest);
+  }
   Server& server = server_of(id);
   const Position held = position_of_snapshot(server, point);
   server.memory.reset(point.index, held);

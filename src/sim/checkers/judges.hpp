@@ -66,7 +66,7 @@ class Judges : public CheckCounter {
   // `digest` is the digest of the state after the entry.
   void applied(const raft::Core& core, Index index, std::uint64_t digest);
   void snapshot_saved(raft::LogId point, std::uint64_t digest);
-  void snapshot_installed(NodeId server, raft::LogId point, std::uint64_t digest);
+  void snapshot_installed(NodeId server, raft::LogId point, std::optional<std::uint64_t> digest);
 
   // These record the outcome of each write for I-204. `mark` identifies the write, and `index` is its log position.
   void proposed(std::uint64_t mark);

@@ -203,6 +203,8 @@ class Server : private host::DiskEnvironment,
   virtual void apply_all() = 0;
   // Returns whether the application is in a call that takes simulated time. It asks for a turn when the call ends.
   [[nodiscard]] virtual bool is_in_slow_call() const { return false; }
+  // Returns whether an installed snapshot is still being loaded. The program then checks the new state itself.
+  [[nodiscard]] virtual bool is_loading() const { return false; }
   // Answers the reads that Raft has confirmed or refused. Only `reads` and `refused_reads` are set in `output`.
   virtual void answer_reads(const node::Output& output) = 0;
   virtual void before_snapshot() {}

@@ -525,7 +525,7 @@ void Server::on_snapshot_installed(raft::LogId point) {
   process_->staging.reset();
   process_->closed_through = Index{};
   after_installation();
-  around_.judges.snapshot_installed(id_, point, true_digest());
+  around_.judges.snapshot_installed(id_, point, is_loading() ? std::nullopt : std::optional(true_digest()));
 }
 
 // snapshot chunks are written in order, and an installed snapshot is complete.

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <fmt/format.h>
+#include <memory>
 #include <optional>
 
 #include "base/ensure.hpp"
@@ -66,6 +67,12 @@ class SnapshotReader {
   [[nodiscard]] std::vector<formats::AttachedFile> attached_files() const;
   // Checks the next piece of the attachments, like AttachmentCheck::step(). Call it after the last wave.
   Result<std::uint64_t> check_attachments(bool reads_contents = true);
+  // Gives up the attachments, so that the reader may outlive its directory.
+  void leave_directory() {
+    check_.reset();
+    hold_ = nullptr;
+    directory_ = nullptr;
+  }
 
  private:
   SnapshotReader(const formats::ContentFormat& format, SnapshotFile file) : format_(&format), file_(std::move(file)) {}
@@ -356,24 +363,26 @@ Result<void> verify_attachments(SnapshotReader& reader, const formats::SnapshotS
   }
 }
 
-// Reads the file a second time, with one wave in memory.
-Result<void> let_sink_pull(SnapshotReader& reader, const formats::SnapshotSink& sink) {
-  SnapshotReader::Wave wave;
-  std::size_t position = 0;
-  const auto next_block = [&]() -> Result<std::string> {
-    if (position == wave.blocks.size()) {
-      const Result<std::uint64_t> goes_on = sink.block ? sink.block({}) : 0;
-      Result<SnapshotReader::Wave> next = goes_on ? reader.next_wave() : std::unexpected(goes_on.error());
+// Reads the file a second time, with one wave in memory. The sink may keep `next_block`, which owns the open file. The
+// attachments stay at their paths only until pull() returns.
+Result<void> let_sink_pull(SnapshotReader&& verified, const formats::SnapshotSink& sink) {
+  const auto reader = std::make_shared<SnapshotReader>(std::move(verified));
+  const auto wave = std::make_shared<SnapshotReader::Wave>();
+  const auto next_block = [reader, wave, position = std::size_t{0}]() mutable -> Result<std::string> {
+    if (position == wave->blocks.size()) {
+      Result<SnapshotReader::Wave> next = reader->next_wave();
       if (!next) {
         return std::unexpected(next.error());
       }
-      wave = std::move(*next);
+      *wave = std::move(*next);
       position = 0;
     }
-    return wave.blocks.empty() ? std::string() : formats::open_block(wave.blocks[position++]);
+    return wave->blocks.empty() ? std::string() : formats::open_block(wave->blocks[position++]);
   };
-  const Result<void> rewound = reader.rewind();
-  return rewound ? sink.pull({.next_block = next_block, .files = reader.attached_files()}) : rewound;
+  Result<void> done = reader->rewind();
+  done = done ? sink.pull({.next_block = next_block, .files = reader->attached_files()}) : done;
+  reader->leave_directory();
+  return done;
 }
 
 Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const SnapshotFile& file,
@@ -390,8 +399,9 @@ Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const
     done = done ? deliver_all(*reader, file, sink, executor) : done;
   }
   done = done ? verify_attachments(*reader, sink) : done;
-  done = done && sink.pull ? let_sink_pull(*reader, sink) : done;
-  return done ? Result<formats::SnapshotHeader>(reader->header()) : std::unexpected(done.error());
+  formats::SnapshotHeader header = reader->header();
+  done = done && sink.pull ? let_sink_pull(std::move(*reader), sink) : done;
+  return done ? Result<formats::SnapshotHeader>(std::move(header)) : std::unexpected(done.error());
 }
 
 Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, const std::string& folder,
