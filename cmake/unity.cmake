@@ -31,6 +31,7 @@ set(QUORATE_BATCHES
   "past=cli/(past|history|edits)/"
   "reports=cli/(reports|caps|access)/"
   "protocols=lab/(raft|paxos|multi_paxos|zab|consensus|gossip)/"
+  "shrink=lab/shrink/"
   "config=server/(config|startup)/"
   "console=server/admin/(console|cluster)/"
   "admin=server/admin/"

@@ -1,18 +1,21 @@
 #include "cli/lab/run.hpp"
 
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 #include <utility>
 
 #include "base/ensure.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/lab/output_file.hpp"
+#include "cli/lab/playground_link.hpp"
 #include "cli/lab/story.hpp"
 #include "lab/built_in.hpp"
 #include "lab/framework/session.hpp"
 #include "lab/framework/unchecked.hpp"
 #include "lab/protocols.hpp"
 #include "lab/raft/scripts.hpp"
+#include "lab/shrink/shrink.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -23,10 +26,13 @@ constexpr std::size_t scenario_story_lines = 60;
 
 std::string lab_running;  // The command that replays the current run. It is printed if an assertion fails.
 
+void note_lab_run(const LabRunOptions& options, std::uint64_t seed) {
+  lab_running = lab_replay_command(options, seed);
+  set_failure_context([] { return "Replay: " + lab_running; });
+}
+
 Result<std::unique_ptr<lab::Session>> play_lab_run(const lab::Protocol& protocol, const lab::Scenario& scenario,
                                                    const LabRunOptions& options, lab::Listeners listeners) {
-  lab_running = lab_replay_command(options, scenario.setup.seed);
-  set_failure_context([] { return "Replay: " + lab_running; });
   auto session = lab::Session::open(protocol, scenario, std::move(listeners));
   const Result<void> played = session ? (*session)->finish() : std::unexpected(session.error());
   if (!played) {
@@ -58,8 +64,34 @@ std::string lab_verdict(const lab::Session& session, bool is_unchanged) {
     text += fmt::format("VIOLATED {} at {}: {}\n", violation.invariant, lab::format_duration(violation.time),
                         violation.details);
   }
-  return text + (session.violations().empty() ? what_held(lab::unchecked_invariants(session.simulation()))
-                                              : "Replay: " + lab_running + "\n");
+  return text + (session.violations().empty() ? what_held(lab::unchecked_invariants(session.simulation())) : "");
+}
+
+// The commands that shrink and replay a run, if it has violated an invariant.
+std::string lab_next_commands(const lab::Session& session, const LabRunOptions& options) {
+  if (session.violations().empty()) {
+    return {};
+  }
+  const std::string name = std::filesystem::path(options.scenario.value_or(options.protocol)).stem().string();
+  return fmt::format("Shrink: {0} --shrink --save {1}\nReplay: {0}\n", lab_running,
+                     lab_shell_word("shrunk-" + name + ".txt"));
+}
+
+std::string describe_shrunk_run(const lab::ShrunkRun& shrunk, const LabRunOptions& options) {
+  const std::string scenario = lab::format_scenario(shrunk.scenario);
+  std::string text =
+      fmt::format("\nShrunk from {} steps to {}, and from {} faults, repairs and requests to {}:\n\n{}\n",
+                  shrunk.before.steps, shrunk.after.steps, shrunk.before.commands, shrunk.after.commands, scenario);
+  if (!shrunk.scenario.setup.variant.empty()) {
+    text += shrunk.needs_variant ? "With --variant none, this scenario violates no invariant.\n"
+                                 : "The original run violates an invariant even with --variant none.\n";
+  }
+  if (options.save) {
+    return text + fmt::format("Replay: quorate lab run {0} --scenario {1}\nOpen in the playground: quorate play {1}\n",
+                              options.protocol, lab_shell_word(*options.save));
+  }
+  return text + fmt::format("Replay: {}\nOpen in the playground, while `quorate play` runs: http://127.0.0.1:{}/{}\n",
+                            lab_running, playground_port, playground_fragment(scenario));
 }
 
 lab::Fields lab_result_fields(const lab::Session& session) {
@@ -77,7 +109,9 @@ void print_lab_result(const std::string& text, const LabRunOptions& options) {
   (void)write_stdout(options.is_json ? for_stdout(text, Lines::keep) : escape_controls(text, Lines::keep));
 }
 
-Result<bool> run_one_lab_seed(const lab::Protocol& protocol, const LabPlan& plan, const LabRunOptions& options) {
+// Plays the scenario with its story, and writes the files that the flags ask for.
+Result<std::unique_ptr<lab::Session>> record_lab_run(const lab::Protocol& protocol, const lab::Scenario& scenario,
+                                                     const LabRunOptions& options, bool saves_as_written) {
   LabOutputFile trace(options.trace.value_or(""));
   lab::Listeners listeners{.wants_story = true, .wants_messages = options.is_verbose, .trace = nullptr};
   if (options.trace) {
@@ -86,31 +120,70 @@ Result<bool> run_one_lab_seed(const lab::Protocol& protocol, const LabPlan& plan
       trace.write("\n");
     };
   }
-  const auto played = play_lab_run(protocol, plan.scenario, options, std::move(listeners));
+  auto played = play_lab_run(protocol, scenario, options, std::move(listeners));
   if (!played) {
     return std::unexpected(played.error());
   }
-  const lab::Session& session = **played;
   LabOutputFile saved(options.save.value_or(""));
   if (options.save) {
-    saved.write(session.save());
+    saved.write(saves_as_written ? lab::format_scenario(scenario) : (*played)->save());
   }
   for (LabOutputFile* file : {&trace, &saved}) {
     if (const auto closed = file->close(); !closed) {
       return std::unexpected(closed.error());
     }
   }
+  return played;
+}
+
+// `json` has further keys for the result.
+Result<bool> shrink_lab_run(const lab::Protocol& protocol, const lab::Scenario& scenario, const LabRunOptions& options,
+                            lab::Fields json) {
+  lab_running += " --shrink";
+  const auto shrunk = lab::shrink(protocol, scenario);
+  const auto played =
+      shrunk ? record_lab_run(protocol, shrunk->scenario, options, true) : std::unexpected(shrunk.error());
+  if (!played) {
+    return std::unexpected(played.error());
+  }
+  const lab::Session& session = **played;
+  const std::size_t lines_max = options.is_verbose ? lab::Recorder::story_lines_max + 1 : scenario_story_lines;
+  json.add("shrunk", shrunk->fields());
+  const std::string text = options.is_json ? lab_result_fields(session).append(json).json() + "\n"
+                                           : format_lab_story(session, lines_max) + lab_verdict(session, true) +
+                                                 describe_shrunk_run(*shrunk, options);
+  print_lab_result(text, options);
+  return false;
+}
+
+Result<bool> run_one_lab_seed(const lab::Protocol& protocol, const LabPlan& plan, const LabRunOptions& options) {
+  note_lab_run(options, plan.scenario.setup.seed);
+  if (options.wants_shrink) {
+    const auto original = play_lab_run(protocol, plan.scenario, options, {});
+    if (original && !(*original)->violations().empty()) {
+      return shrink_lab_run(protocol, plan.scenario, options, {});
+    }
+  }
+  const auto played = record_lab_run(protocol, plan.scenario, options, false);
+  if (!played) {
+    return std::unexpected(played.error());
+  }
+  const lab::Session& session = **played;
   const std::size_t lines_max = options.is_verbose ? lab::Recorder::story_lines_max + 1
                                 : options.scenario ? scenario_story_lines
                                                    : random_story_lines;
   const std::string text = options.is_json
                                ? lab_result_fields(session).json() + "\n"
-                               : format_lab_story(session, lines_max) + lab_verdict(session, plan.is_unchanged);
+                               : format_lab_story(session, lines_max) + lab_verdict(session, plan.is_unchanged) +
+                                     lab_next_commands(session, options);
   print_lab_result(text, options);
   return session.violations().empty() && (session.failures().empty() || !plan.is_unchanged);
 }
 
 Result<bool> run_lab_seeds(const lab::Protocol& protocol, lab::Scenario scenario, const LabRunOptions& options) {
+  if (!options.wants_shrink && (options.trace || options.save || options.is_verbose)) {
+    return lab::invalid("--trace, --save and --verbose describe one run, so with --seeds they need --shrink");
+  }
   const std::string range = options.seeds.value_or("");
   const std::size_t dots = range.find("..");
   const auto first = lab::parse_seed(range.substr(0, dots));
@@ -125,15 +198,20 @@ Result<bool> run_lab_seeds(const lab::Protocol& protocol, lab::Scenario scenario
   std::vector<lab::Named> unchecked;  // The longest list of unchecked invariants that any seed produced.
   for (std::uint64_t done = 0; done < count; ++done) {
     scenario.setup.seed = *first + done;
+    note_lab_run(options, scenario.setup.seed);
     const auto played = play_lab_run(protocol, scenario, options, {});
     if (!played) {
       return std::unexpected(played.error());
     }
     const lab::Session& session = **played;
+    if (!session.violations().empty() && options.wants_shrink) {
+      return shrink_lab_run(protocol, scenario, options, lab::Fields().add("seeds", done + 1));
+    }
     if (!session.violations().empty()) {
-      const std::string text = options.is_json ? lab_result_fields(session).add("seeds", done + 1).json() + "\n"
-                                               : fmt::format("{}, seed {}\n{}", protocol.name, scenario.setup.seed,
-                                                             lab_verdict(session, false));
+      const std::string text = options.is_json
+                                   ? lab_result_fields(session).add("seeds", done + 1).json() + "\n"
+                                   : fmt::format("{}, seed {}\n{}", protocol.name, scenario.setup.seed,
+                                                 lab_verdict(session, false) + lab_next_commands(session, options));
       print_lab_result(text, options);
       return false;
     }
@@ -159,7 +237,7 @@ Result<bool> run_raft_script(const lab::BuiltInFile& script, const LabRunOptions
   plain.protocol = options.protocol;
   plain.scenario = options.scenario;
   if (lab_replay_command(options, 0) != lab_replay_command(plain, 0) || options.seed || options.seeds ||
-      options.trace || options.save || options.is_json) {
+      options.trace || options.save || options.is_json || options.wants_shrink) {
     return lab::invalid(fmt::format("{} is a script of the Raft core's tests, and takes no other flags", script.name));
   }
   const lab::ScriptResult result = lab::play_raft_script(script.text);

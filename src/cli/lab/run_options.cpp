@@ -190,6 +190,8 @@ Result<void> apply_setup_flags(const LabRunOptions& options, lab::Setup& setup) 
   return {};
 }
 
+}  // namespace
+
 std::string lab_shell_word(const std::string& word) {
   constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=.,:/@";
   if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) {
@@ -197,8 +199,6 @@ std::string lab_shell_word(const std::string& word) {
   }
   return "'" + lab::join(lab::split_at(word, '\''), 0, "'\\''") + "'";
 }
-
-}  // namespace
 
 Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions& options) {
   const auto faults = asked_faults(options);

@@ -6,7 +6,11 @@
 #include <memory>
 #include <utility>
 
+#include "cli/connect/terminal.hpp"
+#include "cli/input/input_file.hpp"
+#include "cli/lab/playground_link.hpp"
 #include "cli/play/routes.hpp"
+#include "cli/play/run_request.hpp"
 #include "lab/framework/scenario.hpp"
 #include "net/http/service.hpp"
 #include "server/process/exit_codes.hpp"
@@ -16,7 +20,19 @@
 namespace quorate::cli {
 namespace {
 
-constexpr std::uint16_t playground_port = 8100;
+constexpr std::size_t linked_scenario_bytes_max = 64U << 10;
+
+// Reads a scenario file, and returns the fragment of the link that opens it.
+Result<std::string> link_to_scenario_file(const std::string& file) {
+  const auto text = read_text_file(file, linked_scenario_bytes_max);
+  if (!text) {
+    return std::unexpected(text.error());
+  }
+  if (const auto request = play::parse_run_request(lab::Fields().add("text", *text).json()); !request) {
+    return lab::invalid(file + ": " + request.error().message);
+  }
+  return playground_fragment(*text);
+}
 
 // Checks for a stop signal on a timer. A signal thread is not an option, because replays fork, which is safe only with
 // a single thread.
@@ -37,10 +53,15 @@ Result<net::Listener> listen_for_playground(std::uint16_t port) {
   return addresses ? net::Listener::open(addresses->front(), backlog) : std::unexpected(addresses.error());
 }
 
-server::ExitCode serve_playground(std::uint16_t port) {
+server::ExitCode serve_playground(std::uint16_t port, const std::string& file) {
   if (web::assets().empty()) {
     std::fputs("quorate play: this binary was built without the web pages (QUORATE_CONSOLE=OFF)\n", stderr);
     return server::ExitCode::unexpected;
+  }
+  const auto fragment = file.empty() ? Result<std::string>() : link_to_scenario_file(file);
+  if (!fragment) {
+    report("play", fragment.error().message);
+    return server::ExitCode::invalid_config;
   }
   server::Signals signals;
   auto listener = listen_for_playground(port);
@@ -55,7 +76,7 @@ server::ExitCode serve_playground(std::uint16_t port) {
     std::fprintf(stderr, "quorate play: %s\n", served.error().message.c_str());
     return server::ExitCode::unexpected;
   }
-  std::printf("The playground is at http://%s/\nPress Ctrl-C to stop.\n", address.c_str());
+  std::printf("The playground is at http://%s/%s\nPress Ctrl-C to stop.\n", address.c_str(), fragment->c_str());
   std::fflush(stdout);
   stop_playground_on_signal(service, signals);
   service.run();
@@ -68,7 +89,10 @@ void add_play(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand("play", "Watch and break Raft and the lab's other protocols in a browser");
   const auto port = std::make_shared<std::uint16_t>(playground_port);
   command->add_option("--port", *port, "The port on 127.0.0.1; default 8100, and 0 chooses a free one")->type_name("N");
-  command->callback([port, &exit_code] { exit_code = static_cast<int>(serve_playground(*port)); });
+  const auto file = std::make_shared<std::string>();
+  command->add_option("scenario", *file, "A scenario file of at most 64 KiB, which the printed address opens")
+      ->type_name("FILE");
+  command->callback([port, file, &exit_code] { exit_code = static_cast<int>(serve_playground(*port, *file)); });
 }
 
 }  // namespace quorate::cli

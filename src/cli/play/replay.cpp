@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lab/framework/session.hpp"
+#include "lab/shrink/shrink.hpp"
 
 namespace quorate::cli::play {
 namespace {
@@ -129,6 +130,24 @@ class Replay {
   std::unique_ptr<lab::Session> session_;
 };
 
+Result<std::string> answer_with_shrunk(lab::Fields answer, const lab::Protocol& protocol,
+                                       const lab::Scenario& scenario) {
+  const auto shrunk = lab::shrink(protocol, scenario);
+  if (!shrunk) {
+    return std::unexpected(shrunk.error());
+  }
+  return answer.add("shrunk", shrunk->fields()).json();
+}
+
+Result<std::string> shrink_requested_run(const RunRequest& request) {
+  const auto saved = save_run(request);
+  const auto scenario = saved ? lab::parse_scenario(*saved) : std::unexpected(saved.error());
+  if (!scenario) {
+    return std::unexpected(scenario.error());
+  }
+  return answer_with_shrunk({}, *request.protocol, *scenario);
+}
+
 }  // namespace
 
 Result<std::string> trace_run(const RunRequest& request) {
@@ -153,6 +172,9 @@ Result<std::string> save_run(const RunRequest& request) {
 }
 
 Result<std::string> search_violation(const RunRequest& request) {
+  if (request.shrink == ShrinkTarget::this_run) {
+    return shrink_requested_run(request);
+  }
   RunRequest trial{.protocol = request.protocol, .scenario = request.scenario, .actions = {}, .until = 0};
   lab::Fields result;
   std::uint64_t seeds = 0;
@@ -165,6 +187,9 @@ Result<std::string> search_violation(const RunRequest& request) {
     steps += replay.session().position();
     if (!replay.session().violations().empty()) {
       result.add("seed", std::to_string(trial.scenario.setup.seed));
+      if (request.shrink == ShrinkTarget::found_run) {
+        return answer_with_shrunk(result.add("seeds", seeds), *request.protocol, trial.scenario);
+      }
       break;
     }
   }

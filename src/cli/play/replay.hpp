@@ -30,6 +30,10 @@ inline constexpr std::uint64_t search_steps_max = 10'000'000;
 // Searches for a seed that violates an invariant, counting up from the scenario's seed. The user's actions are ignored.
 // Returns a JSON object in which `seeds` is the number of seeds tried. If the search succeeded, `seed` is the violating
 // seed, as a string.
+//
+// With ShrinkTarget::found_run, `shrunk` is that run as a short scenario (lab::ShrunkRun::fields()). With
+// ShrinkTarget::this_run there is no search: `shrunk` is the only key, and comes from the requested run with its
+// actions.
 [[nodiscard]] Result<std::string> search_violation(const RunRequest& request);
 
 }  // namespace quorate::cli::play

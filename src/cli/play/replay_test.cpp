@@ -35,6 +35,24 @@ TEST(PlaygroundReplay, a_run_stops_at_a_violation_a_mistake_or_a_limit) {
               ::testing::HasSubstr(R"("us":600000000,"stopped":"The playground ends a run after 600s.")"));
 }
 
+TEST(PlaygroundReplay, a_search_shrinks_the_run_that_it_finds_if_asked) {
+  const std::string run = R"({"protocol":"2pc","scenario":"random","variant":"majority-commits")";
+  std::string plain = replayed(run + "}", search_violation);
+  plain.pop_back();
+  EXPECT_THAT(replayed(run + R"(,"shrink":"found"})", search_violation),
+              ::testing::StartsWith(plain + R"(,"shrunk":{"text":)"));
+}
+
+TEST(PlaygroundReplay, the_actions_of_a_failing_run_are_shrunk) {
+  const std::string run = R"({"protocol":"raft","variant":"reply-early","shrink":"this","until":3000000)";
+  EXPECT_THAT(replayed(run + "}", search_violation), ::testing::HasSubstr("nothing to shrink"));
+  const std::string actions =
+      R"(,"actions":[{"command":"pause 2"},{"step":1,"us":2000000,"command":"write leader x"}]})";
+  const std::string answer = replayed(run + actions, search_violation);
+  EXPECT_THAT(answer, ::testing::HasSubstr("write leader x"));
+  EXPECT_THAT(answer, ::testing::Not(::testing::HasSubstr("pause")));
+}
+
 TEST(PlaygroundReplay, bad_requests_are_refused_with_their_reason) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"[", "JSON object"},
@@ -48,6 +66,7 @@ TEST(PlaygroundReplay, bad_requests_are_refused_with_their_reason) {
       {R"({"protocol":"raft","set":{"batch":"0"}})", "parameter batch"},
       {R"({"protocol":"raft","until":600000001})", "`until`"},
       {R"({"protocol":"raft","until":-1})", "`until`"},
+      {R"({"protocol":"raft","shrink":true})", "`shrink`"},
       {R"({"protocol":"gossip","servers":"65"})", "1 to 64"},
       {R"({"text":"protocol gossip\nservers 65"})", "at most 64 servers"},
       {R"({"protocol":"raft","actions":{}})", "list of at most"},

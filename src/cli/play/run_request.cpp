@@ -142,6 +142,18 @@ Result<void> read_actions(const RequestJson& json, std::vector<UserAction>& acti
   return {};
 }
 
+Result<void> read_shrink_target(const RequestJson& json, ShrinkTarget& target) {
+  const auto word = request_text(json, "shrink");
+  if (word && *word == "found") {
+    target = ShrinkTarget::found_run;
+  } else if (word && *word == "this") {
+    target = ShrinkTarget::this_run;
+  } else if (!word || !word->empty()) {
+    return lab::invalid(R"(`shrink` must be "found" or "this")");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<RunRequest> parse_run_request(std::string_view body) {
@@ -153,6 +165,7 @@ Result<RunRequest> parse_run_request(std::string_view body) {
   Result<void> read = read_scenario(json, request);
   read = read ? read_setup(json, request.scenario.setup) : read;
   read = read ? read_actions(json, request.actions) : read;
+  read = read ? read_shrink_target(json, request.shrink) : read;
   const auto until = request_number(json, "until", run_time_max);
   if (!read || !until) {
     return std::unexpected(read ? until.error() : read.error());

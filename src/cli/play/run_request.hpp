@@ -27,11 +27,15 @@ struct UserAction {
   std::string command;
 };
 
+// Which run a search reduces to a short scenario.
+enum class ShrinkTarget : std::uint8_t { none, found_run, this_run };
+
 struct RunRequest {
   const lab::Protocol* protocol = nullptr;
   lab::Scenario scenario;  // The scenario to run, with defaults filled in for everything its setup omits.
   std::vector<UserAction> actions;
   lab::Time until = 0;
+  ShrinkTarget shrink = ShrinkTarget::none;
 };
 
 // Reads a JSON object with these keys. Only one of the first two is required.
@@ -42,6 +46,7 @@ struct RunRequest {
 //                      correct protocol.
 //   actions            Objects with `step`, `us` and `command`.
 //   until              Microseconds.
+//   shrink             "found" or "this"; see search_violation().
 // The error is a sentence for the user.
 [[nodiscard]] Result<RunRequest> parse_run_request(std::string_view body);
 

@@ -144,6 +144,14 @@ Result<void> Commands::check(const Protocol& protocol, const Words& words) {
   return usage;
 }
 
+Result<void> Commands::issue(std::string_view source, const Words& words) {
+  auto done = execute(words);
+  if (done) {
+    simulation_.recorder().note_command(source, words);
+  }
+  return done;
+}
+
 Result<void> Commands::execute(const Words& words) {
   const Protocol& protocol = simulation_.protocol();
   if (auto checked = check(protocol, words); !checked) {
@@ -215,7 +223,7 @@ Result<void> Commands::at(const Words& words) {
     return invalid(fmt::format("{} is in the past: it is {} now", words[1], format_duration(simulation_.now())));
   }
   simulation_.after(*time - simulation_.now(), [this, words] {
-    const auto result = execute(Words(words.begin() + 2, words.end()));
+    const auto result = issue("at", Words(words.begin() + 2, words.end()));
     if (!result && result.error().code == ErrorCode::not_found) {
       tell(0, fmt::format("`{}` is skipped: {}.", join(words, 2), result.error().message));
     } else if (!result && late_error_) {
@@ -291,7 +299,7 @@ void Commands::run_operation() {
     command = fmt::format("write {} v{}", std::min(target, simulation_.size()), operations_);
   }
   is_in_workload_ = true;
-  std::ignore = execute(split_words(command));  // It may fail, for example if there is no leader.
+  std::ignore = issue("workload", split_words(command));  // It may fail, for example if there is no leader.
   is_in_workload_ = false;
 }
 
@@ -328,7 +336,7 @@ Result<void> Commands::change_status(const Words& words) {
   }
   if (words.size() > 2) {
     const Words repair = {verb == "crash" ? "start" : "resume", fmt::format("{}", fmt::join(*ids, ","))};
-    simulation_.after(*duration, [this, repair] { std::ignore = execute(repair); });
+    simulation_.after(*duration, [this, verb, repair] { std::ignore = issue(verb, repair); });
   }
   return {};
 }

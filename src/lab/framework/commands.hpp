@@ -26,7 +26,8 @@ class Commands {
 
   // Checks what can be checked before the run: the command's name and the number of its arguments.
   [[nodiscard]] static Result<void> check(const Protocol& protocol, const Words& words);
-  Result<void> execute(const Words& words);
+  // Runs the command. If it succeeds, it is reported to the listener with this IssuedCommand::source.
+  Result<void> issue(std::string_view source, const Words& words);
   // The first error of a command that `at` had scheduled.
   [[nodiscard]] const Result<void>& late_error() const { return late_error_; }
 
@@ -37,6 +38,7 @@ class Commands {
     Result<void> (Commands::*run)(const Words&);
   };
   [[nodiscard]] static const Entry* find(std::string_view name);
+  Result<void> execute(const Words& words);
 
   Result<void> at(const Words& words);
   Result<void> say(const Words& words);

@@ -151,7 +151,7 @@ void Nemesis::crash_around_write(Id id, Time until_durable) {
 void Nemesis::run(const std::string& command) {
   // A protocol-specific fault may be impossible in the current state, and is then skipped.
   if (!command.empty()) {
-    std::ignore = simulation_.execute(command);
+    std::ignore = simulation_.execute("faults", command);
   }
 }
 

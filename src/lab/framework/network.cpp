@@ -37,12 +37,22 @@ void Network::send(Id from, Id to, std::shared_ptr<const Payload> payload) {
   ++counters.by_type[payload->type()];
   counters.bytes += payload->bytes();
   const std::uint64_t id = launch(Packet{.from = from, .to = to, .payload = std::move(payload)}, 0);
-  if (is_blocked(in_flight_.rbegin()->second)) {
+  const Packet& packet = in_flight_.rbegin()->second;
+  if (is_blocked(packet)) {
     drop(id, "cut");
   } else if (happens(rates_.loss)) {
+    note_fault("loss", "drop", packet, 0);
     drop(id, "loss");
   } else if (happens(rates_.duplication)) {
+    note_fault("duplicate", "repeat", packet, packet.due - packet.sent - 1);
     duplicate(id);
+  }
+}
+
+void Network::note_fault(std::string_view source, std::string_view verb, const Packet& packet, Time delay) const {
+  if (recorder_.wants_commands()) {
+    const std::string command = fmt::format("{} {} {} {}", verb, packet.from, packet.to, packet.payload->type());
+    recorder_.note_command(source, split_words(command), delay);
   }
 }
 
@@ -72,6 +82,8 @@ void Network::schedule(Packet& packet) {
   Time latency = random_.between(used.latency.low, used.latency.high);
   if (happens(rates_.delay)) {
     latency = random_.between(latency, latency * delay_factor_max);
+    note_fault("delay", "hold", packet, 0);
+    recorder_.note_command("delay", {"release"}, latency - used.latency.low);
   }
   packet.due = std::max(raw(scheduler_.now()) + latency, is_fifo_ ? used.last_due : 0);
   used.last_due = packet.due;

@@ -100,6 +100,8 @@ class Network {
   void schedule(Packet& packet);
   bool set_cut(const Route& route, bool is_cut);
   void record(const Packet& packet, std::string_view event, Fields fields);
+  // Reports a random fault as the command `verb FROM TO TYPE`, which has about the same effect after `delay`.
+  void note_fault(std::string_view source, std::string_view verb, const Packet& packet, Time delay) const;
 
   sim::Scheduler& scheduler_;
   Recorder& recorder_;

@@ -90,7 +90,8 @@ class World {
   // Adds to a counter of the protocol's own. Counters are printed, and scenarios can expect their values.
   virtual void count(std::string_view counter, std::int64_t amount) = 0;
   // Runs a scenario command that takes no time, such as "crash 2" or "write leader x", at once. Not for use by nodes.
-  virtual Result<void> execute(std::string_view command) = 0;
+  // `source` is the name of the command that causes it.
+  virtual Result<void> execute(std::string_view source, std::string_view command) = 0;
   // Rebuilds a node after a command has changed its durable state. This is not counted or reported as a crash.
   virtual void reload(Id id) = 0;
   // Calls `action` after `delay`, whatever happens to the nodes.

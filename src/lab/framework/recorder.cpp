@@ -41,6 +41,12 @@ void Recorder::violate(std::string_view invariant, std::string details) {
       Violation{.invariant = std::string(invariant), .details = std::move(details), .time = now(), .step = step_});
 }
 
+void Recorder::note_command(std::string_view source, const Words& words, Time delay) const {
+  if (wants_commands()) {
+    listeners_.command(IssuedCommand{.time = now() + delay, .source = std::string(source), .words = words});
+  }
+}
+
 void Recorder::note_liveness_check(std::string_view invariant) {
   is_liveness_checked_ = true;
   trace(0, "checked", Fields().add("invariant", invariant));

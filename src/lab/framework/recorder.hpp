@@ -16,11 +16,21 @@
 
 namespace quorate::lab {
 
+// A command that has run, or one that imitates a random fault of the network.
+struct IssuedCommand {
+  Time time = 0;
+  // The name of the command that caused this one, such as "faults", "workload" or "loss". It is empty for a line of the
+  // scenario and for an action of the user.
+  std::string source;
+  Words words;
+};
+
 // Selects the outputs of a run. Only those are formatted, and the selection never changes the run itself.
 struct Listeners {
   bool wants_story = false;
   bool wants_messages = false;                       // The story also names each message that arrives or is lost.
   std::function<void(std::string_view line)> trace;  // Called with each trace line, without the newline.
+  std::function<void(IssuedCommand)> command = nullptr;
 };
 
 struct StoryLine {
@@ -70,12 +80,15 @@ class Recorder {
   [[nodiscard]] bool is_tracing() const { return listeners_.trace != nullptr; }
   [[nodiscard]] bool is_narrating() const { return listeners_.wants_story || is_tracing(); }
   [[nodiscard]] bool wants_messages() const { return listeners_.wants_messages; }
+  [[nodiscard]] bool wants_commands() const { return listeners_.command != nullptr; }
 
   // The number of the current step, which trace lines and violations carry.
   void set_step(std::uint64_t step) { step_ = step; }
   void trace(Id node, std::string_view event, const Fields& fields = {}) const;
   void tell(StoryLine::Kind kind, Id node, std::string text);
   void violate(std::string_view invariant, std::string details);
+  // Tells the listener of a command that takes effect after `delay`.
+  void note_command(std::string_view source, const Words& words, Time delay = 0) const;
 
   void note_liveness_check(std::string_view invariant);
   // Invalidates an earlier liveness check. Call it for commands that change a node without reporting a fault.

@@ -46,6 +46,10 @@ bool is_control_character(char c) {
 
 }  // namespace
 
+bool is_wait(const Words& words) {
+  return words[0] == "run" || words[0] == "step" || words[0] == "settle";
+}
+
 Result<Scenario> parse_scenario(std::string_view text) {
   if (text.size() > scenario_bytes_max) {
     return invalid(fmt::format("a scenario has at most {} bytes", scenario_bytes_max));

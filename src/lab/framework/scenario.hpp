@@ -28,6 +28,8 @@ struct Scenario {
   void add(std::string_view command) { lines.push_back(Line{.number = 0, .words = split_words(command)}); }
 };
 
+// Whether the line lets time pass: `run`, `step` or `settle`.
+[[nodiscard]] bool is_wait(const Words& words);
 // Reads the header and splits the commands into words; Session::open() checks them. Errors begin with "line N: ".
 [[nodiscard]] Result<Scenario> parse_scenario(std::string_view text);
 // The text that parse_scenario() reads back.

@@ -10,10 +10,6 @@ namespace {
 
 constexpr Time usual_wait = seconds(60);  // The default time limit of `run until` and `settle`.
 
-bool is_wait(const Words& words) {
-  return words[0] == "run" || words[0] == "step" || words[0] == "settle";
-}
-
 std::string place_of(const Scenario::Line& line) {
   return fmt::format("{}`{}`", line.number == 0 ? "" : fmt::format("line {}: ", line.number), join(line.words));
 }
@@ -28,7 +24,9 @@ Session::Session(const Protocol& protocol, Scenario scenario, Listeners listener
     : scenario_(std::move(scenario)),
       expects_violation_(is_violation_expected),
       simulation_(protocol, scenario_.setup, std::move(listeners),
-                  [this](std::string_view command) { return commands_.execute(split_words(command)); }),
+                  [this](std::string_view source, std::string_view command) {
+                    return commands_.issue(source, split_words(command));
+                  }),
       commands_(simulation_) {}
 
 Result<std::unique_ptr<Session>> Session::open(const Protocol& protocol, Scenario scenario, Listeners listeners) {
@@ -246,7 +244,7 @@ Result<void> Session::run_line(const Scenario::Line& line) {
 Result<void> Session::run_command(const Words& words) {
   Recorder& recorder = simulation_.recorder();
   recorder.set_step(position() + 1);
-  auto done = commands_.execute(words);
+  auto done = commands_.issue({}, words);
   if (done) {
     if (recorder.is_tracing()) {
       recorder.trace(0, "command", Fields().add("words", join(words)));

@@ -22,7 +22,7 @@ namespace quorate::lab {
 
 class Simulation final : public World {
  public:
-  using Executor = std::function<Result<void>(std::string_view command)>;
+  using Executor = std::function<Result<void>(std::string_view source, std::string_view command)>;
   static constexpr TimeRange usual_disk_latency{ms(1), ms(2)};
 
   // `setup` is complete (complete_setup()). `executor` is what World::execute() calls.
@@ -78,7 +78,9 @@ class Simulation final : public World {
   [[nodiscard]] Result<Id> parse_node(std::string_view word) const override;
   void violate(std::string_view invariant, std::string details) override;
   void count(std::string_view counter, std::int64_t amount) override;
-  Result<void> execute(std::string_view command) override { return executor_(command); }
+  Result<void> execute(std::string_view source, std::string_view command) override {
+    return executor_(source, command);
+  }
   void reload(Id id) override;
   void after(Time delay, std::function<void()> action) override;
   void reply(Id id, std::uint64_t request, bool is_ok, std::string_view result) override;

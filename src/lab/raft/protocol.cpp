@@ -178,7 +178,7 @@ class RaftCluster final : public Cluster {
     for (const Id id : *ids) {
       if (world_.is_up(id) && server(id).core().role() != raft::Role::leader && !checker_.is_broken()) {
         world_.say("The election timer of {} runs out.", id);
-        std::ignore = world_.execute(fmt::format("timeout {}", id));
+        std::ignore = world_.execute("campaign", fmt::format("timeout {}", id));
       }
     }
     return {};
@@ -204,7 +204,7 @@ class RaftCluster final : public Cluster {
     }
     unseating_ = Unseating{.until = world_.now() + seconds(2), .term = {}, .waits_for_commit = false};
     cut_off(id);
-    return world_.execute(fmt::format("write {} lonely", id));
+    return world_.execute("unseat", fmt::format("write {} lonely", id));
   }
 
   // During `unseat`, cuts off each new leader, alternately right after its election and at its first commit.
@@ -224,8 +224,8 @@ class RaftCluster final : public Cluster {
 
   void cut_off(Id id) {
     unseating_.term = server(id).core().term();
-    world_.after(0, [this, id] { std::ignore = world_.execute(fmt::format("cut {} all", id)); });
-    world_.after(ms(500), [this, id] { std::ignore = world_.execute(fmt::format("heal {} all", id)); });
+    world_.after(0, [this, id] { std::ignore = world_.execute("unseat", fmt::format("cut {} all", id)); });
+    world_.after(ms(500), [this, id] { std::ignore = world_.execute("unseat", fmt::format("heal {} all", id)); });
   }
 
   Result<void> set_disk(Id id, const Words& words) {
