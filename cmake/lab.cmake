@@ -19,13 +19,13 @@ set(lab_protocols
   zookeeper
 )
 
-# Sets `variable` to the C++ initializers of a table of BuiltInFile. `folder` is a regular expression for the part of a file's
-# folder that belongs to its name.
+# Sets `variable` to the C++ initializers of a table of BuiltInFile. `folder` is a regular expression for a file's folder, with
+# one group around the part that belongs to the file's name.
 function(lab_embed variable pattern folder)
   file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${pattern})
   set(table "")
   foreach(file ${files})
-    if(file MATCHES "/testdata/(${folder})(.+/)?([^/]+)\\.txt$")
+    if(file MATCHES "/${folder}(.+/)?([^/]+)\\.txt$")
       set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
       file(READ ${file} text)
       string(APPEND table "    {\"${CMAKE_MATCH_1}${CMAKE_MATCH_3}\", R\"scenario(${text})scenario\"},\n")
@@ -34,8 +34,9 @@ function(lab_embed variable pattern folder)
   set(${variable} "${table}" PARENT_SCOPE)
 endfunction()
 
-lab_embed(lab_scenarios src/lab/*.txt "")
-lab_embed(lab_raft_scripts src/raft/testdata/*.txt "[^/]+/")
+lab_embed(lab_scenarios src/lab/*.txt "testdata/()")
+lab_embed(lab_raft_scripts src/raft/testdata/*.txt "testdata/([^/]+/)")
+lab_embed(lab_challenges src/lab/challenges/data/*.txt "challenges/data/()")
 list(TRANSFORM lab_protocols REPLACE ".+" "Protocol \\0_protocol()" OUTPUT_VARIABLE lab_declarations)
 list(TRANSFORM lab_protocols APPEND "_protocol()" OUTPUT_VARIABLE lab_calls)
 list(JOIN lab_declarations ";\n" lab_declarations)

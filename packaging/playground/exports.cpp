@@ -4,8 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/play/catalog.hpp"
-#include "cli/play/replay.hpp"
+#include "cli/play/calls.hpp"
 
 namespace quorate::cli::play {
 namespace {
@@ -13,19 +12,17 @@ namespace {
 std::string last_answer;
 
 Result<std::string> answer_call(std::string_view name, std::string_view body) {
-  if (name == "protocols") {
-    return describe_protocols();
+  for (const Call& call : calls()) {
+    if (call.name == name) {
+      return call.answer(body);
+    }
   }
-  const Result<RunRequest> run = parse_run_request(body);
-  if (!run) {
-    return std::unexpected(run.error());
-  }
-  return name == "trace" ? trace_run(*run) : name == "save" ? save_run(*run) : search_violation(*run);
+  return failure(ErrorCode::not_found, "the lab has no call '" + std::string(name) + "'");
 }
 
 }  // namespace
 
-// `name` is the last part of the route: protocols, trace, save or search. Returns false if the request was refused.
+// `name` is that of a Call. Returns false if the request was refused.
 extern "C" bool quorate_call(const char* name, const char* body) {
   Result<std::string> answer = answer_call(name, body);
   last_answer = answer ? std::move(*answer) : answer.error().message;

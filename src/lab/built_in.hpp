@@ -20,5 +20,7 @@ struct BuiltInFile {
 [[nodiscard]] std::span<const BuiltInFile> built_in_scenario_files();
 // Returns the embedded scripts, from src/raft/testdata/*/*.txt. Each is named "folder/file".
 [[nodiscard]] std::span<const BuiltInFile> built_in_raft_scripts();
+// Returns the embedded challenges, from src/lab/challenges/data/*.txt, sorted by name.
+[[nodiscard]] std::span<const BuiltInFile> built_in_challenge_files();
 
 }  // namespace quorate::lab

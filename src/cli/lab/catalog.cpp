@@ -30,7 +30,21 @@ lab::Words catalog_scripts(const lab::Protocol& protocol) {
   return names;
 }
 
-// Formats a titled list. A row without a name is shown as a bullet point.
+lab::Words survived_faults(const lab::Faults& faults) {
+  lab::Words names;
+  for (const auto& [is_survived, name] :
+       {std::pair(faults.loss, "loss"), std::pair(faults.duplication, "duplication"), std::pair(faults.delay, "delay"),
+        std::pair(faults.partition, "partitions"), std::pair(faults.crash, "crashes"),
+        std::pair(faults.pause, "pauses"), std::pair(faults.clock_jump, "clock jumps")}) {
+    if (is_survived) {
+      names.emplace_back(name);
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
 std::string catalog_section(std::string_view title, const std::vector<lab::Named>& rows) {
   std::size_t width = 0;
   for (const lab::Named& row : rows) {
@@ -51,21 +65,6 @@ std::vector<lab::Named> catalog_items(const lab::Words& sentences) {
   }
   return rows;
 }
-
-lab::Words survived_faults(const lab::Faults& faults) {
-  lab::Words names;
-  for (const auto& [is_survived, name] :
-       {std::pair(faults.loss, "loss"), std::pair(faults.duplication, "duplication"), std::pair(faults.delay, "delay"),
-        std::pair(faults.partition, "partitions"), std::pair(faults.crash, "crashes"),
-        std::pair(faults.pause, "pauses"), std::pair(faults.clock_jump, "clock jumps")}) {
-    if (is_survived) {
-      names.emplace_back(name);
-    }
-  }
-  return names;
-}
-
-}  // namespace
 
 std::string list_lab_protocols() {
   std::string text;

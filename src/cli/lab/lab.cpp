@@ -10,6 +10,7 @@
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/lab/catalog.hpp"
+#include "cli/lab/challenge.hpp"
 #include "cli/lab/history.hpp"
 #include "cli/lab/output_file.hpp"
 #include "cli/lab/run.hpp"
@@ -53,8 +54,7 @@ void add_lab_run(CLI::App& parent, int& exit_code) {
   command->add_option("protocol", options->protocol, "A protocol from `quorate lab list`")->required();
   auto* scenario = value("--scenario", options->scenario, "NAME|FILE", "A built-in scenario, or a scenario file");
   auto* seed = value("--seed", options->seed, "S", "The seed, which determines the whole run; default 1");
-  auto* seeds =
-      value("--seeds", options->seeds, "A..B", "Run these seeds, and stop at the first violation")->excludes(seed);
+  value("--seeds", options->seeds, "A..B", "Run these seeds, and stop at the first violation")->excludes(seed);
   value("--servers", options->servers, "N", "The number of servers");
   value("--variant", options->variant, "NAME", "A wrong variant of the protocol, or none");
   values("--set", options->parameters, "NAME=VALUE", "A parameter from `quorate lab explain`");
@@ -73,9 +73,10 @@ void add_lab_run(CLI::App& parent, int& exit_code) {
   values("--crash", options->crashes, "NODES@TIME", "Crash nodes, such as leader@3s, or 1@3s..5s with a restart");
   values("--pause", options->pauses, "NODES@TIME", "Pause nodes, such as 1@3s..5s");
   values("--clock", options->clocks, "NODES:JUMP@TIME", "Make clocks jump, such as 1:+5s@3s");
-  value("--trace", options->trace, "FILE", "Write every event to this file, as JSON lines")->excludes(seeds);
-  value("--save", options->save, "FILE", "Write the run as a scenario file, to edit and run again")->excludes(seeds);
-  command->add_flag("--verbose", options->is_verbose, "Tell the whole story, with every message")->excludes(seeds);
+  value("--trace", options->trace, "FILE", "Write every event to this file, as JSON lines");
+  value("--save", options->save, "FILE", "Write the run as a scenario file, to edit and run again");
+  command->add_flag("--shrink", options->wants_shrink, "Reduce a run that violates an invariant to a short scenario");
+  command->add_flag("--verbose", options->is_verbose, "Tell the whole story, with every message");
   command->add_flag("--json", options->is_json, "Print the final state and the result as JSON");
   command->callback([options, &exit_code] { exit_code = lab_exit_code(run_lab(*options)); });
 }
@@ -160,6 +161,26 @@ void add_lab_history(CLI::App& parent, int& exit_code) {
   });
 }
 
+void add_lab_challenge(CLI::App& parent, int& exit_code) {
+  CLI::App* command = parent.add_subcommand(
+      "challenge", "Break a protocol yourself, and have your answer graded. Exit 1: the answer does not solve it");
+  const auto options = std::make_shared<LabChallengeOptions>();
+  const auto value = [command](const char* flag, std::optional<std::string>& target, const char* help) {
+    return command->add_option_function<std::string>(flag, [&target](const std::string& text) { target = text; }, help);
+  };
+  auto* name = value("name", options->name, "The challenge; without one, list the challenges");
+  auto* answer = value("--answer", options->answer_file, "Grade this file of at most 64 KiB; - is standard input");
+  answer->type_name("FILE")->needs(name);
+  auto* hint = value("--hint", options->hint, "Print the first N hints")->type_name("N")->needs(name)->excludes(answer);
+  command->add_flag("--solution", options->wants_solution, "Print a solution and its explanation")
+      ->needs(name)
+      ->excludes(answer)
+      ->excludes(hint);
+  command->add_flag("--verbose", options->is_verbose, "Tell the answer's whole story, with every message")
+      ->needs(answer);
+  command->callback([options, &exit_code] { exit_code = lab_exit_code(run_lab_challenge(*options)); });
+}
+
 }  // namespace
 
 void add_lab(CLI::App& app, int& exit_code) {
@@ -173,6 +194,7 @@ void add_lab(CLI::App& app, int& exit_code) {
       [is_json] { std::fputs((*is_json ? list_lab_protocols_as_json() : list_lab_protocols()).c_str(), stdout); });
 
   add_lab_run(*lab, exit_code);
+  add_lab_challenge(*lab, exit_code);
   add_lab_compare(*lab, exit_code);
   add_lab_explore(*lab, exit_code);
   add_lab_spread(*lab, exit_code);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cli/play/run_request.hpp"
+#include "lab/challenges/rules.hpp"
 #include "lab/protocols.hpp"
 
 namespace quorate::cli::play {
@@ -53,10 +54,32 @@ lab::Fields describe_protocol(const lab::Protocol& protocol) {
   return fields;
 }
 
+lab::Fields describe_challenge(const lab::Challenge& challenge) {
+  const auto describe_move = [](const lab::Named& move) {
+    return lab::Fields().add("usage", move.name).add("summary", move.summary);
+  };
+  lab::Words goals(challenge.goals.size());
+  std::ranges::transform(challenge.goals, goals.begin(), &lab::Goal::text);
+  lab::Fields fields;
+  fields.add("name", challenge.name).add("title", challenge.title);
+  fields.add("subject", challenge.subject).add("level", challenge.level);
+  fields.add("kind", std::string_view(challenge.wants_history() ? "history" : "scenario"));
+  fields.add("protocol", challenge.opening.protocol).add("task", challenge.task);
+  fields.add("goals", goals).add("rules", lab::rules_of(challenge));
+  fields.add("commands", describe_each(lab::moves_of(challenge), describe_move));
+  fields.add("hints", challenge.hints).add("explanation", challenge.explanation).add("solution", challenge.solution);
+  fields.add("start", challenge.wants_history() ? "" : lab::format_scenario(challenge.opening));
+  return fields;
+}
+
 }  // namespace
 
 std::string describe_protocols() {
   return lab::Fields().add("protocols", describe_each(lab::protocols(), describe_protocol)).json();
+}
+
+std::string describe_challenges() {
+  return lab::Fields().add("challenges", describe_each(lab::challenges(), describe_challenge)).json();
 }
 
 }  // namespace quorate::cli::play

@@ -2,10 +2,8 @@
 
 // The playground's HTTP interface. It serves only the page in console/src/play/, and keeps no state.
 //   GET  /, /assets/NAME    The page.
-//   GET  /api/protocols     The lab's protocols, with their scenarios, variants, invariants, parameters and commands.
-//   POST /api/trace, /api/save, /api/search
-//                           The functions of replay.hpp. The body is a RunRequest; an error is a sentence in plain
-//                           text.
+//   GET  /api/NAME          The calls of calls.hpp that have no body.
+//   POST /api/NAME          The other calls. An error is a sentence in plain text.
 
 #include "net/http/message.hpp"
 
