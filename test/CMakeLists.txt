@@ -145,6 +145,7 @@ quorate_process_test(edited_files edited_files)
 quorate_process_test(bench_smoke bench)
 quorate_process_test(landings landings)
 quorate_process_test(lab lab)
+quorate_process_test(challenges challenges)
 quorate_process_test(keeper keeper)
 quorate_process_test(keeper_move keeper_move)
 quorate_process_test(size_limits size_limits)
@@ -183,7 +184,7 @@ if(TARGET quorate)
 endif()
 
 # The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
-set(quick lab commands everyday history golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade
+set(quick lab challenges commands everyday history golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade
   getting_started languages_python)
 foreach(label IN LISTS quick)
   set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
