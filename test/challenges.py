@@ -31,7 +31,7 @@ ANSWERS = {
                    "run until commits=2; read 1",
                    "cut 1 2,3; pause 1; run 1.9s; write leader new; run 100ms; resume 1; read 1", 2),
     "minority-value": ("hold A4 A5 promise", "cut A5 A4 accept", 1),
-    "duel": ("write A2 y; run 1ms; deliver A2 A3; drop A1 A4", "write A5 y; drop A1 A4,A5", 1),
+    "duel": ("write A2 y; run 2.9ms; deliver A2 A3,A4", "write A5 y; drop A1 A4,A5", 1),
     "leave-a-hole": ("cut 1 2,3; write 1 a; run 10ms; heal 1 2; write 1 b; run 10ms; timeout 2",
                      "write 1 a; drop 1 2; write 1 b; crash 1", 1),
     "lowest-id-wins": ("write 3 x; drop 3 2; run 8ms; pause 3", "write 3 x; run 100ms; crash 3", 1),
