@@ -104,7 +104,8 @@ std::string inert_settings_as_markdown() {
   std::string out =
       "\n## Settings without effect\n\n"
       "These are the remaining settings of ZooKeeper 3.9. They are accepted with any value, unless the row says "
-      "otherwise. If one asks for something, the log and `quorate check-config` say that it has no effect.\n\n"
+      "otherwise. If such a setting would change ZooKeeper's behavior, the log and `quorate check-config` say that it "
+      "has no effect.\n\n"
       "| Setting | Why it has no effect |\n|---|---|\n";
   out += rows_as_markdown(settings(), /*are_active=*/false);
   out += "| " + names_in(java_settings()) +
@@ -125,7 +126,7 @@ std::string protections_as_markdown() {
                                                       "More subtrees"};
   std::string out =
       "\n## Settings that protect\n\n"
-      "A line that asks for one of these protections is in force, or it [prevents "
+      "If the server cannot apply a line that asks for one of these protections, that line [prevents "
       "startup](security.md#lines-that-ask-for-protection).\n\n"
       "| Value that protects | Settings |\n|---|---|\n";
   for (std::size_t kind = 1; kind < values.size(); ++kind) {
