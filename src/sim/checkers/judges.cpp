@@ -549,9 +549,8 @@ void Judges::snapshot_installed(NodeId id, raft::LogId point, std::optional<std:
   if (ignores({"I-112"})) {
     return;
   }
-  if (digest) {
-    snapshot_saved(point, *digest);
-  }
+  const std::uint64_t known = raw(point.index) < digests_.size() ? digests_[raw(point.index)].value_or(0) : 0;
+  snapshot_saved(point, digest.value_or(known));  // Of a snapshot that is not loaded yet, only the point is checked.
   Server& server = server_of(id);
   const Position held = position_of_snapshot(server, point);
   server.memory.reset(point.index, held);
