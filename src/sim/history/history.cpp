@@ -94,9 +94,9 @@ bool read_outcome(Words& words, Operation& into) {
 }
 
 bool read_kind(std::string_view word, Operation& into) {
-  const auto* const found = std::ranges::find(kind_words, word);
-  into.kind = static_cast<Kind>(found - kind_words.begin());
-  return found != kind_words.end();
+  const auto index = std::ranges::find(kind_words, word) - kind_words.begin();
+  into.kind = static_cast<Kind>(index);
+  return index < std::ssize(kind_words);
 }
 
 std::optional<Operation> read_operation(Words words, History& history) {
