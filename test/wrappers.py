@@ -16,6 +16,7 @@ from harness.cases import check, same
 from harness.links import Links
 from harness.programs import Programs
 from kazoo.client import KazooClient
+from kazoo.security import make_digest_acl
 
 SETTINGS = {"tickTime": "1000", "maxSessionTimeout": "60000"}
 SHORT = ("--session-timeout", "4000")  # For holders that are meant to lose.
@@ -122,6 +123,45 @@ def exit_codes(stage):
     ]:
         check(stage.quorate("lock", *words).finish(code).errors.read_text(), f"no message for {words}")
     stage.await_line("/codes", [True])
+
+
+def busy_message(stage, command, path, *flags):
+    refused = stage.quorate(command, path, "--try", *flags, "--", "echo", "ran").finish(124)
+    same(refused.lines(), [], "standard output")
+    lines = refused.errors.read_text().splitlines()
+    same(len(lines), 1, f"the number of lines in {lines}")
+    return lines[0].removeprefix(f"quorate {command}: {path} ")
+
+
+def busy_names_the_holder(stage):
+    """G-10"""
+    def contender(path, identifier, ephemeral=True, **options):
+        path, stat = stage.kazoo.create(path, identifier, ephemeral=ephemeral, sequence=True, makepath=True,
+                                        include_data=True, **options)
+        owner = f"session {stat.ephemeralOwner % 2**64:#x}" if ephemeral else f"persistent znode {path}"
+        return f"({owner}, fence {stat.czxid})"
+
+    for number, (identifier, shown) in enumerate([
+        (b"10.0.0.7", "'10.0.0.7'"),
+        (None, "a client without an id"),
+        (b"{}%s\x1b[2J\n\xff", r"'{}%s\x1b[2J\x0a\xff'"),
+        (b"x" * 100_000, f"'{'x' * 200}...'"),
+    ]):
+        holder = contender(f"/busy/{number}/a-lock-", identifier)
+        contender(f"/busy/{number}/a-lock-", b"a waiter")
+        same(busy_message(stage, "lock", f"/busy/{number}"), f"is held by {shown} {holder}", "the message")
+    stray = contender("/busy/stray/item-", b"left", ephemeral=False)
+    same(busy_message(stage, "elect", "/busy/stray"), f"is held by 'left' {stray}", "a holder without a session")
+    lease = contender("/busy/slots/leases/lease-", b"one")
+    same(busy_message(stage, "lock", "/busy/slots", "--slots", "1"), f"is held by 'one' {lease}", "a semaphore")
+    readers = ["'r' " + contender("/busy/readers/a__rlock__", b"r") for _ in range(5)]
+    contender("/busy/readers/a__lock__", b"w")
+    same(busy_message(stage, "lock", "/busy/readers", "--shared"),
+         f"is held by {', '.join(readers[:3])} and 2 more, and a writer was waiting", "many holders")
+    stage.kazoo.create("/busy/private")
+    contender("/busy/private/a-lock-", b"secret", acl=[make_digest_acl("other", "team", all=True)])
+    message = busy_message(stage, "lock", "/busy/private")
+    check("cannot be read" in message and "a-lock-0000000000" in message and "secret" not in message, message)
 
 
 def signals(stage):
@@ -284,6 +324,26 @@ def queue(stage):
     same(theirs.get(30), b"ours", "what kazoo takes")
 
 
+def queue_retry_delay(stage):
+    """T-27. Each take is a new process, which knows of earlier failures only from the cluster."""
+    hour = ("--retry-delay", "3600000", "--max-retry-delay", "3600000")
+
+    def take(code, *flags):
+        return stage.shell("queue", "take", "/retries", *flags, script=f"cat; echo; exit {code}")
+
+    theirs = stage.kazoo.LockingQueue("/retries")
+    theirs.put_all([b"bad", b"good"])
+    same(take(5, *hour).ends_with(5).lines(), ["bad"], "the first attempt")
+    same(take(0, *hour).ends_with(0).lines(), ["good"], "the item behind the failed one")
+    take(0, *hour, "--try").ends_with(124)
+    same(take(5, "--retry-delay", "200").ends_with(5).lines(), ["bad"], "the item once it is due")
+    same([name.split("@")[1] for name in stage.children("/retries/delayed")], ["2"], "the recorded attempts")
+    same((theirs.get(30), theirs.consume()), (b"bad", True), "what kazoo does with a delayed item")
+    for flags in (["--retry-delay", "-1"], ["--retry-delay", "1s"], ["--retry-delay", "300001"],
+                  ["--max-retry-delay", "5"], ["--retry-delay", "1", "--max-retry-delay", "9" * 30]):
+        check("delay" in take(0, "--try", *flags).ends_with(125).errors.read_text(), f"no message for {flags}")
+
+
 def register(stage):
     """RECIPE-03"""
 
@@ -347,6 +407,9 @@ def both_ways(stage, path, words, acquire, has_acquired, release):
     waiting.until(has_acquired, 30, f"{path}: their contender acquires")
     stage.await_line(path, [True, False], *flags)
     same(after.lines(), [], f"{path}: our contender")
+    holder = stage.contenders(path, *flags)[0]
+    message = busy_message(stage, words[0], path, *words[1:])
+    check(holder["id"] in message and holder["session"] in message, f"{path}: --try does not name {holder}: {message}")
     release()
     after.line("holds ")
     after.finish()
@@ -415,7 +478,8 @@ def main():
     report = cases.Report(options.only)
     selected = [in_order, exit_codes, signals, terminal, shared_and_slots, wrapper_killed, wrapper_stopped,
                 watchdog_killed_too, watchdog_stopped_too, holder_cut_off, znode_deleted, election, queue, register,
-                hundred_waiters, beside_kazoo, *([beside_curator] if options.curator else []), leader_killed]
+                busy_names_the_holder, queue_retry_delay, hundred_waiters, beside_kazoo,
+                *([beside_curator] if options.curator else []), leader_killed]
     # Only the case that cuts a link gets proxies. A proxy accepts a follower's connection before a new ZooKeeper leader
     # listens, and the election then starts again after initLimit.
     for group, proxied in ((selected, False), ([server_cut_off], True)):

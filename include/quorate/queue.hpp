@@ -17,15 +17,20 @@ namespace quorate::zk {
 
 struct QueueOptions {
   // An item that was claimed this often without being completed is moved to the queue at PATH/failed. Only claims by
-  // consumers that set this option are counted. 0: an item keeps its place for good.
+  // consumers that set this option or retry_delay are counted. 0: an item keeps its place for good.
   std::uint32_t max_attempts = 0;
   HolderCallbacks callbacks{};  // For the claim.
+  // After a claim has ended without complete(), the item is skipped for this long, and the items behind it go first.
+  // The delay doubles with each attempt. Consumers without this option do not wait. 0: an item is retried at once.
+  Duration retry_delay{0};
+  // The delay stops growing here. take() fails with bad_arguments unless this is between retry_delay and 7 days.
+  Duration max_retry_delay{300'000};
 };
 
 struct QueueItem {
   std::string name{};  // Such as "entry-100-0000000007".
   std::string data{};
-  std::uint32_t attempt = 0;  // 1 for the first claim; 0 without QueueOptions::max_attempts.
+  std::uint32_t attempt = 0;  // 1 for the first claim; 0 without QueueOptions::max_attempts and retry_delay.
   // The next claim of this item has the same path, so Grant::check() fences only together with Grant::session_id.
   Grant claim{};
 };
@@ -55,7 +60,7 @@ class Queue {
 
   // Waits for an item that nobody has claimed, and claims it. Errors: invalid_state (waiting, or the last item was
   // neither completed nor released), cancelled (by release()), reply_too_large (the list of items exceeds
-  // Options::max_reply_bytes).
+  // Options::max_reply_bytes). An item is skipped while its retry delay lasts.
   Result<QueueItem> take(Duration timeout = forever);
   // The same, but returns nullopt if there is no such item.
   Result<std::optional<QueueItem>> try_take(Duration timeout = Duration(0));
@@ -67,11 +72,12 @@ class Queue {
   // Errors: invalid_state (no item), lost (the claim is gone; see Error::outcome), that of an operation in `also`.
   Result<void> complete(const std::vector<Op>& also = {}, Duration timeout = Duration(0));
   // Gives up the claim, so that the item keeps its place, or ends a take(). Does nothing if there is neither.
+  // It starts the item's retry delay.
   Result<void> release(Duration timeout = Duration(0));
 
   // The claim with its present deadline; nullopt if there is none or it is lost.
   [[nodiscard]] std::optional<Grant> held() const;
-  // The number of items, claimed ones included.
+  // The number of items, claimed and delayed ones included.
   Result<std::size_t> size(Duration timeout = Duration(0));
 
  private:

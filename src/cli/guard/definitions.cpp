@@ -132,6 +132,16 @@ void add_queue(CLI::App& app, const std::vector<std::string>& wrapped, int& exit
   take.add_option("--max-attempts", line->options.max_attempts,
                   "Move an item to the queue PATH/failed after N attempts. Default: it keeps its place")
       ->type_name("N");
+  CLI::Option* const delay =
+      take.add_option(
+              "--retry-delay", line->options.retry_delay_ms,
+              "Skip a failed item for this many milliseconds, doubled with each attempt. Default: retry it at once")
+          ->type_name("MS");
+  line->options.max_retry_delay_ms = zk::QueueOptions{}.max_retry_delay.count();
+  take.add_option("--max-retry-delay", line->options.max_retry_delay_ms, "The longest retry delay, at most 7 days")
+      ->type_name("MS")
+      ->needs(delay)
+      ->capture_default_str();
   take.callback([line, &exit_code] {
     exit_code = has_fitting_command("queue take", *line) ? run_queue_take(line->options) : exit_failed;
   });

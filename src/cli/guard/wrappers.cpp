@@ -1,14 +1,18 @@
 #include "cli/guard/wrappers.hpp"
 
 #include <array>
+#include <fmt/format.h>
 #include <memory>
 #include <optional>
 #include <quorate/lock.hpp>
 #include <quorate/queue.hpp>
 #include <quorate/registry.hpp>
+#include <ranges>
 #include <unistd.h>
 #include <utility>
 
+#include "base/excerpt.hpp"
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/guard/guard.hpp"
 #include "net/address.hpp"
@@ -43,15 +47,46 @@ std::unique_ptr<zk::Lock> make_lock(zk::Client& client, const WrapperOptions& op
   return std::make_unique<zk::Mutex>(client, options.path, std::move(how));
 }
 
-// Acquires a lock or a queue item, honoring --try and --timeout. On failure, returns the exit code.
-template <class T, class Try, class Start>
+// Says who holds a lock that --try did not get. That takes another read, whose failure changes only the message.
+std::string describe_holders(zk::Client& client, const WrapperOptions& options) {
+  constexpr std::size_t named_max = 3;
+  constexpr zk::Duration timeout{5000};
+  zk::Result<std::vector<zk::Contender>> holders =
+      options.slots > 0 ? zk::list_semaphore_contenders(client, options.path, options.slots, timeout)
+                        : zk::list_contenders(client, options.path, timeout);
+  if (!holders) {
+    return "is busy, and its contenders cannot be read: " + to_string(holders.error());
+  }
+  std::erase_if(*holders, [](const zk::Contender& contender) { return !contender.holds; });
+  if (holders->empty()) {
+    return "was busy, but has no holder now";
+  }
+  std::string text;
+  for (const zk::Contender& holder : *holders | std::views::take(named_max)) {
+    append_item(
+        text,
+        fmt::format("{} ({}, fence {})",
+                    holder.identifier.empty() ? "a client without an id" : "'" + excerpt(holder.identifier) + "'",
+                    holder.session_id == 0 ? "persistent znode " + holder.path : "session " + hex_id(holder.session_id),
+                    holder.fence));
+  }
+  if (holders->size() > named_max) {
+    text += fmt::format(" and {} more", holders->size() - named_max);
+  }
+  // Readers alone would not have kept a reader out.
+  return "is held by " + text + (options.is_shared && holders->front().is_shared ? ", and a writer was waiting" : "");
+}
+
+// Acquires a lock or a queue item, honoring --try and --timeout. On failure, returns the exit code. If --try gets
+// nothing, `describe_busy` returns the words that follow the path in the message.
+template <class T, class Try, class Start, class Describe>
 std::expected<T, int> obtain(Guard& guard, const std::string& name, const WrapperOptions& options, Try try_once,
-                             Start start) {
+                             Start start, Describe describe_busy) {
   auto result = std::make_shared<std::optional<zk::Result<T>>>();
   if (options.is_try) {
     zk::Result<std::optional<T>> tried = try_once();
     if (tried && !*tried) {
-      report(name, options.path + " has nothing to grant right now");
+      report(name, options.path + " " + describe_busy());
       return std::unexpected(exit_not_acquired);
     }
     *result = tried ? zk::Result<T>(std::move(**tried)) : std::unexpected(tried.error());
@@ -94,7 +129,8 @@ int run_locked(const std::string& name, const WrapperOptions& options) {
   const std::unique_ptr<zk::Lock> lock = make_lock(*client, options, guard.callbacks());
   const std::expected<zk::Grant, int> grant = obtain<zk::Grant>(
       guard, name, options, [&] { return lock->try_acquire(); },
-      [&](zk::Callback<zk::Grant> done) { return lock->acquire_async(std::move(done)); });
+      [&](zk::Callback<zk::Grant> done) { return lock->acquire_async(std::move(done)); },
+      [&] { return describe_holders(*client, options); });
   if (!grant) {
     give_back(*lock, name, guard);
     return grant.error();
@@ -135,10 +171,15 @@ int run_queue_take(const WrapperOptions& options) {
     return wrapper_failure(name, client.error());
   }
   Guard guard(name);
-  zk::Queue queue(*client, options.path, {.max_attempts = options.max_attempts, .callbacks = guard.callbacks()});
+  zk::Queue queue(*client, options.path,
+                  {.max_attempts = options.max_attempts,
+                   .callbacks = guard.callbacks(),
+                   .retry_delay = zk::Duration(options.retry_delay_ms),
+                   .max_retry_delay = zk::Duration(options.max_retry_delay_ms)});
   std::expected<zk::QueueItem, int> item = obtain<zk::QueueItem>(
       guard, name, options, [&] { return queue.try_take(); },
-      [&](zk::Callback<zk::QueueItem> done) { return queue.take_async(std::move(done)); });
+      [&](zk::Callback<zk::QueueItem> done) { return queue.take_async(std::move(done)); },
+      [] { return "has nothing to grant right now"; });
   if (!item) {
     give_back(queue, name, guard);
     return item.error();

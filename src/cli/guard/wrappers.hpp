@@ -24,8 +24,10 @@ struct WrapperOptions {
   std::uint32_t slots = 0;  // Only for `lock`: the semaphore's size, or 0 for a plain lock.
   std::string on_gain{};    // The hooks of `elect`.
   std::string on_loss{};
-  std::uint32_t max_attempts = 0;  // Only for `queue take`.
-  std::string address{};           // Only for `register`.
+  std::uint32_t max_attempts = 0;  // This and the retry delays are only for `queue take`.
+  std::int64_t retry_delay_ms = 0;
+  std::int64_t max_retry_delay_ms = 0;
+  std::string address{};  // Only for `register`.
   std::string payload{};
 };
 

@@ -26,8 +26,9 @@ struct Queue::Impl {
       : path(std::move(queue_path)),
         producer(path),
         consumer(owner, [&](client::Session& session, const client::Deliverer& deliver) {
+          const client::recipes::RetryDelay delay{.first = options.retry_delay, .longest = options.max_retry_delay};
           return std::make_unique<Consumer>(session, path, options.max_attempts,
-                                            client::to_hold_events(std::move(options.callbacks), deliver));
+                                            client::to_hold_events(std::move(options.callbacks), deliver), delay);
         }) {}
 
   [[nodiscard]] Result<TakenItem> take(client::recipes::Blocking blocking, Duration timeout) const {

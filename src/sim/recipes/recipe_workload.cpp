@@ -27,7 +27,8 @@ RecipeWorkload::RecipeWorkload(const Surroundings& around, std::uint64_t seed)
       prng_(fork(seed, 4)),
       chronicle_(around.judges),
       checker_(around, chronicle_),
-      stage_{.around = around, .checker = checker_} {
+      // A draw here would change the runs that ./check repeats by their seeds.
+      stage_{.around = around, .checker = checker_, .delays_retries = seed % 4 == 1} {
   around_.judges.tell_of_commits([this](const raft::Entry& entry) { checker_.committed(chronicle_.committed(entry)); });
   list_role_goals(stage_.goals);
   stage_.goals.insert({{crashes_goal, 0}, {pauses_goal, 0}, {silences_goal, 0}});

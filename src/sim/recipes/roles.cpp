@@ -329,7 +329,8 @@ class Consumer final : public Holder {
  public:
   Consumer(RecipeStage& stage, ClientDriver& driver, unsigned client, Prng prng)
       : Holder(stage, driver, client, prng),
-        queue_(session(), recipe_paths::queue, prng_.chance(2, 3) ? queue_attempts_max : 0, events()) {}
+        queue_{session(), recipe_paths::queue, prng_.chance(2, 3) ? queue_attempts_max : 0, events(),
+               draw_retry_delay()} {}
 
   [[nodiscard]] std::string what_waits() const override {
     if (stage_.checker.queued_items() > 0) {
@@ -339,6 +340,11 @@ class Consumer final : public Holder {
   }
 
  private:
+  // Consumers without a delay share the queue with those that have one (T-27).
+  [[nodiscard]] recipes::RetryDelay draw_retry_delay() {
+    return {.first = zk::Duration(stage_.delays_retries && prng_.chance(2, 3) ? 100 : 0), .longest = zk::Duration(400)};
+  }
+
   [[nodiscard]] bool has_work() const override { return true; }
 
   void act() override {

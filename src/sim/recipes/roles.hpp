@@ -30,8 +30,9 @@ enum class RoleKind : std::uint8_t {
 struct RecipeStage {
   Surroundings around;
   RecipeChecker& checker;
-  bool is_impatient = false;  // Some acquisitions are non-blocking or have a timeout.
-  bool is_over = false;       // The run is ending. No new work begins, and waits no longer time out.
+  bool delays_retries = false;  // Some consumers of the queue have a retry delay.
+  bool is_impatient = false;    // Some acquisitions are non-blocking or have a timeout.
+  bool is_over = false;         // The run is ending. No new work begins, and waits no longer time out.
   std::uint64_t last_item = 0;
   std::uint32_t entering = 0;  // The number of clients that are waiting in DoubleBarrier::enter().
   std::uint64_t answered = 0;

@@ -30,12 +30,14 @@ void is_own_claim(const Retrier& calls, const std::string& path, std::int64_t se
 
 }  // namespace
 
-QueueConsumer::QueueConsumer(Session& session, std::string path, std::uint32_t max_attempts, HoldEvents events)
+QueueConsumer::QueueConsumer(Session& session, std::string path, std::uint32_t max_attempts, HoldEvents events,
+                             RetryDelay delay)
     : path_(std::move(path)),
       entries_(child_path(path_, "entries")),
       taken_(child_path(path_, "taken")),
       failed_(child_path(path_, "failed/entries")),
       max_attempts_(max_attempts),
+      retries_(session, path_, delay),
       tenure_(session, std::move(events)),
       scope_(session) {}
 
@@ -44,6 +46,8 @@ void QueueConsumer::take(Blocking blocking, zk::Callback<std::optional<ClaimedIt
     done(zk::error(zk::Code::invalid_state, path_ + ": this object is waiting for an item, or still has one"));
   } else if (const zk::Result<void> checked = check_recipe_path(path_); !checked) {
     done(std::unexpected(checked.error()));
+  } else if (const zk::Result<void> delay = retries_.check_delay(); !delay) {
+    done(std::unexpected(delay.error()));
   } else {
     blocking_ = blocking;
     on_taken_ = std::move(done);
@@ -80,6 +84,18 @@ void QueueConsumer::start() {
 // Lists the items and claims. Watches are set only by a second listing, after the first has found no free item (T-09).
 void QueueConsumer::look(bool watches) {
   scope_.reset();
+  retries_.refresh(calls(), [this, watches](const zk::Result<void>& refreshed) {
+    if (refreshed) {
+      list_items(watches);
+    } else if (is_in_doubt(refreshed.error())) {
+      scope_.retry(tries_++, [this] { look(false); });
+    } else {
+      fail_take(refreshed.error());
+    }
+  });
+}
+
+void QueueConsumer::list_items(bool watches) {
   const auto list = [this, watches](const std::string& path, zk::Callback<zk::Children> done) {
     if (watches) {
       calls().watch_children(path, [this](const zk::Event&) { look(false); }, std::move(done));
@@ -111,6 +127,8 @@ void QueueConsumer::choose(std::vector<std::string> items, std::vector<std::stri
   std::ranges::sort(claims, {}, order);
   candidates_.clear();
   std::ranges::set_difference(items, claims, std::back_inserter(candidates_), {}, order, order);
+  retries_.keep_only(items);
+  const std::optional<MonoTime> first_due = skip_delayed();
   has_backlog_ = candidates_.size() > queue_backlog;
   if (has_backlog_) {
     candidates_.resize(candidates_.size() / 10);
@@ -121,7 +139,22 @@ void QueueConsumer::choose(std::vector<std::string> items, std::vector<std::stri
     end_take(std::nullopt);
   } else if (!watches) {
     look(true);
+  } else if (first_due) {
+    scope_.at(*first_due, [this] { look(false); });
   }
+}
+
+// Drops the candidates whose retry delay still lasts, and returns when the first of them is due.
+std::optional<MonoTime> QueueConsumer::skip_delayed() {
+  std::optional<MonoTime> first_due;
+  std::erase_if(candidates_, [&](const std::string& name) {
+    const std::optional<MonoTime> due = retries_.waits_until(name);
+    if (due) {
+      first_due = std::min(*due, first_due.value_or(*due));
+    }
+    return due.has_value();
+  });
+  return first_due;
 }
 
 void QueueConsumer::try_next() {
@@ -132,7 +165,7 @@ void QueueConsumer::try_next() {
   }
   item_ = ClaimedItem{.name = std::move(candidates_.front())};
   candidates_.pop_front();
-  if (max_attempts_ == 0) {
+  if (max_attempts_ == 0 && !retries_.is_enabled()) {
     claim(zk::Op::check(item_path()));
   } else {
     try_counted();
@@ -147,8 +180,11 @@ void QueueConsumer::try_counted() {
       } else {
         fail_take(item.error());
       }
-    } else if (std::cmp_greater_equal(item->stat.version, max_attempts_)) {
+    } else if (is_last(item->stat.version)) {
       set_aside(*item);
+    } else if (retries_.is_enabled() && item->stat.version > 0 &&
+               !retries_.is_recorded(item_.name, item->stat.version)) {
+      postpone(item->stat.version);
     } else {
       item_.attempt = static_cast<std::uint32_t>(item->stat.version) + 1;
       claim(zk::Op::set(item_path(), std::move(item->bytes), item->stat.version));
@@ -219,6 +255,19 @@ void QueueConsumer::set_aside(const zk::Data& item) {
   });
 }
 
+// Starts the retry delay of an item whose last consumer has not done so, for example because it died (T-27).
+void QueueConsumer::postpone(std::int32_t attempt) {
+  retries_.record(calls(), item_.name, attempt, [this](const zk::Result<void>& recorded) {
+    if (recorded) {
+      try_next();
+    } else if (is_in_doubt(recorded.error())) {
+      scope_.retry(tries_++, [this] { look(false); });
+    } else {
+      refused(recorded.error(), recorded.error().failed_operation == 1U);
+    }
+  });
+}
+
 // Handles a failed claim. If `lacks_parent`, no_node means that the claims' parent is missing. Any other conflict means
 // that another consumer was faster.
 void QueueConsumer::refused(const zk::Error& error, bool lacks_parent) {
@@ -240,6 +289,7 @@ void QueueConsumer::refused(const zk::Error& error, bool lacks_parent) {
 }
 
 void QueueConsumer::read_claimed() {
+  retries_.forget(item_.name);
   calls().get(item_path(), [this](zk::Result<zk::Data> item) {
     if (!item) {
       if (item.error().code == zk::Code::no_node) {
@@ -373,6 +423,19 @@ void QueueConsumer::give_up(const zk::Error& error) {
 }
 
 void QueueConsumer::release(zk::Callback<void> done) {
+  if (is_granted_ && retries_.is_enabled() && !is_last(item_.attempt)) {
+    // The delay counts from now, even if no consumer looks at the queue for a while. An error in recording that is not
+    // reported, because the next consumer then does it. This object may be gone when the callback runs.
+    done = [retries = retries_, background = Retrier(scope_.session().background(), session_id_), name = item_.name,
+            attempt = static_cast<std::int32_t>(item_.attempt),
+            report = std::move(done)](const zk::Result<void>& removed) mutable {
+      retries.record(background, name, attempt, [removed, report = std::move(report)](const zk::Result<void>&) mutable {
+        if (report) {
+          report(removed);
+        }
+      });
+    };
+  }
   end_calls({.code = zk::Code::cancelled, .message = path_ + ": the call was cancelled"}, std::move(done));
 }
 

@@ -4,8 +4,8 @@
 // below P/taken, and completes it by deleting the claim and the item in one multi (T-16). All claims of an item have
 // the same path, so a claim is ours only if our session owns it and it holds this attempt's token (T-05).
 //
-// With `max_attempts`, the multi that claims an item also rewrites its data. The item's version thus counts the claims,
-// including those of consumers that died.
+// With `max_attempts` or a retry delay, the multi that claims an item also rewrites its data. The item's version thus
+// counts the claims, including those of consumers that died.
 
 #include <cstdint>
 #include <deque>
@@ -16,6 +16,7 @@
 #include "base/text.hpp"
 #include "client/recipes/locks/tenure.hpp"
 #include "client/recipes/locks/ticket.hpp"
+#include "client/recipes/queues/retry_schedule.hpp"
 
 namespace quorate::client::recipes {
 
@@ -30,7 +31,8 @@ struct ClaimedItem {
 // Implements the consuming methods of zk::Queue. invalid_state and bad_arguments are reported synchronously.
 class QueueConsumer {
  public:
-  QueueConsumer(Session& session, std::string path, std::uint32_t max_attempts = 0, HoldEvents events = {});
+  QueueConsumer(Session& session, std::string path, std::uint32_t max_attempts = 0, HoldEvents events = {},
+                RetryDelay delay = {});
   ~QueueConsumer() { remove_claim({}); }
 
   // With Blocking::no, `done` gets nullopt if no item is free.
@@ -46,11 +48,14 @@ class QueueConsumer {
  private:
   void start();
   void look(bool watches);
+  void list_items(bool watches);
   void choose(std::vector<std::string> items, std::vector<std::string> claims, bool watches);
+  [[nodiscard]] std::optional<MonoTime> skip_delayed();
   void try_next();
   void try_counted();
   void claim(zk::Op guard);
   void set_aside(const zk::Data& item);
+  void postpone(std::int32_t attempt);
   void refused(const zk::Error& error, bool lacks_parent);
   void read_claimed();
   void fail_take(const zk::Error& error);
@@ -62,6 +67,7 @@ class QueueConsumer {
 
   void end_calls(zk::Error error, zk::Callback<void> removed);
   void remove_claim(zk::Callback<void> done);
+  [[nodiscard]] bool is_last(std::int64_t attempt) const { return max_attempts_ != 0 && attempt >= max_attempts_; }
   [[nodiscard]] std::string item_path() const { return child_path(entries_, item_.name); }
   [[nodiscard]] std::string claim_path() const { return child_path(taken_, item_.name); }
   [[nodiscard]] Retrier calls() { return Retrier(scope_, session_id_); }
@@ -71,6 +77,7 @@ class QueueConsumer {
   std::string taken_;
   std::string failed_;
   std::uint32_t max_attempts_;
+  RetrySchedule retries_;
 
   Blocking blocking_ = Blocking::yes;
   zk::Callback<std::optional<ClaimedItem>> on_taken_;

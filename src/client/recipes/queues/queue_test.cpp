@@ -9,10 +9,11 @@ namespace quorate::client::recipes {
 namespace {
 
 struct QueueWorker {
-  explicit QueueWorker(testing::TestClient& owner, std::uint32_t max_attempts = 0, const std::string& path = "/q")
+  explicit QueueWorker(testing::TestClient& owner, std::uint32_t max_attempts = 0, const std::string& path = "/q",
+                       RetryDelay delay = {})
       : client(owner),
         queue(owner.session(), path, max_attempts,
-              {.on_lost = [this](const HoldLoss& loss) { losses.push_back(loss); }}) {}
+              {.on_lost = [this](const HoldLoss& loss) { losses.push_back(loss); }}, delay) {}
 
   void take(Blocking blocking = Blocking::yes) {
     result.reset();
@@ -252,6 +253,120 @@ TEST_F(QueueTest, APreparedItemIsAddedOnlyWithItsMulti) {
 TEST_F(QueueTest, BadItemsAreRefused) {
   EXPECT_EQ(put("x", 1000).error().code, zk::Code::bad_arguments);
   EXPECT_EQ(put(std::string(0xFFFFF - 500, 'x')).error().code, zk::Code::bad_arguments);
+}
+
+// T-27
+class QueueRetryTest : public QueueTest {
+ protected:
+  static constexpr RetryDelay delay{.first = zk::Duration(1000), .longest = zk::Duration(5000)};
+
+  void release(QueueWorker& worker) {
+    EXPECT_TRUE(bed.await<void>([&](auto done) { worker.queue.release(std::move(done)); }));
+  }
+  // How long the worker has to wait for the item "x", to the nearest second.
+  std::int64_t seconds_to_take(QueueWorker& worker) {
+    const MonoTime start = bed.now();
+    EXPECT_EQ(take(worker), "x");
+    return (elapsed_us(start, bed.now()) + 500'000) / 1'000'000;
+  }
+
+  QueueWorker first{a.client, 0, "/q", delay};
+  QueueWorker second{b.client, 0, "/q", delay};
+};
+
+TEST_F(QueueRetryTest, TheDelayDoublesUpToItsLimitWhoeverTakesTheItem) {
+  ASSERT_TRUE(put("x"));
+  std::uint32_t attempt = 0;
+  for (const int seconds : {0, 1, 2, 4, 5, 5}) {
+    QueueWorker fresh(bed.connect(), 0, "/q", delay);
+    EXPECT_EQ(seconds_to_take(fresh), seconds);
+    EXPECT_EQ(fresh.item().attempt, ++attempt);
+    EXPECT_LE(fresh.client.requests(wire::Opcode::multi), 2U);  // It does not poll the leader's clock.
+    EXPECT_TRUE(bed.children("/q/delayed").empty());
+    bed.advance(zk::Duration(6000));  // The time spent on the work is no part of the delay.
+    release(fresh);
+  }
+}
+
+TEST_F(QueueRetryTest, OtherItemsGoFirstUntilTheFailedOneIsDue) {
+  ASSERT_TRUE(put("x") && put("y") && take(first) == "x");
+  release(first);
+  ASSERT_TRUE(take(second) == "y" && complete(second));
+  EXPECT_EQ(take(second, Blocking::no), "nothing");
+  second.take();
+  bed.settle();
+  ASSERT_TRUE(put("new"));
+  EXPECT_EQ(gets(second), "new");
+  ASSERT_TRUE(put("last"));
+  bed.advance(zk::Duration(1100));
+  EXPECT_EQ(take(first, Blocking::no), "x");
+}
+
+TEST_F(QueueRetryTest, TheDelayRunsWhileNoConsumerLooks) {
+  ASSERT_TRUE(put("x") && take(first) == "x");
+  release(first);
+  bed.advance(zk::Duration(1100));
+  EXPECT_EQ(take(second, Blocking::no), "x");
+}
+
+TEST_F(QueueRetryTest, AWaiterDelaysTheItemOfAConsumerThatDied) {
+  ASSERT_TRUE(put("x") && take(first) == "x");
+  second.take();
+  bed.advance(zk::Duration(3000));
+  first.client.expire();
+  bed.advance(zk::Duration(900));
+  EXPECT_FALSE(second.result);
+  bed.advance(zk::Duration(200));
+  EXPECT_TRUE(second.queue.held());
+}
+
+TEST_F(QueueRetryTest, ALostReplyAtAnyStepKeepsTheDelay) {
+  for (std::size_t step = 0; step < 4; ++step) {
+    ASSERT_TRUE(put("x") && take(first) == "x");
+    ASSERT_FALSE(complete(first, {zk::Op::check("/missing")}));
+    second.client.drop_reply(wire::Opcode::multi, step);
+    EXPECT_GE(seconds_to_take(second), 1);
+    EXPECT_EQ(second.item().attempt, 2U);
+    EXPECT_TRUE(complete(second));
+  }
+}
+
+TEST_F(QueueRetryTest, AConsumerWithoutADelayDoesNotWaitAndItsMarkerIsCleanedUp) {
+  ASSERT_TRUE(put("x") && take(first) == "x");
+  release(first);
+  ASSERT_TRUE(take(b, Blocking::no) == "x" && complete(b));
+  EXPECT_EQ(bed.children("/q/delayed").size(), 1U);
+  EXPECT_EQ(take(second, Blocking::no), "nothing");
+  EXPECT_TRUE(bed.children("/q/delayed").empty());
+}
+
+TEST_F(QueueRetryTest, AnItemIsSetAsideWithoutADelayAfterItsLastAttempt) {
+  QueueWorker limited(a.client, 2, "/q", delay);
+  ASSERT_TRUE(put("x"));
+  for (const int seconds : {0, 1}) {
+    EXPECT_EQ(seconds_to_take(limited), seconds);
+    release(limited);
+  }
+  EXPECT_EQ(take(limited, Blocking::no), "nothing");
+  EXPECT_EQ(bed.children("/q/failed/entries").size(), 1U);
+}
+
+// T-13
+TEST_F(QueueRetryTest, NeitherAWrongClockNorAStrayZnodeParksAnItem) {
+  const std::string name = put("x").value();
+  bed.set("/q/entries/" + name, "x");
+  for (const char* suffix : {"@1@9223372036854775807", "@2147483647@0", "@1@-9223372036854775808", "@@", ""}) {
+    bed.create("/q/delayed/" + name + suffix);
+  }
+  EXPECT_EQ(take(first, Blocking::no), "x");
+}
+
+TEST_F(QueueRetryTest, BadDelaysAreRefused) {
+  for (const auto& [first_ms, longest_ms] : {std::pair(-1, 5), std::pair(6, 5), std::pair(1, 604'800'001)}) {
+    QueueWorker worker(a.client, 0, "/q", {.first = zk::Duration(first_ms), .longest = zk::Duration(longest_ms)});
+    worker.take();
+    EXPECT_EQ(worker.result.value().error().code, zk::Code::bad_arguments);
+  }
 }
 
 }  // namespace
