@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, describe, test } from "node:test";
 import { launch, open, quorate, screenshot } from "./browser.js";
-import { folder, startPlayground } from "./playground.js";
+import { folder, follow, startPlayground } from "./playground.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-play-"));
 const run = (...words) => spawnSync(quorate, words, { encoding: "utf8", cwd: directory, maxBuffer: 1 << 26, timeout: 120_000 });
@@ -56,6 +56,17 @@ async function assertShows(result) {
   }
 }
 
+/** Checks that the page shows a run that has become shorter, at the violation that the binary finds in it. Returns its scenario. */
+async function assertShrunk() {
+  const [long, short] = (await page.locator(".shrunk").innerText()).replaceAll(",", "").match(/\d+(?= steps)/g).map(Number);
+  assert.ok(short < long);
+  assert.ok((await clock()).endsWith(`step ${short}`));
+  const text = new URLSearchParams(new URL(page.url()).hash.slice(1)).get("text");
+  writeFileSync(join(directory, "shrunk.txt"), text);
+  assert.ok((await caption()).includes(labRun("raft", "--scenario", "shrunk.txt").violations[0].words));
+  return text;
+}
+
 function post(path, headers, body) {
   return new Promise((resolve, reject) => {
     request(new URL(path, url), { method: "POST", headers, agent: false }, (response) => resolve(response.resume().statusCode)).on("error", reject).end(body);
@@ -66,7 +77,7 @@ describe("the playground", () => {
   before(async () => {
     [server, browser] = await Promise.all([startPlayground(), launch()]);
     url = server.url;
-    page = await open(browser, url);
+    page = await open(browser, `${url}#sandbox`);
     await idle();
   });
   afterEach(() => assert.deepEqual(page.problems.splice(0), []));
@@ -243,9 +254,18 @@ describe("the playground", () => {
     await freePlay();
     await choose("Variant", "ack-before-sync"); // It has no scenario, so seeds are searched.
     await click("Find a run that violates an invariant");
-    const seed = new URLSearchParams(new URL(page.url()).hash).get("seed");
-    const [violation] = labRun("raft", "--variant", "ack-before-sync", "--seed", seed).violations;
-    assert.ok((await caption()).includes(violation.words));
+    await assertShrunk();
+  });
+
+  test("the failing run on the screen shrinks, and the browser's Back returns to it", async () => {
+    await follow(page, "protocol=raft&scenario=tour-stale-read");
+    await command("write 3 needless");
+    await click("Shrink this run");
+    assert.doesNotMatch(await assertShrunk(), /needless/);
+    await screenshot(page, "play-shrunk");
+    await page.goBack();
+    await button("Shrink this run").waitFor();
+    assert.match(page.url(), /needless/);
   });
 
   test("a refusal says why, and ballots of different proposers look different", async () => {

@@ -1,4 +1,4 @@
-// Every step of every tour, and every caption of the other scenarios, in Chromium at 1280x720.
+// Every step of every tour, and every caption of the other scenarios, in Chromium at 1280x720 and on a phone.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { after, afterEach, before, describe, test } from "node:test";
 import { launch, open, quorate, screenshot } from "./browser.js";
 import { assertAgrees, flawsOf, readCaptions } from "./captions.js";
-import { folder, startPlayground } from "./playground.js";
+import { folder, follow, offScreen, PHONE, startPlayground } from "./playground.js";
 
-const TOURS = ["raft", "membership", "reads", "paxos", "zab", "zookeeper", "redlock", "gossip", "transactions"];
+const TOURS = ["raft", "membership", "reads", "paxos", "zab", "zookeeper", "redlock", "gossip", "consistency", "transactions"];
 const viewport = { width: 1280, height: 720 };
 
 let server, browser, page;
@@ -23,17 +23,9 @@ const idle = (on = page) => on.locator('main[aria-busy="false"]').waitFor();
 const click = (name, on = page) => on.getByRole("button", { name, exact: true }).click().then(() => idle(on));
 const choose = (label, value) => page.getByLabel(label, { exact: true }).selectOption(value).then(() => idle());
 const caption = (on = page) => on.locator(".tour p").first().innerText();
-const chosenScenario = () => page.locator(".top select").evaluateAll(([protocol, scenario]) => `${protocol.value} ${scenario.value}`);
+const chosenScenario = () => page.locator(".theatre").evaluate(({ dataset }) => `${dataset.protocol} ${dataset.scenario}`);
+const press = (key, on = page) => on.keyboard.press(key).then(() => idle(on));
 const picture = () => page.locator(":is(.tour, .clock, .story), .node").allTextContents();
-
-/** Follows a link within the page, and waits until the page has taken it up. */
-async function follow(fragment) {
-  await page.evaluate((hash) => new Promise((resolve) => {
-    addEventListener("hashchange", () => setTimeout(resolve), { once: true });
-    location.hash = hash;
-  }), fragment);
-  await idle();
-}
 
 /** The positions on the timeline at which a scenario's captions appear. */
 function captionFrames(protocol, scenario) {
@@ -59,9 +51,25 @@ describe("the tours", () => {
     rmSync(directory, { recursive: true });
   });
 
-  for (const tour of TOURS) {
+  test("the first page has one picture and one button, from which the other pages can be reached", async () => {
+    assert.deepEqual(await page.locator(":is(a, button, select, input, [tabindex]):not([inert] *):visible").allInnerTexts(), ["Start the tour"]);
+    assert.equal(await page.locator(".cover .node.leading").count(), 1);
+    assert.equal(await page.locator(".cover .request").textContent(), "write x: ok");
+    assert.equal(page.url(), server.url);
+    await screenshot(page, "start");
+    await click("Start the tour");
+    await page.getByText(chapters.get("primary-backup tour-why")[0].caption).waitFor();
+    await page.getByRole("link", { name: "Sandbox" }).click();
+    await page.getByLabel("Protocol").waitFor();
+    await page.goBack();
+    await page.locator(".tour").waitFor();
+    await page.goBack();
+    await page.locator(".cover").waitFor();
+  });
+
+  for (const tour of TOURS.filter((name) => name !== "consistency")) {
     test(`the tour "${tour}" runs to its end, and the page shows what each caption says`, async () => {
-      await page.getByLabel("Tours").selectOption(tour).then(() => idle());
+      await follow(page, `tour=${tour}`);
       const flaws = [];
       for (let number = 1; await page.locator(".tour").isVisible(); ) {
         const name = await chosenScenario();
@@ -72,15 +80,67 @@ describe("the tours", () => {
           await screenshot(page, `tour-${tour}-${String(number++).padStart(2, "0")}`);
           flaws.push(...(await flawsOf(page)).map((flaw) => `${name}: ${flaw}`));
           shown = await assertAgrees(page, name, step, shown);
-          await page.locator(".tour .primary").click().then(() => idle());
+          await press("ArrowRight");
         }
       }
       assert.deepEqual(flaws, []);
+      const next = TOURS[TOURS.indexOf(tour) + 1];
+      assert.equal(await page.locator(".tour-end a:focus").getAttribute("href"), next ? `#tour=${next}` : "#challenges");
     });
   }
 
-  test("the menu has no other tour, and every tour scenario is in one", async () => {
-    assert.deepEqual(await page.getByLabel("Tours").locator("option:enabled").evaluateAll((options) => options.map((option) => option.value)), TOURS);
+  test("in the tour of the consistency models, a question hides the lab's verdicts, and every other caption agrees with them", async () => {
+    await follow(page, "tour=consistency");
+    let number = 0;
+    while (await page.locator(".tour").isVisible()) {
+      const [words, verdicts] = [await caption(), await page.locator(".models li").allTextContents()];
+      const stated = [...words.matchAll(/\bis (not )?(linearizable|sequential|causal)\b/g)].map(([, not, model]) => `${model} ${not ? "no" : "yes"}`);
+      const claims = words.endsWith("?") ? ["linearizable ?", "sequential ?", "causal ?"] : stated;
+      assert.ok(claims.length > 0 && claims.every((claim) => verdicts.includes(claim)), `${verdicts}: ${words}`);
+      await screenshot(page, `tour-consistency-${String(++number).padStart(2, "0")}`);
+      await press("ArrowRight");
+    }
+    await page.getByRole("link", { name: "Next tour: Transactions" }).waitFor();
+  });
+
+  test("every chapter asks for a prediction, and has a caption after it for the answer", () => {
+    const silent = [...chapters].filter(([, steps]) => !steps.slice(0, -1).some((step) => step.caption.endsWith("?")));
+    assert.deepEqual(silent.map(([name]) => name), ["raft tour-your-turn"]);
+  });
+
+  test("arrow keys move between captions, chapters and tours, and with Shift by one step", async () => {
+    const place = () => new URL(page.url()).hash;
+    await follow(page, "tour=membership");
+    await press("ArrowLeft");
+    await page.getByLabel("Chapter").focus();
+    await Promise.all([1, 2, 3].map(() => press("ArrowRight")));
+    assert.equal(place(), "#tour=membership&chapter=2&step=1");
+    await press("ArrowLeft");
+    const clock = await page.locator(".clock").innerText();
+    await press("Shift+ArrowLeft");
+    assert.notEqual(await page.locator(".clock").innerText(), clock);
+    assert.equal(place(), "#tour=membership&chapter=1&step=3");
+    await follow(page, "tour=membership&end");
+    await press("ArrowLeft");
+    await click("Finish");
+    await screenshot(page, "tour-end");
+    await press("ArrowRight");
+    await page.waitForURL(/#tour=reads&chapter=1&step=1$/);
+  });
+
+  test("an incoming snapshot is drawn over the entries that it covers, and the caption names its last one", async () => {
+    await follow(page, "tour=raft&chapter=9&step=4");
+    const [, index, term] = /index (\d+), term (\d+)/.exec(await page.locator(".arriving").innerText());
+    assert.match(await caption(), new RegExp(`last included index, ${index}, whose term is ${term}`));
+    const { x, width } = await page.locator(".arriving").boundingBox();
+    const entries = await page.locator(".incoming + tr .entry").evaluateAll((all) => all.map((entry) => entry.getBoundingClientRect().toJSON()));
+    assert.deepEqual(entries.map(({ left, right }) => left < x + width && right > x), [true, true, true, true, false, false]);
+  });
+
+  test("the list has no other tour, and every tour scenario is in one", async () => {
+    await follow(page, "tours");
+    assert.deepEqual(await page.locator(".cards h2 a").evaluateAll((links) => links.map((link) => link.hash.replace("#tour=", ""))), TOURS);
+    await screenshot(page, "tours");
     assert.deepEqual([...visited].sort(), [...chapters.keys()].sort());
   });
 
@@ -92,7 +152,7 @@ describe("the tours", () => {
     assert.ok(figures.includes("raft figure-8"));
     for (const [name, steps] of [...scenarios].filter(([one]) => (folder ? !chapters.has(one) : figures.includes(one)))) {
       const [protocol, scenario] = name.split(" ");
-      await follow(`protocol=${protocol}&scenario=${scenario}`);
+      await follow(page, `protocol=${protocol}&scenario=${scenario}`);
       const frames = captionFrames(protocol, scenario);
       assert.equal(frames.length, steps.length, name);
       let shown;
@@ -111,7 +171,7 @@ describe("the tours", () => {
 
   test("Raft's tour opens with why consensus is needed, and shows an invariant only once it is violated", async () => {
     const invariants = () => page.locator(".invariants summary :first-child").allTextContents();
-    await click("Tour of Raft");
+    await follow(page, "tour=raft");
     assert.match(await page.getByLabel("Chapter").locator("option:checked").innerText(), /^1 of 11: Why consensus is needed$/);
     assert.equal(await page.locator("aside .card").count(), 1);
     for (const name of ["Next", "Next"]) await click(name);
@@ -128,10 +188,9 @@ describe("the tours", () => {
       await page.reload().then(() => idle());
       assert.deepEqual(await picture(), shown);
     };
-    await choose("Tours", "reads");
+    await follow(page, "tour=reads");
     await choose("Chapter", { label: "3 of 4: Leases" });
     await click("Back");
-    assert.equal(await page.getByLabel("Tours").inputValue(), "reads");
     assert.equal(new URL(page.url()).hash, `#tour=reads&chapter=2&step=${chapters.get("raft tour-read-index").length}`);
     await assertKept();
     await page.locator('.node[aria-label^="Node 3:"]').press("Enter");
@@ -149,15 +208,15 @@ describe("the tours", () => {
 
   test("a link to a place that does not exist says so, and one beyond a chapter's end opens its last step", async () => {
     for (const [fragment, reason] of [["chapter=3", /has no chapter 3. Its last is 2/], ["chapter=0", /its chapter is not a number/], ["step=<b>", /its step is not a number/], ["do=1_0_jump", /no command/]]) {
-      await follow(`tour=membership&${fragment}`);
+      await follow(page, `tour=membership&${fragment}`);
       assert.match(await page.getByRole("alert").innerText(), reason);
     }
-    await follow("tour=membership&chapter=2&step=99");
+    await follow(page, "tour=membership&chapter=2&step=99");
     assert.equal(await caption(), chapters.get("raft tour-joint").at(-1).caption);
   });
 
   test("configuration entries say which stage they are, and refusals go once they are no longer true", async () => {
-    await click("Joint consensus");
+    await follow(page, "protocol=raft&scenario=joint-consensus");
     await click("Go to the end");
     assert.deepEqual(await page.locator(".logs tr.leading small").allTextContents(), ["x", "learn", "joint", "y", "new", "z"]);
     assert.deepEqual(await page.locator(".configurations span").allTextContents(), [
@@ -171,21 +230,21 @@ describe("the tours", () => {
 
   test("arrows show the values of Paxos, and the heartbeats that confirm a read", async () => {
     const arrows = async () => [...new Set(await page.locator(".arrow .label").allTextContents())];
-    await follow("tour=paxos&chapter=2&step=4");
+    await follow(page, "tour=paxos&chapter=2&step=4");
     assert.deepEqual((await arrows()).slice(-5), ["prepare 1.3", "promise 1.3 (1.1:x)", "accept 1.3:x", "accepted 1.3:x", "chosen x"]);
-    await follow("tour=reads&chapter=2&step=2");
+    await follow(page, "tour=reads&chapter=2&step=2");
     assert.deepEqual((await arrows()).slice(-2), ["heartbeat term=1", "heartbeat-reply term=1"]);
     assert.equal(await page.locator(".arrow", { hasText: "heartbeat" }).count(), 4);
   });
 
   test("a candidate's label counts only the votes that have reached it", async () => {
-    await follow("tour=raft&chapter=2&step=3");
+    await follow(page, "tour=raft&chapter=2&step=3");
     assert.equal(await page.locator('.message[aria-label^="Message vote-reply"]').count(), 4);
     assert.equal(await page.locator('.node[aria-label^="Node 2:"] .label').textContent(), "candidate, 1 vote");
   });
 
   test("in the last step of Raft's tour, firing a timer starts an election", async () => {
-    await click("Tour of Raft");
+    await follow(page, "tour=raft");
     await choose("Chapter", { label: "11 of 11: Your turn" });
     await page.locator('.node[aria-label^="Node 3:"]').press("Enter");
     await click("Fire election timer");
@@ -199,7 +258,7 @@ describe("the tours", () => {
   test("a link opens a tour, and with motion each step plays up to its caption and stops", async () => {
     const moving = await open(browser, `${server.url}#tour=paxos`, { viewport, reducedMotion: "no-preference" });
     const clock = (on) => on.locator(".clock").innerText();
-    await page.getByLabel("Tours").selectOption("paxos").then(() => idle());
+    await follow(page, "tour=paxos");
     await moving.locator(".tour").waitFor();
     await moving.getByLabel("Speed").selectOption("4");
     for (const step of chapters.get("paxos tour-one-value").slice(0, 3)) {
@@ -217,20 +276,32 @@ describe("the tours", () => {
     await moving.close();
   });
 
-  test("on a phone the caption and Next stay in view, and a translated caption does not freeze", async () => {
-    const phone = await open(browser, `${server.url}#tour=paxos`, { viewport: { width: 390, height: 660 } });
-    await phone.locator(".tour").waitFor();
+  // The tour of Raft has the tallest logs. The others are left to the static playground's run.
+  test("on a phone, every step of a tour fits one screen", async () => {
+    const phone = await open(browser, server.url, { viewport: PHONE });
     await idle(phone);
-    await phone.locator(".details").scrollIntoViewIfNeeded();
-    const box = await phone.locator(".tour").boundingBox();
-    assert.ok(await phone.evaluate(() => scrollY > 100));
-    assert.ok(box.y >= 0 && box.y + box.height < 330, JSON.stringify(box));
-    await phone.locator(".tour p").first().evaluate((paragraph) => {
+    const flaws = await offScreen(phone, ".cover, .primary");
+    await screenshot(phone, "phone-start");
+    for (const tour of folder ? TOURS : ["raft"]) {
+      await follow(phone, `tour=${tour}`);
+      for (let number = 1; await phone.locator(".tour").isVisible(); number++) {
+        const outside = await offScreen(phone, ".tour, .tour .primary, .stage, .details, .pane table, .operation, .models");
+        flaws.push(...outside.map((part) => `${tour} ${number}: ${part}`));
+        await screenshot(phone, `phone-${tour}-${String(number).padStart(2, "0")}`);
+        await press("ArrowRight", phone);
+      }
+    }
+    assert.deepEqual([...flaws, ...phone.problems], []);
+    await phone.close();
+  });
+
+  test("a translated caption does not freeze", async () => {
+    await follow(page, "tour=paxos");
+    await page.locator(".tour p").first().evaluate((paragraph) => {
       const text = document.createTreeWalker(paragraph, NodeFilter.SHOW_TEXT).nextNode();
       text.replaceWith(Object.assign(document.createElement("font"), { textContent: "translated" }));
     });
-    await click("Next", phone);
-    assert.equal(await caption(phone), chapters.get("paxos tour-one-value")[1].caption);
-    await phone.close();
+    await click("Next");
+    assert.equal(await caption(), chapters.get("paxos tour-one-value")[1].caption);
   });
 });

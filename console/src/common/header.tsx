@@ -2,12 +2,13 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
+import { recall, remember } from "./storage";
 import "./theme.css";
 
 type Theme = "light" | "dark";
 
 function initialTheme(): Theme {
-  const chosen = localStorage.getItem("theme");
+  const chosen = recall("theme");
   if (chosen === "light" || chosen === "dark") return chosen;
   return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
 }
@@ -20,7 +21,7 @@ export function Header({ title, assets = "/assets", children }: { title: string;
     dispatchEvent(new Event("themechange")); // For canvases, which cannot follow CSS variables.
   }, [theme]);
   const toggle = (): void => {
-    localStorage.setItem("theme", other);
+    remember("theme", other);
     setTheme(other);
   };
   return (

@@ -1,6 +1,6 @@
 // What the user can do to the run. Each button is a scenario command (docs/lab/README.md), which its tooltip shows.
 
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Player } from "./player";
 import { writerOf } from "./views";
@@ -11,11 +11,23 @@ const LINK_BUTTONS_MAX = 12;
 interface Props { player: Player }
 
 function Act({ player, command, children, tone }: Props & { command: string; children: string; tone?: string }): JSX.Element | null {
-  if (!player.run) return null;
+  if (!player.allows(command)) return null;
   return <button type="button" class={tone} title={command} onClick={() => void player.act(command)}>{children}</button>;
 }
 
 const nextValue = (player: Player): string => `v${player.trace.writes.filter((write) => write.frame <= player.cursor.frame).length + 1}`;
+
+// A challenge allows few commands, so it has room for buttons that the sandbox leaves to its field.
+function RarerActions({ player, id }: Props & { id: number }): JSX.Element {
+  const own = player.protocol?.commands.filter((command) => /^NODES?$/.test(command.arguments)) ?? [];
+  return (
+    <>
+      {own.map(({ name }) => <Act key={name} player={player} command={`${name} ${id}`}>{name.charAt(0).toUpperCase() + name.slice(1)}</Act>)}
+      <Act player={player} command={`clock ${id} -2s`}>Clock −2 s</Act>
+      <Act player={player} command={`clock ${id} +2s`}>Clock +2 s</Act>
+    </>
+  );
+}
 
 function NodeActions({ player, id }: Props & { id: number }): JSX.Element {
   const { trace, cursor } = player;
@@ -35,12 +47,13 @@ function NodeActions({ player, id }: Props & { id: number }): JSX.Element {
           {timer && <Act player={player} command={`timeout ${id} ${timer.name}`}>{`Fire ${timer.name} timer`}</Act>}
           <Act player={player} command={`write ${id} ${nextValue(player)}`}>Write</Act>
           <Act player={player} command={`read ${id}`}>Read</Act>
+          {player.rules && <RarerActions player={player} id={id} />}
         </>
       )}
       {others.length > 0 && (
         <Act player={player} command={`${others.every(isCut) ? "heal" : "cut"} ${id} all`}>{others.every(isCut) ? "Reconnect" : "Isolate"}</Act>
       )}
-      {player.run && others.length > 0 && others.length < LINK_BUTTONS_MAX && (
+      {player.allows("cut") && others.length > 0 && others.length < LINK_BUTTONS_MAX && (
         <span class="links">
           <span class="muted">Links</span>
           {others.map((other) => (
@@ -75,7 +88,7 @@ function Selected({ player }: Props): JSX.Element {
   if (selection && "link" in selection) return <LinkActions player={player} link={selection.link} />;
   const message = selection && trace.travelling(cursor).find((one) => one.id === selection.message);
   if (!message) {
-    return <span class="muted">{player.run ? "Click a node, a link or a message to crash, pause, cut or drop it." : "This is a recorded trace. You can inspect its nodes and messages, but not change it."}</span>;
+    return <span class="muted">{player.run ? "Click a node, a link or a message to see what you can do to it." : "This is a recorded trace. You can inspect its nodes and messages, but not change it."}</span>;
   }
   return (
     <>
@@ -83,13 +96,20 @@ function Selected({ player }: Props): JSX.Element {
       <code>{message.words}</code>
       <span class="muted">sent at {formatTime(message.sent)}</span>
       <Act player={player} command={`drop message ${message.id}`} tone="danger">Drop</Act>
+      {player.rules && (
+        <>
+          <Act player={player} command={`deliver message ${message.id}`}>Deliver now</Act>
+          <Act player={player} command={`hold ${message.from} ${message.to} ${message.type}`}>Hold such messages</Act>
+        </>
+      )}
     </>
   );
 }
 
-export function Actions({ player }: Props): JSX.Element {
+export function Actions({ player, children }: Props & { children?: ComponentChildren }): JSX.Element {
   const [command, setCommand] = useState("");
   const writer = writerOf(player.trace, player.cursor.frame);
+  const example = player.rules ? "One command, such as run 50ms" : "Any scenario command, such as partition 1,2/3,4,5";
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     await player.act(command.trim());
@@ -101,11 +121,13 @@ export function Actions({ player }: Props): JSX.Element {
       {player.run && (
         <form class="row" onSubmit={(event) => void submit(event)}>
           <Act player={player} command={`write ${writer?.id ?? 1} ${nextValue(player)}`}>Send a write</Act>
+          {player.rules && <Act player={player} command="release">Release messages</Act>}
           <Act player={player} command="recover">End all faults</Act>
-          <input class="mono" aria-label="Command" placeholder="Any scenario command, such as partition 1,2/3,4,5" maxLength={1000} spellcheck={false} autocapitalize="off" value={command} onInput={(event) => setCommand(event.currentTarget.value)} />
+          <input class="mono" aria-label="Command" placeholder={example} maxLength={1000} spellcheck={false} autocapitalize="off" value={command} onInput={(event) => setCommand(event.currentTarget.value)} />
           <button disabled={!command.trim()}>Run</button>
         </form>
       )}
+      {children}
     </section>
   );
 }

@@ -8,6 +8,7 @@ export interface Answer { status: "started" | "ok" | "refused" | "broken"; text:
 
 const workerUrl = document.querySelector<HTMLMetaElement>('meta[name="lab-worker"]')?.content;
 let worker: Worker | undefined;
+let previous: Promise<unknown> = Promise.resolve();
 
 export const isStatic = workerUrl !== undefined;
 
@@ -41,7 +42,9 @@ function askWorker(url: string, question: Question): Promise<Answer> {
   });
 }
 
-/** One question at a time: the player's queue sees to that. */
+/** The lab takes one question at a time, so each waits for the answer to the one before it. */
 export function ask(question: Question): Promise<Answer> {
-  return workerUrl === undefined ? askServer(question) : askWorker(workerUrl, question);
+  const answer = previous.then(() => (workerUrl === undefined ? askServer(question) : askWorker(workerUrl, question)));
+  previous = answer.catch(() => undefined);
+  return answer;
 }

@@ -6,9 +6,12 @@ import { LINE_HEIGHT, type Layout } from "./views";
 import { shortened } from "./words";
 
 const ROWS = 3;
-const WIDTH = 140;
+const WIDTH_MAX = 140;
+const LETTER_WIDTH = 6.8;
 const VALUE_LENGTH_MAX = 7;
 const ANSWER_SHOWN_US = 120_000;
+
+const askedIn = ({ kind, value }: Request): string => `${kind} ${shortened(value, VALUE_LENGTH_MAX)}`.trim();
 
 function outcomeOf(trace: Trace, { server, frame: sent, reply, kind }: Request, frame: number): { tone: string; words: string } {
   if (reply && reply.frame <= frame) {
@@ -25,7 +28,9 @@ export function Client({ trace, cursor, layout }: { trace: Trace; cursor: Cursor
   const made = countWhile(trace.requests, (request) => request.frame <= cursor.frame);
   const rows = trace.requests.slice(Math.max(0, made - (layout.isCrowded ? 1 : ROWS)), made).map((request) => ({ request, ...outcomeOf(trace, request, cursor.frame) }));
   const height = 22 + LINE_HEIGHT * rows.length;
-  const start = { x: WIDTH * 0.66, y: height + 1 };
+  const letters = Math.max("client".length, ...rows.map(({ request, words }) => `${askedIn(request)}: ${words}`.length));
+  const width = Math.min(WIDTH_MAX, 16 + LETTER_WIDTH * letters);
+  const start = { x: width * 0.66, y: height + 1 };
   return (
     <g class="client" role="group" aria-label="The client">
       {rows.map(({ request, tone }, index) => {
@@ -44,11 +49,11 @@ export function Client({ trace, cursor, layout }: { trace: Trace; cursor: Cursor
           </g>
         );
       })}
-      <rect x={1} y={1} width={rows.length > 0 ? WIDTH : 52} height={height} rx={7} />
+      <rect x={1} y={1} width={width} height={height} rx={7} />
       <text class="title" x={9} y={16}>client</text>
       {rows.map(({ request, tone, words }, index) => (
         <text key={request.frame} class={`request ${tone}`} x={9} y={16 + LINE_HEIGHT * (index + 1)}>
-          {`${request.kind} ${shortened(request.value, VALUE_LENGTH_MAX)}`.trim()}: <tspan>{words}</tspan>
+          {askedIn(request)}: <tspan>{words}</tspan>
         </text>
       ))}
     </g>

@@ -1,7 +1,7 @@
 // Each node's log, aligned by index, with entries colored by term. For Raft, also snapshots and what the leader knows of
 // each follower.
 
-import type { JSX } from "preact";
+import { Fragment, type JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { State, Trace } from "./trace";
 import { termTone, termWord, toneOf } from "./views";
@@ -52,12 +52,11 @@ function Entry({ state, index, isNext, ...moment }: Props & { state: State; inde
   );
 }
 
-/** A log's cells. A snapshot spans the entries that it replaces, and one that is arriving fills the rest of the row. */
+/** A log's cells. A snapshot spans the entries that it replaces. */
 function cellsOf(moment: Props, state: State, indexes: number[], next: number): JSX.Element[] {
-  const { snapshot, snapshot_percent: percent } = state.own;
+  const { snapshot } = state.own;
   const covered = snapshot ? indexes.filter((index) => index < state.logStart).length : 0;
-  const empty = percent ? indexes.filter((index) => index > endOf(state)).length : 0;
-  const cells = indexes.slice(covered, indexes.length - empty).map((index) => <Entry key={index} {...moment} state={state} index={index} isNext={index === next} />);
+  const cells = indexes.slice(covered).map((index) => <Entry key={index} {...moment} state={state} index={index} isNext={index === next} />);
   if (covered > 0) {
     cells.unshift(
       <td key={`snapshot ${state.logStart}`} colSpan={covered}>
@@ -65,10 +64,24 @@ function cellsOf(moment: Props, state: State, indexes: number[], next: number): 
       </td>,
     );
   }
-  if (empty > 0) {
-    cells.push(<td key="arriving" colSpan={empty}><span class="entry arriving" style={{ "--share": `${percent}%` }}>snapshot: {percent} %</span></td>);
-  }
   return cells;
+}
+
+/** A snapshot that is arriving. Its frame reaches down over the entries that it covers, which stay until it is installed. */
+function Incoming({ state: { incoming, own }, indexes }: { state: State; indexes: number[] }): JSX.Element | null {
+  const covered = indexes.filter((index) => index <= (incoming?.index ?? 0)).length;
+  if (!incoming || covered === 0) return null;
+  const point = `index ${incoming.index}, term ${incoming.term}`;
+  return (
+    <tr class="incoming">
+      <td class="who" />
+      <td colSpan={covered}>
+        <span class="arriving" style={{ "--share": `${own.snapshot_percent}%` }} title={`Incoming snapshot. Its last included entry has ${point}.`}>
+          <b>snapshot: {own.snapshot_percent} %</b> to {point}
+        </span>
+      </td>
+    </tr>
+  );
 }
 
 // Commit indexes are lost in a crash, so no server's row need show what a violation has lost.
@@ -111,7 +124,7 @@ export function Logs({ trace, frame }: Props): JSX.Element {
   const newest = leader?.state ?? logged.find((state) => endOf(state) === last);
   const hasConfigurations = !!newest?.configurations.length;
   const letters = logged.flatMap((state) => indexes.map((index) => wordOf(state, index - state.logStart).length)).reduce((a, b) => Math.max(a, b), 0);
-  const shape = { "--letters": letters, "--rows": rows.length + (hasFoot ? 1 : 0), "--columns": indexes.length, "--legend": hasConfigurations ? "112px" : "72px" };
+  const shape = { "--letters": letters, "--rows": rows.length + logged.filter((state) => state.incoming).length + (hasFoot ? 1 : 0), "--columns": indexes.length, "--legend": hasConfigurations ? "112px" : "72px" };
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => scroller.current?.scrollTo(last > COLUMNS_WIDE ? scroller.current.scrollWidth : 0, 0), [last]);
   return (
@@ -129,16 +142,19 @@ export function Logs({ trace, frame }: Props): JSX.Element {
             {rows.map(({ node, state }) => {
               const next = nexts[node.id - 1] ?? 0;
               return (
-                <tr key={node.id} class={toneOf(state)}>
-                  <th class="who" scope="row"><span>{node.name}</span></th>
-                  {cellsOf({ trace, frame }, state, indexes, next)}
-                  {hasCommit && (
-                    <td class="numbers">
-                      <span class="commit">{lastDigits(state.commit, 5)}</span>
-                      {isRaft && <><span class="next-index">{next || ""}</span><span class="match-index">{next ? matches[node.id - 1] : ""}</span></>}
-                    </td>
-                  )}
-                </tr>
+                <Fragment key={node.id}>
+                  <Incoming state={state} indexes={indexes} />
+                  <tr class={toneOf(state)}>
+                    <th class="who" scope="row"><span>{node.name}</span></th>
+                    {cellsOf({ trace, frame }, state, indexes, next)}
+                    {hasCommit && (
+                      <td class="numbers">
+                        <span class="commit">{lastDigits(state.commit, 5)}</span>
+                        {isRaft && <><span class="next-index">{next || ""}</span><span class="match-index">{next ? matches[node.id - 1] : ""}</span></>}
+                      </td>
+                    )}
+                  </tr>
+                </Fragment>
               );
             })}
           </tbody>

@@ -1,111 +1,85 @@
 // The playground (docs/playground.md). The page holds no protocol logic: it draws the traces that the lab computes.
 
 import { type JSX, render } from "preact";
-import { useEffect, useMemo, useReducer, useState } from "preact/hooks";
+import { useLayoutEffect, useReducer, useState } from "preact/hooks";
 import { Header } from "../common/header";
-import { Actions } from "./actions";
-import { Caption } from "./caption";
-import { Details } from "./details";
-import { FIGURES } from "./figures";
+import { ChallengeList } from "./challenges/list";
+import { ChallengePage } from "./challenges/page";
 import { Player } from "./player";
-import type { Run } from "./run";
-import { Side } from "./side";
-import { Stage } from "./stage";
-import { Toolbar } from "./toolbar";
-import { fromTourLink, playStep, type Position, type Stop, TourCaption } from "./tour";
-import { TOURS } from "./tours";
-import { Transport } from "./transport";
+import { type Page, Router } from "./router";
+import { Sandbox, SandboxMenus } from "./sandbox";
+import { Start } from "./start";
+import { TourEnd, TourList, TourStep } from "./tour";
 import "./play.css";
+import "./pages.css";
 
-const FIRST_RUN = { protocol: "raft", scenario: "election" };
+const SECTIONS: { label: string; link: string; pages: Page["name"][] }[] = [
+  { label: "Tours", link: "#tours", pages: ["tours", "tour", "tour-end"] },
+  { label: "Challenges", link: "#challenges", pages: ["challenges", "challenge"] },
+  { label: "Sandbox", link: "#sandbox", pages: ["sandbox"] },
+];
+/** A site that holds both the playground and the course names the course's address in a meta tag. */
+const courseUrl = document.querySelector<HTMLMetaElement>('meta[name="course"]')?.content;
+
+function Sections({ page }: { page: Page }): JSX.Element {
+  return (
+    <nav class="sections" aria-label="Sections">
+      {courseUrl && <a href={courseUrl}>Course</a>}
+      {page.name !== "start" && SECTIONS.map(({ label, link, pages }) => <a key={link} href={link} aria-current={pages.includes(page.name)}>{label}</a>)}
+    </nav>
+  );
+}
+
+function Content({ router }: { router: Router }): JSX.Element {
+  const { page, player, challenges } = router;
+  switch (page.name) {
+    case "loading":
+      return <p class="lead">{player.isBusy && "Loading the lab…"}</p>;
+    case "start":
+      return <Start player={player} />;
+    case "tours":
+      return <TourList player={player} />;
+    case "tour":
+      return <TourStep router={router} stop={page.stop} />;
+    case "tour-end":
+      return <TourEnd router={router} tour={page.tour} />;
+    case "challenges":
+      return <ChallengeList challenges={challenges} />;
+    case "challenge":
+      return <ChallengePage key={page.challenge.name} player={player} challenge={page.challenge} next={challenges[challenges.indexOf(page.challenge) + 1]} />;
+    case "sandbox":
+      return <Sandbox router={router} />;
+  }
+}
 
 function Playground(): JSX.Element {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
-  const [player] = useState(() => new Player(() => redraw(undefined)));
-  const [stop, setStop] = useState<Stop>();
-  // In the player's queue, so that a step which is still loading cannot bring the tour back.
-  const leave = (): void => void player.attempt(async () => {
-    setStop(undefined);
-    player.setPlace("");
-  });
-  const go = (position?: Position): void => (position ? void playStep(player, position, setStop) : leave());
-  const startTour = (id: string): void => go(fromTourLink(`#tour=${id}`));
-  const load = (run: Run): void => {
-    leave();
-    void player.load(run);
-  };
-  const open = (file: File): void => {
-    leave();
-    void player.open(file);
-  };
-  const followTour = async (fragment: string): Promise<void> => {
-    let problem: string;
-    try {
-      await playStep(player, fromTourLink(fragment), setStop);
-      problem = player.error;
-    } catch (error) {
-      problem = (error as Error).message;
-    }
-    if (!player.summary) await player.load(FIRST_RUN);
-    player.update({ error: problem });
-  };
-  useEffect(() => {
-    const follow = (): void => {
-      const fragment = location.hash;
-      if (new URLSearchParams(fragment.slice(1)).has("tour")) return void followTour(fragment);
-      leave();
-      void player.follow(fragment, FIRST_RUN);
-    };
-    follow();
-    addEventListener("hashchange", follow);
+  const [router] = useState(() => new Router(new Player(() => redraw(undefined))));
+  useLayoutEffect(() => {
+    router.follow(location.hash);
+    // A run that was being computed may have rewritten the address since the link was followed.
+    addEventListener("hashchange", (event) => router.follow(new URL(event.newURL).hash));
     addEventListener("dragover", (event) => event.preventDefault());
     addEventListener("drop", (event) => {
       const file = event.dataTransfer?.files[0];
       if (!file) return;
       event.preventDefault();
-      open(file);
+      router.open(file);
     });
   }, []);
-  const { trace, run, summary, error } = player;
-  // Rendering a select again would close its open list in some browsers.
-  const toolbar = useMemo(() => <Toolbar player={player} load={load} open={open} />, [trace, error]);
-  const tours = useMemo(() => (
-    <select aria-label="Tours" value={stop?.tour.id ?? ""} onChange={({ currentTarget }) => startTour(currentTarget.value)}>
-      <option value="" disabled>More tours</option>
-      {TOURS.map(({ id, title }) => <option key={id} value={id}>{title}</option>)}
-    </select>
-  ), [stop?.tour]);
+  const { page, player } = router;
   return (
-    <>
-      <Header title="playground" assets="assets">{toolbar}</Header>
-      <nav class="figures" aria-label="Figures">
-        <button class={stop ? undefined : "primary"} onClick={() => startTour("raft")}>Tour of Raft</button>
-        {tours}
-        {FIGURES.map(({ label, ...figure }) => (
-          <button key={label} aria-pressed={run?.protocol === figure.protocol && run.scenario === figure.scenario} onClick={() => load(figure)}>{label}</button>
-        ))}
-      </nav>
-      {error && (
+    <div class={`page on-${page.name}`}>
+      <Header title="playground" assets="assets"><Sections page={page} /></Header>
+      {page.name === "sandbox" && <SandboxMenus router={router} />}
+      {player.error && (
         <div class="notice bad error" role="alert">
-          <span>{error}</span>
+          <span>{player.error}</span>
           <button class="quiet" onClick={() => player.update({ error: "" })}>Dismiss</button>
         </div>
       )}
-      <main aria-busy={player.isBusy || !summary}>
-        {summary && (
-          <>
-            <section class="card theatre" aria-label="The run">
-              {stop ? <TourCaption player={player} stop={stop} go={go} /> : <Caption player={player} />}
-              <Stage player={player} />
-              <Details trace={trace} frame={player.cursor.frame} wanted={stop} />
-              <Transport player={player} />
-            </section>
-            {(!stop || stop.isFree || player.selection) && <Actions player={player} />}
-            <Side player={player} isTour={!!stop} isGuided={!!stop && !stop.isFree} />
-          </>
-        )}
-      </main>
-    </>
+      <main aria-busy={player.isBusy}><Content router={router} /></main>
+    </div>
   );
 }
 

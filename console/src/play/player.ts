@@ -3,7 +3,7 @@
 
 import { advance } from "./pacing";
 import * as api from "./run";
-import type { Moment, Protocol, Run, Summary } from "./run";
+import type { Moment, Protocol, Run, Shrunk, Summary } from "./run";
 import { type Cursor, isBefore, Trace } from "./trace";
 import { plural } from "./words";
 
@@ -12,6 +12,17 @@ const AHEAD_US = 2_000_000;
 export type Selection = { node: number } | { link: [number, number] } | { message: number };
 /** Where a run opens: `from` is shown first, and playback stops at `to`, and before that at a violation unless `passesViolations`. */
 export type Opening = (trace: Trace, end: Cursor) => { from: Cursor; to?: Cursor; passesViolations?: boolean };
+/** What a challenge lets the user do: the commands with these usages, such as "crash NODES", once its opening has ended. */
+export interface Rules { firstStep: number; usages: string[] }
+
+const atViolation: Opening = (trace) => ({ from: trace.at(trace.violations[0]?.frame ?? 0) });
+const verbOf = (command: string): string => command.split(/\s/)[0] ?? "";
+
+/** The microseconds of a command such as `run 50ms`, which changes nothing in a run and only moves through it. */
+function waitOf(command: string): number | undefined {
+  const [, amount, unit] = /^run\s+(\d+(?:\.\d+)?)(us|ms|s)$/.exec(command) ?? [];
+  return unit ? Math.round(Number(amount) * (unit === "s" ? 1_000_000 : unit === "ms" ? 1000 : 1)) : undefined;
+}
 
 export const prefersStillness = (): boolean => matchMedia("(prefers-reduced-motion: reduce)").matches;
 
@@ -26,13 +37,16 @@ export class Player {
   isPlaying = false;
   speed = 1;
   error = "";
+  rules?: Rules;
+  /** Present while the run is the unchanged result of shrinking. */
+  shrunk?: Shrunk;
   private stopAt?: Cursor;
   private passesViolations = false;
   private dwell = 0;
   private pending = 0;
   private queue = Promise.resolve();
   private animation = 0;
-  private place = "";
+  private place?: string;
 
   constructor(private readonly onChange: () => void) {}
 
@@ -61,20 +75,35 @@ export class Player {
   get isOver(): boolean {
     return this.isAtLast && (!this.run || !!this.summary?.stopped);
   }
+  get isInOpening(): boolean {
+    return this.moment.step < (this.rules?.firstStep ?? 0);
+  }
+
+  /** It spares the user a move that cannot count. The lab enforces a challenge's rules when it grades. */
+  allows(command: string): boolean {
+    return !!this.run && (this.rules?.usages.some((usage) => verbOf(usage) === verbOf(command)) ?? true);
+  }
 
   update(change: Partial<Pick<Player, "selection" | "speed" | "error">>): void {
     Object.assign(this, change);
     this.onChange();
   }
 
-  /** A tour's place, which stands in the page's address for the run that it names. It is empty outside a tour. */
-  setPlace(place: string): void {
-    if (place === this.place) return;
+  /** A place, such as a tour's step, stands in the page's address for the run that it names. The sandbox has none. */
+  setPlace(place: string | undefined, rules?: Rules): void {
     this.place = place;
+    this.rules = rules;
     this.writeAddress();
   }
 
-  /** Runs a task after the earlier ones, and shows its error. */
+  /** Goes to a place that shows no run. */
+  close(place: string): void {
+    this.run = undefined;
+    this.isPlaying = false;
+    this.setPlace(place);
+  }
+
+  /** Runs a task after the earlier ones, and shows its error. The methods that are declared `async` belong in such a task. */
   attempt(task: () => Promise<void>): Promise<void> {
     this.pending += 1;
     this.update({ error: "" });
@@ -91,65 +120,81 @@ export class Player {
     return this.queue;
   }
 
-  /** Shows the run that a link's fragment describes, or `otherwise` if it is empty or wrong. */
-  follow(fragment: string, otherwise: Run): Promise<void> {
-    return this.attempt(async () => {
-      if (fragment.length <= 1) return this.show(otherwise);
-      try {
-        const { run, at } = api.fromLink(fragment);
-        await this.show({ ...run, until: at?.us }, at && ((trace) => ({ from: trace.find(at.step, at.us) })));
-      } catch (error) {
-        if (!this.summary) await this.show(otherwise);
-        throw error;
-      }
-    });
+  async connect(): Promise<void> {
+    if (this.protocols.length === 0) this.protocols = await api.fetchProtocols();
   }
 
-  load(run: Run, opening?: Opening): Promise<void> {
-    return this.attempt(() => this.show(run, opening));
+  async show(run: Run, opening?: Opening): Promise<void> {
+    const action = run.actions?.at(-1);
+    const until = Math.min(api.RUN_US_MAX, action ? Math.max(run.until ?? 0, action.us) + AHEAD_US : (run.until ?? 0));
+    await this.compute({ ...run, until: until || (run.scenario || run.text ? 0 : AHEAD_US) });
+    this.begin(opening);
+  }
+
+  async showLink(fragment: string): Promise<void> {
+    const { run, at } = api.fromLink(fragment);
+    await this.show({ ...run, until: at?.us }, at && ((trace) => ({ from: trace.find(at.step, at.us) })));
   }
 
   /** Opens a trace or a scenario, which differ in their first character. */
-  open(file: File): Promise<void> {
-    return this.attempt(async () => {
-      if ((await file.slice(0, 64).text()).trimStart().startsWith("{")) {
-        Object.assign(this, await api.readTrace(file), { run: undefined });
-        history.replaceState(null, "", location.pathname);
-        this.begin();
-      } else if (file.size > api.SCENARIO_BYTES_MAX) {
-        throw new Error(`${file.name} is not a trace, and a scenario file has at most 1 MiB.`);
-      } else {
-        await this.show({ text: await file.text() });
-      }
-    });
+  async showFile(file: File): Promise<void> {
+    if ((await file.slice(0, 64).text()).trimStart().startsWith("{")) {
+      Object.assign(this, await api.readTrace(file), { run: undefined, shrunk: undefined });
+      this.begin();
+    } else if (file.size > api.SCENARIO_BYTES_MAX) {
+      throw new Error(`${file.name} is not a trace, and a scenario file has at most 1 MiB.`);
+    } else {
+      await this.show({ text: await file.text() });
+    }
+  }
+
+  /** The run up to the present moment, as the text of a scenario file. */
+  async toScenario(): Promise<string> {
+    // A scenario file needs at least one command, so some time must have passed.
+    return api.call("save", { ...this.run, until: Math.max(1, this.moment.us) });
+  }
+
+  /** Shows the run at this time, or at its end if it stops earlier. */
+  async skipTo(us: number): Promise<void> {
+    if (us > this.last.us) await this.compute({ ...this.run, until: Math.min(api.RUN_US_MAX, us) });
+    this.seek(this.trace.find(Infinity, us));
   }
 
   /** Runs a scenario command now. What the user did at later moments is forgotten. */
   act(command: string): Promise<void> {
     return this.attempt(async () => {
       if (!this.run) return;
+      const waited = waitOf(command);
+      if (waited !== undefined) return this.skipTo(this.moment.us + waited);
+      if (this.isInOpening) throw new Error("The opening of a challenge cannot be changed. Play it to its end first.");
+      if (!this.allows(command)) throw new Error(`This challenge does not allow the command '${verbOf(command)}'.`);
       const [moment, frame] = [this.moment, this.cursor.frame];
       const actions = [...(this.run.actions ?? []).filter((action) => action.step < moment.step), { ...moment, command }];
       await this.compute({ ...this.run, actions, until: Math.min(api.RUN_US_MAX, moment.us + AHEAD_US) });
+      this.writeAddress();
       this.cursor = this.trace.at(frame + 1);
       this.stopAt = undefined;
       this.dwell = 0;
     });
   }
 
-  /** Loads a run in which the wrong variant violates an invariant: its scenario, or else a seed of the random faults. */
+  /** Loads a run in which the wrong variant violates an invariant: its scenario, or else a shrunk run of the random faults. */
   showViolation(): Promise<void> {
     return this.attempt(async () => {
       const { protocol, variant } = this.trace;
       const scenario = this.protocol?.scenarios.find((one) => one.variant === variant && one.violates);
-      let run: Run = { protocol, scenario: scenario?.name };
-      if (!scenario) {
-        run = { protocol, scenario: "random", variant };
-        const { seed, seeds } = await api.searchViolation(run);
-        if (!seed) throw new Error(`Random faults violated no invariant in ${plural(seeds, "run")}.`);
-        run.seed = seed;
-      }
-      await this.show(run, (trace) => ({ from: trace.at(trace.violations[0]?.frame ?? 0) }));
+      if (scenario) return this.showFailure({ protocol, scenario: scenario.name });
+      const { seeds, shrunk } = await api.searchViolation({ protocol, scenario: "random", variant });
+      if (!shrunk) throw new Error(`Random faults violated no invariant in ${plural(seeds, "run")}.`);
+      await this.showFailure({ text: shrunk.text }, shrunk);
+    });
+  }
+
+  /** Replaces a failing run with a short one that violates the same invariant. */
+  shrink(): Promise<void> {
+    return this.attempt(async () => {
+      const shrunk = await api.fetchShrunk({ ...this.run });
+      await this.showFailure({ text: shrunk.text }, shrunk);
     });
   }
 
@@ -216,23 +261,19 @@ export class Player {
   }
 
   private async compute(run: Run): Promise<void> {
-    Object.assign(this, await api.fetchTrace(run), { run });
-    this.writeAddress();
+    Object.assign(this, await api.fetchTrace(run), { run, shrunk: undefined });
   }
 
-  private writeAddress(): void {
-    if (!this.run) return;
-    const actions = api.toLink({ actions: this.run.actions }).slice(1);
-    const link = this.place ? `#${this.place}${actions && `&${actions}`}` : api.toLink(this.run);
-    history.replaceState(null, "", link.length > api.LINK_LENGTH_MAX ? location.pathname : link);
+  private async showFailure(run: Run, shrunk?: Shrunk): Promise<void> {
+    await this.show(run, atViolation);
+    this.shrunk = shrunk;
+    this.writeAddress("pushState"); // The browser's Back returns to the run before it.
   }
 
-  private async show(run: Run, opening?: Opening): Promise<void> {
-    if (this.protocols.length === 0) this.protocols = await api.fetchProtocols();
-    const action = run.actions?.at(-1);
-    const until = Math.min(api.RUN_US_MAX, action ? Math.max(run.until ?? 0, action.us) + AHEAD_US : (run.until ?? 0));
-    await this.compute({ ...run, until: until || (run.scenario || run.text ? 0 : AHEAD_US) });
-    this.begin(opening);
+  private writeAddress(method: "replaceState" | "pushState" = "replaceState"): void {
+    const actions = api.toLink({ actions: this.run?.actions }).slice(1);
+    const link = this.place === undefined ? api.toLink(this.run ?? {}) : `#${this.place}${actions && `&${actions}`}`;
+    history[method](null, "", link === "#" || link.length > api.LINK_LENGTH_MAX ? location.pathname : link);
   }
 
   private begin(opening?: Opening): void {

@@ -88,15 +88,15 @@ function RoleDiagram({ trace, frame, width, histories }: Props & { histories: St
   );
 }
 
-function TimeLine({ trace, frame, us, width, height, histories }: Props & { height: number; histories: Stretch[][] }): JSX.Element {
-  const [left, top] = [20, DIAGRAM_HEIGHT + 24];
+function TimeLine({ trace, frame, us, width, top, height, histories }: Props & { top: number; height: number; histories: Stretch[][] }): JSX.Element {
+  const left = 20;
   const lane = Math.max(16, Math.min(28, (height - top - 20) / histories.length));
   const span = Math.max(us, 100_000);
   const x = (time: number): number => left + ((width - left - 2) * time) / span;
   const bottom = top + lane * histories.length + 13;
   return (
     <g class="terms" role="group" aria-label="Terms over time">
-      <text class="title" x={0} y={top - 7}>Each server's {termWord(trace)} over time. Solid: it leads. Dark grey: it is down.</text>
+      <text class="title" x={0} y={top - 7}>The {termWord(trace)}s over time. Solid: leader. Dark grey: down.</text>
       {[...trace.nodes.values()].map((node, row) => {
         const shown = (histories[row] ?? []).filter((stretch) => stretch.frame <= frame).slice(-STRETCHES_MAX);
         const y = top + row * lane;
@@ -127,10 +127,13 @@ export function Roles({ trace, frame }: { trace: Trace; frame: number }): JSX.El
   const [element, { width, height }] = useSize();
   const histories = useMemo(() => [...trace.nodes.values()].map(stretchesOf), [trace]);
   const common = { trace, frame, us: trace.at(frame).us, width, histories };
+  const linesHeight = 44 + 16 * histories.length;
+  // A low pane keeps only the time line, because the stage shows the present roles too.
+  const hasDiagram = height >= DIAGRAM_HEIGHT + linesHeight;
   return (
-    <svg class="roles" ref={element} style={{ minHeight: `${DIAGRAM_HEIGHT + 44 + 16 * histories.length}px` }}>
-      <RoleDiagram {...common} />
-      <TimeLine {...common} height={height} />
+    <svg class="roles" ref={element} style={{ minHeight: `${linesHeight}px` }}>
+      {hasDiagram && <RoleDiagram {...common} />}
+      <TimeLine {...common} top={(hasDiagram ? DIAGRAM_HEIGHT : 0) + 24} height={height} />
     </svg>
   );
 }

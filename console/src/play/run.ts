@@ -31,6 +31,10 @@ export interface Summary {
   expectations_failed: string[];
   end?: Moment;
 }
+/** `commands` counts faults, repairs and requests. */
+export interface Extent { steps: number; commands: number; servers: number }
+/** A failing run, reduced to the scenario `text`, which violates the same invariant. */
+export interface Shrunk { text: string; invariant: string; before: Extent; after: Extent }
 export interface Named { name: string; summary: string }
 export interface Protocol extends Named {
   promises: string[];
@@ -50,8 +54,8 @@ function sentence(message: string): string {
   return message.trim().replace(/^(the|there|a|an|line|servers)\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.?$/, ".");
 }
 
-async function call(name: string, run?: Run): Promise<string> {
-  const { status, text } = await ask({ name, body: run ? JSON.stringify(run) : "" });
+export async function call(name: string, request?: object): Promise<string> {
+  const { status, text } = await ask({ name, body: request ? JSON.stringify(request) : "" });
   if (status !== "ok") throw new Error(sentence(text));
   return text;
 }
@@ -67,12 +71,13 @@ export async function fetchTrace(run: Run): Promise<{ trace: Trace; summary: Sum
   return { trace, summary: JSON.parse(head) as Summary };
 }
 
-export async function fetchScenario(run: Run): Promise<Blob> {
-  return new Blob([await call("save", run)], { type: "text/plain" });
+/** Tries seeds, and shrinks the first run that violates an invariant. */
+export async function searchViolation(run: Run): Promise<{ seeds: number; shrunk?: Shrunk }> {
+  return JSON.parse(await call("search", { ...run, shrink: "found" })) as { seeds: number; shrunk?: Shrunk };
 }
 
-export async function searchViolation(run: Run): Promise<{ seeds: number; seed?: string }> {
-  return JSON.parse(await call("search", run)) as { seeds: number; seed?: string };
+export async function fetchShrunk(run: Run): Promise<Shrunk> {
+  return (JSON.parse(await call("search", { ...run, shrink: "this" })) as { shrunk: Shrunk }).shrunk;
 }
 
 /** Reads a trace file. Of one that is too long or ends within a line, it reads the beginning, and says so in `stopped`. */

@@ -18,7 +18,7 @@ export function Sequence({ trace, frame }: { trace: Trace; frame: number }): JSX
   const rows = recent.filter((message) => trace.protocol === "gossip" || !isRoutine(message, trace)).slice(-Math.max(1, Math.floor((height - TOP) / ROW_HEIGHT)));
   // Of a large cluster, only the nodes that take part get a lane.
   const ids = [...trace.nodes.keys()].filter((id) => trace.nodes.size <= 12 || rows.some((row) => row.from === id || row.to === id));
-  const lane = (id: number): number => LEFT + ((width - LEFT - 8) * (ids.indexOf(id) + 0.5)) / ids.length;
+  const lane = (id: number): number => LEFT + ((width - LEFT - 14) * (ids.indexOf(id) + 0.5)) / ids.length;
   return (
     <svg class="sequence" ref={element} role="img" aria-label="The latest messages">
       {ids.map((id) => (

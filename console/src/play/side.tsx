@@ -3,8 +3,9 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Player } from "./player";
+import type { Extent } from "./run";
 import { countWhile, latest, type Violation } from "./trace";
-import { formatSeconds, formatTime } from "./words";
+import { formatSeconds, formatTime, plural } from "./words";
 
 const STORY_LINES_MAX = 60;
 
@@ -12,7 +13,7 @@ const STORY_LINES_MAX = 60;
 interface Props { player: Player; isTour: boolean; isGuided: boolean }
 
 // A tour shows the narration as its captions, so the story leaves it out.
-function Story({ player, isTour }: Omit<Props, "isGuided">): JSX.Element {
+export function Story({ player, isTour }: Omit<Props, "isGuided">): JSX.Element {
   const { trace, cursor } = player;
   const told = countWhile(trace.story, (line) => line.frame <= cursor.frame);
   const first = Math.max(0, told - STORY_LINES_MAX);
@@ -45,7 +46,28 @@ function WrongVariant({ player, isGuided }: Omit<Props, "isTour">): JSX.Element 
       {trace.variant && <p><b>Wrong variant.</b> {player.protocol?.variants.find((one) => one.name === trace.variant)?.summary ?? trace.variant}</p>}
       {!trace.variant && <p>This run violates an invariant.</p>}
       {coming && <button onClick={() => player.seek(trace.at(coming.frame))}>Go to the violation at {formatTime(trace.at(coming.frame).us)}</button>}
-      {trace.violations.length === 0 && player.run && <button disabled={player.isBusy} onClick={() => void player.showViolation()}>Find a run that violates an invariant</button>}
+      {trace.violations.length === 0 && player.run && !isGuided && <button disabled={player.isBusy} onClick={() => void player.showViolation()}>Find a run that violates an invariant</button>}
+    </div>
+  );
+}
+
+const extentOf = ({ steps, commands, servers }: Extent): string => `${plural(steps, "step")}, ${plural(commands, "command")} and ${plural(servers, "server")}`;
+
+function Shrinking({ player }: { player: Player }): JSX.Element | null {
+  const { shrunk, run, trace } = player;
+  if (!run || trace.violations.length === 0) return null;
+  if (!shrunk) {
+    return <p><button title="Keep only the faults and requests that the violation needs" disabled={player.isBusy} onClick={() => void player.shrink()}>Shrink this run</button></p>;
+  }
+  const [before, after] = [extentOf(shrunk.before), extentOf(shrunk.after)];
+  const watch = (): void => {
+    player.seek(trace.at(0));
+    player.play();
+  };
+  return (
+    <div class="notice accent shrunk">
+      <p role="status">{before === after ? `Nothing could be removed from these ${after}.` : `Shrunk from ${before} to ${after}.`}</p>
+      <button onClick={watch}>Watch it from the start</button>
     </div>
   );
 }
@@ -68,7 +90,7 @@ function whyUnchecked({ trace, cursor: { frame }, protocol }: Player, invariant:
   return faults.length > 0 ? `it is promised only after the faults end, and ${faults.join(" and ")}` : "only the command check-liveness checks it";
 }
 
-function Invariants({ player, isGuided }: Omit<Props, "isTour">): JSX.Element | null {
+function Invariants({ player, isTour, isGuided }: Props): JSX.Element | null {
   const { trace, cursor } = player;
   const known = player.protocol?.invariants ?? [];
   const unknown = trace.violations.filter((violation) => !known.some((one) => one.name === violation.invariant));
@@ -79,6 +101,7 @@ function Invariants({ player, isGuided }: Omit<Props, "isTour">): JSX.Element | 
     <section class="card invariants" aria-label="Invariants">
       <h2>Invariants</h2>
       <WrongVariant player={player} isGuided={isGuided} />
+      {!isTour && <Shrinking player={player} />}
       {invariants.length === 0 && !isGuided && <p class="muted">This trace does not record its invariant checks. The command that wrote it has printed the result.</p>}
       {invariants.map(({ name, summary }) => {
         const violation = violationOf(name);
@@ -101,7 +124,7 @@ export function Side({ player, isTour, isGuided }: Props): JSX.Element {
   return (
     <aside>
       <Story player={player} isTour={isTour} />
-      <Invariants player={player} isGuided={isGuided} />
+      <Invariants player={player} isTour={isTour} isGuided={isGuided} />
     </aside>
   );
 }

@@ -189,8 +189,11 @@ export function Stage({ player }: { player: Player }): JSX.Element {
   const oldest = new Map(notable.map((message) => [[message.from, message.to].sort().join(), message]));
   const labelled = oldest.size <= MESSAGES_LABELLED_MAX ? [...oldest.values()] : [];
   const common = { player, layout };
+  const deselect = (event: Event): void => {
+    if (event.target === event.currentTarget) player.update({ selection: undefined });
+  };
   return (
-    <svg class="stage" ref={element} role="group" aria-label="The cluster">
+    <svg class="stage" ref={element} role="group" aria-label="The cluster" onPointerDown={deselect}>
       <g>{links.map(([key, link]) => <Link key={key} {...common} link={link} />)}</g>
       {trace.protocol === "gossip" && <Rumour {...common} />}
       <Client trace={trace} cursor={cursor} layout={layout} />

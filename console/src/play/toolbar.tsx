@@ -1,10 +1,10 @@
-// The header's controls: choosing and setting up a run, and opening, saving and sharing one.
+// The sandbox's menus: choosing and setting up a run, and opening, saving and sharing one.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { isStatic } from "./backend";
 import type { Player } from "./player";
-import { fetchScenario, LINK_LENGTH_MAX, type Protocol, type Run, toLink } from "./run";
+import { LINK_LENGTH_MAX, type Protocol, type Run, toLink } from "./run";
 import { firstScenario } from "./views";
 
 interface Props { player: Player; load: (run: Run) => void }
@@ -91,8 +91,7 @@ function Share({ player }: { player: Player }): JSX.Element {
 
 function save(player: Player): Promise<void> {
   return player.attempt(async () => {
-    // A scenario file needs at least one command, so some time must have passed.
-    const scenario = await fetchScenario({ ...player.run, until: Math.max(1, player.moment.us) });
+    const scenario = new Blob([await player.toScenario()], { type: "text/plain" });
     const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(scenario), download: `${player.trace.protocol}-scenario.txt` });
     link.click();
     setTimeout(() => URL.revokeObjectURL(link.href), 60_000);

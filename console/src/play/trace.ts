@@ -28,10 +28,14 @@ export interface State {
   /** The members that each of Raft's configuration entries names, such as "voters 1,2,3, learners 4". Other entries have "". */
   configurations: string[];
   timers: Timer[];
+  /** The snapshot of which the server has stored some parts. */
+  incoming?: SnapshotPoint;
   /** The protocol's own keys. */
   own: Record<string, string>;
 }
 export interface Node { id: number; name: string; kind: string; states: State[] }
+/** The last entry that a snapshot includes. */
+export interface SnapshotPoint { index: number; term: number }
 export interface Message {
   frame: number;
   id: number;
@@ -45,6 +49,8 @@ export interface Message {
   confirmsRead: boolean;
   /** Such as "2.5", in the Paxos protocols. */
   ballot: string;
+  /** Of the snapshot that it carries a part of, in Raft. */
+  point?: SnapshotPoint;
   sent: number;
   /** When it reaches the receiver, which may be paused and take it later. */
   due?: number;
@@ -147,6 +153,8 @@ export class Trace {
   private readonly blockEnds: number[] = [];
   /** Paxos: the value that each acceptor was last asked to accept, by instance and ballot. Its answer names only those. */
   private readonly offered = new Map<string, unknown>();
+  /** Raft: the snapshot of which each server last received a part. */
+  private readonly incoming = new Map<number, SnapshotPoint>();
   private lastActive = 0;
   private servesRead = false;
 
@@ -243,6 +251,7 @@ export class Trace {
         const message = this.open.get(line.id as number);
         if (message) Object.assign(message, { end: now, isLost: line.event === "lost" });
         if (message && line.event === "receive") this.servesRead = message.confirmsRead || message.type === "read-index";
+        if (message?.point && line.event === "receive") this.incoming.set(message.to, message.point);
         this.open.delete(line.id as number);
         break;
       }
@@ -292,6 +301,7 @@ export class Trace {
 
   private readState(server: number, state: State): void {
     this.nodes.get(server)?.states.push(state);
+    if (state.own.snapshot_percent) state.incoming = this.incoming.get(server);
     this.hasLogs ||= !!state.log;
     if (this.source !== "lab") return;
     const last = Math.min(state.commit ?? 0, state.logStart + (state.log?.length ?? 0) - 1);
@@ -308,7 +318,8 @@ export class Trace {
     if (type === "accept") this.offered.set(proposal(to), fields.value);
     const label = labelOf(this.protocol, type, type === "accepted" ? { ...fields, value: this.offered.get(proposal(from)) } : fields);
     const confirmsRead = this.servesRead && type.startsWith("heartbeat");
-    const message = { frame: now.frame, id, from, to, type, words: text(line.message), label, isRefusal, confirmsRead, ballot: text(fields.ballot), sent: now.us, due: number(line.due), isLost: false };
+    const point = type === "snapshot" ? { index: number(fields.last_index) ?? 0, term: number(fields.last_term) ?? 0 } : undefined;
+    const message = { frame: now.frame, id, from, to, type, words: text(line.message), label, isRefusal, confirmsRead, ballot: text(fields.ballot), point, sent: now.us, due: number(line.due), isLost: false };
     this.messages.push(message);
     this.open.set(id, message);
   }

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useMemo } from "preact/hooks";
+import { useKeys } from "./keys";
 import type { Player } from "./player";
 import type { Trace } from "./trace";
 import { formatTime } from "./words";
@@ -35,36 +36,29 @@ function Marks({ trace }: { trace: Trace }): JSX.Element {
   return <svg class="marks" viewBox="0 0 400 1" preserveAspectRatio="none" aria-hidden="true">{[...marks.values()]}</svg>;
 }
 
-export function Transport({ player }: { player: Player }): JSX.Element {
+/** In a tour, the arrow keys move between captions, and need Shift to move by one step. */
+export function Transport({ player, isTour }: { player: Player; isTour: boolean }): JSX.Element {
   const { trace, cursor, last } = player;
   const toggle = (): void => (player.isPlaying ? player.pause() : player.play());
   const rewind = (): void => player.seek(player.trace.at(0));
+  const shift = isTour ? "Shift+" : "";
+  useKeys({ " ": toggle, [`${shift}ArrowLeft`]: () => player.step(-1), [`${shift}ArrowRight`]: () => player.step(1), Home: rewind, End: () => player.toEnd() });
   useLayoutEffect(() => {
-    const keys = new Map([[" ", toggle], ["ArrowLeft", () => player.step(-1)], ["ArrowRight", () => player.step(1)], ["Home", rewind], ["End", () => player.toEnd()]]);
-    const onKey = (event: KeyboardEvent): void => {
-      const owners = event.key === " " ? "input:not([type=range]), select, dialog, button, summary" : "input, select, dialog";
-      const action = keys.get(event.key);
-      if (!action || event.defaultPrevented || event.altKey || event.ctrlKey || event.metaKey || (event.target as Element).closest(owners)) return;
-      event.preventDefault();
-      action();
-    };
     // After a click with the mouse, Space should play, and not press that button again.
     const onClick = (event: MouseEvent): void => {
       if (event.detail > 0) (event.target as Element).closest<HTMLElement>(":is(main, nav) button")?.blur();
     };
-    const listening = new AbortController();
-    addEventListener("keydown", onKey, { signal: listening.signal });
-    addEventListener("click", onClick, { signal: listening.signal });
-    return () => listening.abort();
-  }, [player]);
+    addEventListener("click", onClick);
+    return () => removeEventListener("click", onClick);
+  }, []);
   const scrub = (frame: number): void => player.seek(frame === last.frame ? last : trace.at(frame));
   return (
     <div class="transport">
       <div class="controls">
         <Control name="Go to the start" hint="Home" onClick={rewind} />
-        <Control name="Step back" hint="←" onClick={() => player.step(-1)} />
+        <Control name="Step back" hint={`${shift}←`} onClick={() => player.step(-1)} />
         <Control name={player.isPlaying ? "Pause" : "Play"} hint="Space" onClick={toggle} isMain />
-        <Control name="Step forward" hint="→" onClick={() => player.step(1)} />
+        <Control name="Step forward" hint={`${shift}→`} onClick={() => player.step(1)} />
         <Control name="Go to the end" hint="End" onClick={() => player.toEnd()} />
       </div>
       <div class="timeline">

@@ -5,6 +5,7 @@ import type { Node, State, Trace } from "./trace";
 
 export const LINE_HEIGHT = 14;
 const CROWD = 12; // More nodes than this are drawn small, without labels and links.
+const LOW_STAGE = 350; // On a stage of fewer pixels, as in a tour on a phone, the nodes are smaller.
 
 export type Pane = "Logs" | "Roles" | "Membership" | "Znodes" | "Messages" | "State";
 export interface View {
@@ -68,7 +69,8 @@ function row(nodes: Node[], { width, height }: Size, y: number): Place[] {
 function arrange(nodes: Node[], { layout, facts }: View, size: Size, radius: number): Place[] {
   if (nodes.length > CROWD) return ring(nodes, size, radius + 8, radius + 8);
   const [first, ...others] = nodes;
-  const margin = radius + 12 + LINE_HEIGHT * (1 + Math.min(facts.length, layout === "tiers" ? 2 : 3));
+  const used = facts.filter((key) => nodes.some(({ states }) => states.some(({ own }) => own[key])));
+  const margin = radius + 12 + LINE_HEIGHT * (1 + Math.min(used.length, layout === "tiers" ? 2 : 3));
   if (layout === "hub" && first) {
     return [{ node: first, x: size.width / 2, y: margin, isLabelAbove: true }, ...row(others, size, size.height - margin)];
   }
@@ -81,13 +83,19 @@ function arrange(nodes: Node[], { layout, facts }: View, size: Size, radius: num
   return layout === "chain" ? row(nodes, size, size.height / 2) : ring(nodes, size, margin, radius + 28);
 }
 
+function radiusOf(count: number, { layout }: View, { width, height }: Size): number {
+  const shortest = Math.min(width, height);
+  if (count > CROWD) return Math.max(2, Math.min(18, (shortest * 1.15) / count));
+  if (height < LOW_STAGE) return layout === "tiers" ? 17 : 24;
+  return count > 5 || layout === "tiers" || shortest < 400 ? 25 : 29;
+}
+
 export function layoutOf(trace: Trace, size: Size): Layout {
   const view = viewOf(trace);
   const { layout } = view;
   const count = trace.nodes.size;
   const isCrowded = count > CROWD;
-  const shortest = Math.min(size.width, size.height);
-  const radius = isCrowded ? Math.max(2, Math.min(18, (shortest * 1.15) / count)) : count > 5 || layout === "tiers" || shortest < 400 ? 25 : 29;
+  const radius = radiusOf(count, view, size);
   const places = arrange([...trace.nodes.values()], view, size, radius);
   const isLinked = (a: Place, b: Place): boolean => {
     if (layout === "chain") return b.node.id === a.node.id + 1;

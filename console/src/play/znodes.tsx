@@ -37,7 +37,7 @@ export function Znodes({ trace, frame }: { trace: Trace; frame: number }): JSX.E
         </tbody>
       </table>
       <table class="znodes" aria-label="Sessions">
-        <thead><tr><th>session</th><th>client</th><th colSpan={2}>time until it expires, unless the client is heard</th></tr></thead>
+        <thead><tr><th>session</th><th>client</th><th colSpan={2}>time left if the client stays silent</th></tr></thead>
         <tbody>
           {[...(sessions ?? [])].map(([session, client]) => {
             const timer = timers.find((one) => String(one.key) === session);
