@@ -15,7 +15,7 @@
 #   ./check --long library         the library's RocksDB store with 2 GB through 20 kills, and 2,000 simulated runs with attached files
 #   ./check --long package         the Debian packages, with lintian, and `cmake --install` from a clone
 #   ./check --long portable        the tarballs and packages on other systems and under qemu, and a build with the newest libraries; it needs root
-#   ./check --long playground      the static playground, built with Emscripten: its size, its traces and the browser tests
+#   ./check --long playground      the static site, with the playground built by Emscripten: its links, search, size and traces, and the browser tests
 #   ./check --long hostile         clients that break the rules, ten times as many
 #   ./check --long fuzz            20 minutes for each fuzz target (QUORATE_FUZZ_SECONDS: another time)
 #   ./check --long sanitize        all unit tests, and the process tests of commands, admin port, TLS, history and migration, with ASan and UBSan
@@ -129,8 +129,9 @@ long_package() { ./check package; }
 long_portable() { tools/setup.sh package && /usr/bin/python3 test/portable.py; }
 long_playground() {
   local folder
-  folder=$(packaging/build-playground) &&
-    (cd console && npm ci --ignore-scripts --prefer-offline --loglevel=error && PLAYGROUND=$folder npm run test:static)
+  folder=$(packaging/build-site) &&
+    (cd console && npm ci --ignore-scripts --prefer-offline --loglevel=error && PLAYGROUND=$folder/play npm run test:static &&
+      SITE=$folder node --test test/site.js)
 }
 long_fuzz() {
   tools/fuzz_seeds.py build/seeds || return 1

@@ -4,6 +4,7 @@
 #   tools/setup.sh quick     also for ./check
 #   tools/setup.sh check     also for ./check --strict, ./check --long and bench/compare
 #   tools/setup.sh package   to build and run, and also for the tarballs and the packages of both processors
+#   tools/setup.sh site      to build and run, and also for packaging/build-site
 #   tools/setup.sh go        only Go and its ZooKeeper client, for ./check --long systems
 #   tools/setup.sh hosts     only what ./check --long hosts adds
 set -euo pipefail
@@ -14,6 +15,7 @@ run_packages=(g++ cmake make ninja-build pkg-config ccache
   libsasl2-dev libsasl2-modules libsasl2-modules-gssapi-mit libkrb5-dev
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
 quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs)
+site_packages=(git mkdocs mkdocs-material python3-markdown-it python3-pygments)
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java libjackson2-databind-java
@@ -27,12 +29,13 @@ fi
 case "${1:-run}" in
   run) wanted=("${run_packages[@]}") ;;
   quick) wanted=("${run_packages[@]}" "${quick_packages[@]}") ;;
-  check) wanted=("${run_packages[@]}" "${quick_packages[@]}" "${strict_packages[@]}") ;;
+  check) wanted=("${run_packages[@]}" "${quick_packages[@]}" "${strict_packages[@]}" "${site_packages[@]}") ;;
+  site) wanted=("${run_packages[@]}" "${site_packages[@]}") ;;
   package) wanted=("${run_packages[@]}" dpkg-dev rpm mmdebstrap qemu-user)
     [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu) ;;
   hosts) wanted=(debootstrap) ;;
   go) wanted=(golang-go golang-github-samuel-go-zookeeper-dev) ;;
-  *) echo "usage: tools/setup.sh run|quick|check|package|go|hosts" >&2; exit 2 ;;
+  *) echo "usage: tools/setup.sh run|quick|check|package|site|go|hosts" >&2; exit 2 ;;
 esac
 
 refuse() {
