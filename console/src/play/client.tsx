@@ -5,7 +5,6 @@ import { countWhile, type Cursor, type Request, type Trace } from "./trace";
 import { LINE_HEIGHT, type Layout } from "./views";
 import { shortened } from "./words";
 
-const ROWS = 3;
 const WIDTH_MAX = 140;
 const LETTER_WIDTH = 6.8;
 const VALUE_LENGTH_MAX = 7;
@@ -26,7 +25,7 @@ export function Client({ trace, cursor, layout }: { trace: Trace; cursor: Cursor
   // Some protocols have clients among their nodes, and the simulator's traces have no requests.
   if (trace.source !== "lab" || [...trace.nodes.values()].some((node) => node.kind === "client")) return null;
   const made = countWhile(trace.requests, (request) => request.frame <= cursor.frame);
-  const rows = trace.requests.slice(Math.max(0, made - (layout.isCrowded ? 1 : ROWS)), made).map((request) => ({ request, ...outcomeOf(trace, request, cursor.frame) }));
+  const rows = trace.requests.slice(Math.max(0, made - layout.clientRows), made).map((request) => ({ request, ...outcomeOf(trace, request, cursor.frame) }));
   const height = 22 + LINE_HEIGHT * rows.length;
   const letters = Math.max("client".length, ...rows.map(({ request, words }) => `${askedIn(request)}: ${words}`.length));
   const width = Math.min(WIDTH_MAX, 16 + LETTER_WIDTH * letters);

@@ -48,7 +48,7 @@ export function termTone(term: number | string, proposer = 0): string {
 }
 
 export interface Place { node: Node; x: number; y: number; isLabelAbove: boolean }
-export interface Layout { places: Map<number, Place>; radius: number; links: [number, number][]; isCrowded: boolean }
+export interface Layout { places: Map<number, Place>; radius: number; links: [number, number][]; isCrowded: boolean; clientRows: number }
 
 function ring(nodes: Node[], { width, height }: Size, margin: number, side: number): Place[] {
   // Without a node at the bottom, the ring's outline ends above its lowest point.
@@ -105,7 +105,9 @@ export function layoutOf(trace: Trace, size: Size): Layout {
   const links = (isCrowded ? [] : places).flatMap((a) =>
     places.filter((b) => a.node.id < b.node.id && isLinked(a, b)).map((b): [number, number] => [a.node.id, b.node.id]),
   );
-  return { places: new Map(places.map((place) => [place.node.id, place])), radius, links, isCrowded };
+  // The client's box must end above the labels of the nodes on the left.
+  const clientRows = isCrowded || size.height < 250 ? 1 : size.height < 280 ? 2 : 3;
+  return { places: new Map(places.map((place) => [place.node.id, place])), radius, links, isCrowded, clientRows };
 }
 
 /** The class that colors a node by its role. */
