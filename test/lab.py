@@ -11,6 +11,8 @@ import re
 import shlex
 import subprocess
 import tempfile
+import urllib.parse
+import urllib.request
 
 from harness import cases, traces, waiting
 from harness.cases import check, same
@@ -37,6 +39,9 @@ REFUSED = [
     ("run raft --crash 1@soon", "--crash"),
     ("run raft --crash 9@1s", "9"),
     ("run raft --seeds 1..2 --trace trace.jsonl", "--trace"),
+    ("run raft --seeds 1..2 --save saved.txt", "--shrink"),
+    ("run raft --scenario replication/figure_8 --shrink", "replication/figure_8"),
+    ("run 2pc --variant majority-commits --seeds 1..99 --shrink --save missing/short.txt", "missing/short.txt"),
     ("run raft --scenario election --trace missing/trace.jsonl", "missing/trace.jsonl"),
     ("run raft --scenario replication/figure_8 --seed 2", "replication/figure_8"),
 ]
@@ -92,10 +97,14 @@ def each(function, items):
         return list(pool.map(function, items))
 
 
-def replay_of(output):
-    found = re.search(r"^Replay: quorate lab (.*)$", output, re.MULTILINE)
-    check(found, f"no replay command in {output}")
+def words_after(start, output):
+    found = re.search(f"^{start} (.*)$", output, re.MULTILINE)
+    check(found, f"no line starts with '{start}' in {output}")
     return shlex.split(found[1])
+
+
+def replay_of(output):
+    return words_after("Replay: quorate lab", output)
 
 
 def scenarios(lab, protocol):
@@ -267,6 +276,40 @@ def replay_keeps_the_flags(lab):
     check(lab.run(*replay_of(found), codes=(1,)).stdout.endswith(found.split("\n", 1)[1]), found)
 
 
+def scenario_in(link):
+    return urllib.parse.parse_qs(urllib.parse.urlsplit(link).fragment)["text"][0]
+
+
+def shrinking(lab):
+    """Follows the printed commands from a failing run to the playground."""
+    search = ["run", "2pc", "--variant", "majority-commits", "--seeds", "1..1000"]
+    shrunk = lab.run(*words_after("Shrink: quorate lab", lab.run_once(*search).stdout), codes=(1,)).stdout
+    violation = words_after("VIOLATED", shrunk)
+    replayed = lab.run(*replay_of(shrunk), codes=(1,)).stdout
+    same(words_after("VIOLATED", replayed), violation, "the violation of the saved scenario")
+    lab.run(*replay_of(shrunk), "--variant", "none")
+
+    result = lab.result(*search[1:], "--shrink", "--trace", "short.jsonl", codes=(1,))["shrunk"]
+    check(result["text"] in shrunk, f"--seeds gave another scenario than --seed: {result}")
+    with open(os.path.join(lab.folder, "short.jsonl")) as file:
+        steps = [event["step"] for event in traces.parse(file.read()) if event["event"] == "violation"]
+    same(steps[0], result["after"]["steps"], "the step of the violation in the trace")
+    same(scenario_in(lab.run(*search, "--shrink", codes=(1,)).stdout.split()[-1]), result["text"], "the printed link")
+    same(lab.run("run", "2pc", "--shrink").stdout, lab.run("run", "2pc").stdout, "a run without a violation")
+
+    command = [lab.binary, *words_after("Open in the playground: quorate", shrunk), "--port", "0"]
+    with subprocess.Popen(command, cwd=lab.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as play:
+        try:
+            line = play.stdout.readline()
+            if "built without the web pages" not in line:
+                link, = words_after("The playground is at", line)
+                same(scenario_in(link), result["text"], "the scenario in the playground's address")
+                with urllib.request.urlopen(link, timeout=waiting.HANG_SECONDS) as answer:
+                    same(answer.status, 200, "the playground's page")
+        finally:
+            play.terminate()
+
+
 def unmet_expectation(lab):
     lab.write("mine.txt", b"protocol raft\nrun 2s\nexpect leader term=99\n")
     output = lab.run("run", "raft", "--scenario", "mine.txt", codes=(1,)).stdout
@@ -299,7 +342,7 @@ def main():
             report.run(f"page {os.path.basename(path)}", page, lab, path)
         report.run("scripts of the Raft core", scripts, lab, protocols["raft"])
         for case in (fault_flags, reserved_value, reads_under_faults, leases, unchecked_liveness,
-                     replay_keeps_the_flags, unmet_expectation, bad_input):
+                     replay_keeps_the_flags, shrinking, unmet_expectation, bad_input):
             report.run("command: " + case.__name__.replace("_", " "), case, lab)
     report.finish()
 

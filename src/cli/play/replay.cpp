@@ -132,7 +132,8 @@ class Replay {
 
 Result<std::string> answer_with_shrunk(lab::Fields answer, const lab::Protocol& protocol,
                                        const lab::Scenario& scenario) {
-  const auto shrunk = lab::shrink(protocol, scenario);
+  // Half of the usual work keeps the answer within the time limit of a request.
+  const auto shrunk = lab::shrink(protocol, scenario, lab::shrink_work_max / 2);
   if (!shrunk) {
     return std::unexpected(shrunk.error());
   }

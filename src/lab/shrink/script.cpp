@@ -138,7 +138,7 @@ Script spelled_out(const Setup& setup, std::vector<IssuedCommand> commands, Time
     script.moves.push_back(Move{.wait = command.time - now, .words = std::move(command.words)});
     now = command.time;
   }
-  script.tail = end - now;
+  script.tail = std::max<Time>(end - now, 0);
   return script;
 }
 

@@ -20,8 +20,39 @@ class Search {
  public:
   Search(const Protocol& protocol, Trials& trials) : protocol_(protocol), trials_(trials) {}
 
-  void run() {
-    while (attempts_ <= attempts_max && !trials_.is_exhausted()) {
+  void run(std::uint64_t work_max) {
+    trials_.limit_work(std::min(work_max, usual_work));
+    run_rounds(1);
+    const Outcome early = trials_.best();  // Later rounds spell out commands that adapt to a change of timing.
+    run_rounds(attempts_max);
+    trials_.limit_work(work_max);
+    if (is_long()) {
+      try_excerpts(early);
+      attempts_ = 1;
+    }
+    run_rounds(attempts_max);
+    name_nodes();
+  }
+
+ private:
+  static constexpr int attempts_max = 81;
+  static constexpr std::size_t few_moves = 12;
+  static constexpr int excerpts_max = 1500;
+  static constexpr std::uint64_t usual_work = 1'100'000;  // Nearly every run is short after this much work.
+  static constexpr Id servers_min = 3;                    // The smallest cluster in which a majority is not everybody.
+
+  [[nodiscard]] const Script& best() const { return trials_.best().script; }
+  [[nodiscard]] bool has_move(std::size_t index) const {
+    return index < best().moves.size() && !trials_.is_exhausted();
+  }
+
+  [[nodiscard]] Id fewest_servers() const { return std::max(servers_min, protocol_.servers_min); }
+  std::size_t pick(std::size_t count) { return static_cast<std::size_t>(random_.below(count)); }
+
+  [[nodiscard]] bool is_long() const { return trials_.best().commands.size() > 2 * few_moves; }
+
+  void run_rounds(int last_attempts) {
+    while (attempts_ <= last_attempts && !trials_.is_exhausted()) {
       Cost goal = trials_.cost();
       goal.length -= goal.length / 8;  // Small gains are luck, and no reason to repeat a round.
       goal.duration = 0;
@@ -30,16 +61,6 @@ class Search {
         attempts_ *= 3;
       }
     }
-    name_nodes();
-  }
-
- private:
-  static constexpr int attempts_max = 81;
-  static constexpr Id servers_min = 3;  // The smallest cluster in which a majority is not everybody.
-
-  [[nodiscard]] const Script& best() const { return trials_.best().script; }
-  [[nodiscard]] bool has_move(std::size_t index) const {
-    return index < best().moves.size() && !trials_.is_exhausted();
   }
 
   void run_round() {
@@ -72,7 +93,7 @@ class Search {
 
   Script varied(Script script) {
     if (!script.moves.empty() && random_.chance(1, 2)) {
-      Time& wait = script.moves[static_cast<std::size_t>(random_.below(script.moves.size()))].wait;
+      Time& wait = script.moves[pick(script.moves.size())].wait;
       const Time other = round_down(random_.between(wait / 2, wait * 3 / 2), 2);
       if (std::exchange(wait, other) != other) {
         return script;
@@ -88,10 +109,47 @@ class Search {
       return false;
     }
     // A line runs after the other events of its microsecond. If the command came before them, it needs a lead.
+    // A `drop` is more likely to catch its message in the middle of the flight, so a negative lead is tried too.
     const auto with_lead = [&](Time lead) {
       return spelled_out(best().setup, trials_.best().commands, trials_.best().end, sources, lead);
     };
-    return attempt(with_lead(0)) || attempt(with_lead(1));
+    return attempt(with_lead(0)) || attempt(with_lead(1)) ||
+           (attempts_ > 3 && !is_long() && attempt(with_lead(-ms(2))));
+  }
+
+  // Tries excerpts from the end of a long run. A rare violation may survive no small edit, but an excerpt is so short
+  // that it can be tried with many seeds.
+  void try_excerpts(const Outcome& run) {
+    const Script detailed =
+        spelled_out(run.script.setup, run.commands, run.end, {"loss", "duplicate", "delay"}, -ms(2));
+    for (int i = 0; i < excerpts_max && is_long() && !trials_.is_exhausted(); ++i) {
+      trials_.offer(excerpt(i % 3 == 0 ? detailed : run.script));
+    }
+  }
+
+  Script excerpt(const Script& whole) {
+    const std::size_t count = std::min(whole.moves.size(), 2 + pick(2 * few_moves));
+    Script script{.setup = whole.setup,
+                  .moves = {whole.moves.end() - static_cast<std::ptrdiff_t>(count), whole.moves.end()},
+                  .tail = whole.tail};
+    script.setup.seed = 1 + pick(9999);
+    if (random_.chance(1, 2)) {
+      while (script.setup.servers > fewest_servers()) {
+        script = without_server(script, static_cast<Id>(1 + pick(script.setup.servers)));
+      }
+      for (const std::size_t kept = 1 + pick(few_moves / 2); script.moves.size() > kept;) {
+        script = without_moves(script, pick(script.moves.size()), 1);
+      }
+    }
+    if (!script.moves.empty()) {
+      script.moves[0].wait = protocol_.random_run.fault_interval;  // Time to elect a leader.
+    }
+    // The lines at time 0 set conditions for the whole run, such as `loss`.
+    if (count < whole.moves.size() && random_.chance(1, 2)) {
+      const auto later = std::ranges::find_if(whole.moves, [](const Move& move) { return move.wait > 0; });
+      script.moves.insert(script.moves.begin(), whole.moves.begin(), later);
+    }
+    return script;
   }
 
   void remove_commands() {
@@ -106,7 +164,7 @@ class Search {
 
   // Tries to remove two servers at a time first, because a cluster of even size tolerates fewer faults.
   void remove_servers() {
-    const Id low = std::max(servers_min, protocol_.servers_min);
+    const Id low = fewest_servers();
     for (Id server = best().setup.servers; server > 0 && best().setup.servers > low; --server) {
       server = std::min(server, best().setup.servers);
       const Script smaller = without_server(best(), server);
@@ -220,12 +278,12 @@ Result<ShrunkRun> shrink(const Protocol& protocol, const Scenario& scenario, std
   }
   shrinking::Script original = shrinking::to_script(scenario);
   original.setup = std::move(*setup);
-  shrinking::Trials trials(protocol, original, work_max);
+  shrinking::Trials trials(protocol, original);
   if (trials.best().invariant.empty()) {
     return invalid("the run violates no invariant, so there is nothing to shrink");
   }
   const RunSize before = shrinking::size_of(trials.best());
-  shrinking::Search(protocol, trials).run();
+  shrinking::Search(protocol, trials).run(work_max);
   return ShrunkRun{.scenario = shrinking::final_scenario(protocol, trials.best()),
                    .invariant = trials.best().invariant,
                    .before = before,

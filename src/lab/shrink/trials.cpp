@@ -67,8 +67,7 @@ std::uint64_t count_commands(const Outcome& outcome) {
   return static_cast<std::uint64_t>(std::ranges::count_if(outcome.commands, counts));
 }
 
-Trials::Trials(const Protocol& protocol, const Script& original, std::uint64_t work_max)
-    : protocol_(protocol), work_max_(work_max) {
+Trials::Trials(const Protocol& protocol, const Script& original) : protocol_(protocol) {
   best_ = play(original, Session::steps_max);
   original_steps_ = best_.steps;
   quiet_min_ = std::min(quiet_period(best_), protocol.random_run.quiet);

@@ -47,8 +47,10 @@ struct Outcome {
 class Trials {
  public:
   // Plays the original, whose setup is complete. `protocol` must outlive this object.
-  Trials(const Protocol& protocol, const Script& original, std::uint64_t work_max);
+  Trials(const Protocol& protocol, const Script& original);
 
+  // Sets the total work after which offer() refuses every script.
+  void limit_work(std::uint64_t work_max) { work_max_ = work_max; }
   // Returns true if the script has become best().
   bool offer(Script script);
   // Like offer(), but it also accepts a script of equal cost, and it ignores the limit on work.
@@ -66,7 +68,7 @@ class Trials {
   [[nodiscard]] Cost cost_of(const Outcome& outcome) const;
 
   const Protocol& protocol_;
-  std::uint64_t work_max_;
+  std::uint64_t work_max_ = 0;
   std::uint64_t work_ = 0;
   Outcome best_;
   Cost cost_;
