@@ -47,7 +47,7 @@ TESTS = {
     "subtree": ("subtree_test", {"tables": "*"}),
     "migrate": ("migrate_test", {"tables": "*"}),
     "rsm": ("rsm_test", {"tasks": "SimulateTasks.*", "simulate": "SimulateFiles.*",
-                         "tables": "Stalls.*:SlowCode.no_snapshot*:Attachments.*:DiskGroup.a_damaged_attachment*"}),
+                         "tables": "Loads.*:Stalls.*:SlowCode.no_snapshot*:Attachments.*:DiskGroup.a_damaged_attachment*"}),
     "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
 }
 # Modules that are judged by the tests of others.
