@@ -57,6 +57,7 @@ REJECTED = [
     ("choose-the-leader", "seed 7; start 3", "header differs"),
     ("stale-read", "protocol raft; servers 3; variant local-reads; read 1", "header differs"),
     ("lossy-failover", "say VIOLATED no-lost-write; expect violation no-lost-write", "Goal 1"),
+    ("lossy-failover", "drop 1 2; write 1 y; run 50ms; promote 2", "`drop` in line 1 has lost nothing"),
     ("false-death", "at 1s cut all all", "does not allow `at`"),
     ("false-death", "faults random", "does not allow `faults`"),
     ("false-death", "run 1s; loss 1", "Line 2: this challenge does not allow `loss`"),

@@ -3,6 +3,7 @@
 
 import argparse
 import concurrent.futures
+import contextlib
 import functools
 import glob
 import json
@@ -297,17 +298,18 @@ def shrinking(lab):
     same(scenario_in(lab.run(*search, "--shrink", codes=(1,)).stdout.split()[-1]), result["text"], "the printed link")
     same(lab.run("run", "2pc", "--shrink").stdout, lab.run("run", "2pc").stdout, "a run without a violation")
 
-    command = [lab.binary, *words_after("Open in the playground: quorate", shrunk), "--port", "0"]
-    with subprocess.Popen(command, cwd=lab.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as play:
-        try:
+    command = [lab.binary, *words_after("Open in the playground: quorate", shrunk)]
+    with contextlib.ExitStack() as stack:
+        for _ in range(2):  # The second playground finds the default port in use.
+            play = stack.enter_context(subprocess.Popen(
+                command, cwd=lab.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+            stack.callback(play.terminate)
             line = play.stdout.readline()
             if "built without the web pages" not in line:
                 link, = words_after("The playground is at", line)
                 same(scenario_in(link), result["text"], "the scenario in the playground's address")
                 with urllib.request.urlopen(link, timeout=waiting.HANG_SECONDS) as answer:
                     same(answer.status, 200, "the playground's page")
-        finally:
-            play.terminate()
 
 
 def unmet_expectation(lab):

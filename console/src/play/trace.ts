@@ -276,7 +276,7 @@ export class Trace {
         break;
       }
       case "command":
-        frame.cause = text(line.words).startsWith("say ") ? "The scenario comments on the run." : `Command: ${text(line.words)}`;
+        frame.cause = text(line.words).startsWith("say ") ? "This step only shows a comment." : `Command: ${text(line.words)}`;
         frame.dwell = Math.max(frame.dwell, now.us > 0 ? 0.4 : 0.1);
         if (this.requests.at(-1)?.frame === now.frame) {
           (this.requests.at(-1) as Request).isTold = true;

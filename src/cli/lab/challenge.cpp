@@ -74,7 +74,8 @@ std::string how_to_answer_challenge(const lab::Challenge& challenge) {
         "\n" +
         lab::wrap_words(
             "  ", fmt::format(
-                      "A NODE is a name from the table above. NODES, FROM and TO can also be "
+                      "A NODE is a name from the table above, or `leader` if the protocol has one at that moment. "
+                      "NODES, FROM and TO can also be "
                       "a list such as 1,2, or all. Words in [brackets] are optional. A TYPE of message is one of: {}.",
                       fmt::join(challenge.protocol->message_types, ", ")));
   }

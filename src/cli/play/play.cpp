@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "cli/connect/terminal.hpp"
@@ -53,7 +54,7 @@ Result<net::Listener> listen_for_playground(std::uint16_t port) {
   return addresses ? net::Listener::open(addresses->front(), backlog) : std::unexpected(addresses.error());
 }
 
-server::ExitCode serve_playground(std::uint16_t port, const std::string& file) {
+server::ExitCode serve_playground(std::optional<std::uint16_t> port, const std::string& file) {
   if (web::assets().empty()) {
     std::fputs("quorate play: this binary was built without the web pages (QUORATE_CONSOLE=OFF)\n", stderr);
     return server::ExitCode::unexpected;
@@ -64,7 +65,11 @@ server::ExitCode serve_playground(std::uint16_t port, const std::string& file) {
     return server::ExitCode::invalid_config;
   }
   server::Signals signals;
-  auto listener = listen_for_playground(port);
+  auto listener = listen_for_playground(port.value_or(playground_port));
+  // A learner often has a playground running already. The printed address is needed to open the file in any case.
+  if (!listener && !file.empty() && !port) {
+    listener = listen_for_playground(0);
+  }
   if (!listener) {
     std::fprintf(stderr, "quorate play: %s; choose another port with --port\n", listener.error().message.c_str());
     return server::ExitCode::cannot_listen;
@@ -87,7 +92,7 @@ server::ExitCode serve_playground(std::uint16_t port, const std::string& file) {
 
 void add_play(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand("play", "Watch and break Raft and the lab's other protocols in a browser");
-  const auto port = std::make_shared<std::uint16_t>(playground_port);
+  const auto port = std::make_shared<std::optional<std::uint16_t>>();
   command->add_option("--port", *port, "The port on 127.0.0.1; default 8100, and 0 chooses a free one")->type_name("N");
   const auto file = std::make_shared<std::string>();
   command->add_option("scenario", *file, "A scenario file of at most 64 KiB, which the printed address opens")

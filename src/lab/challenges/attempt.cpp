@@ -66,6 +66,7 @@ Result<void> Attempt::play(std::string_view answer, Listeners listeners) {
       return stepped;
     }
   }
+  obstacle_ += remark_;
   return {};
 }
 
@@ -136,6 +137,11 @@ Result<void> Attempt::take_step() {
 Result<void> Attempt::charge(const Scenario::Line& command) {
   const std::size_t cost = count_faults(session_->simulation(), command.words);
   faults_ += cost;
+  if (cost == 0 && command.words[0] == "drop") {
+    remark_ =
+        fmt::format(". The `drop` in line {} has lost nothing, because no such message was on its way at that moment",
+                    command.number);
+  }
   if (faults_ > challenge_.faults_max) {
     return invalid(fmt::format("line {}: `{}` counts as {}. That makes {} in all, and the limit is {}", command.number,
                                join(command.words), count_with_noun(cost, "fault"), faults_, challenge_.faults_max));

@@ -52,6 +52,7 @@ class Attempt {
   std::size_t goals_reached_ = 0;
   std::optional<Time> holds_since_;  // Since when the next goal's conditions have held.
   std::string obstacle_;
+  std::string remark_;  // Names a command that had no effect, which the story does not show.
 };
 
 }  // namespace quorate::lab

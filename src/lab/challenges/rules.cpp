@@ -122,7 +122,8 @@ Words rules_of(const Challenge& challenge) {
     rules.emplace_back("Reach the goals in their order.");
   }
   rules.push_back(
-      fmt::format("Time passes only in `run`, `step` and `settle`. After your last command, the lab adds `{}`.",
+      fmt::format("In a written answer, time passes only in `run`, `step` and `settle`. After your last command, the "
+                  "lab adds `{}`.",
                   fmt::join(challenge.ending, "`, `")));
   return rules;
 }
