@@ -130,7 +130,7 @@ long_portable() { tools/setup.sh package && /usr/bin/python3 test/portable.py; }
 long_playground() {
   local folder
   folder=$(packaging/build-site) &&
-    (cd console && npm ci --ignore-scripts --prefer-offline --loglevel=error && PLAYGROUND=$folder/play npm run test:static &&
+    (cd console && npm ci --ignore-scripts --prefer-offline --loglevel=error && PLAYGROUND=$PWD/../build/playground npm run test:static &&
       SITE=$folder node --test test/site.js)
 }
 long_fuzz() {

@@ -71,6 +71,7 @@ describe("the site", () => {
       const found = await results(page).evaluateAll((links) => links.map(({ href }) => href));
       assert.ok(found.some((href) => href.startsWith(server.url + address)), `${query} finds ${found}`);
     }
+    assert.doesNotMatch(await page.locator(".md-search-result").innerText(), /Missing/);
     await screenshot(page, "site-chinese");
   });
 
