@@ -50,6 +50,7 @@ describe("the site", () => {
   visit("a search leads to a lesson, its folded answer and its production code", "", async (page) => {
     await screenshot(page, "site-home");
     await search(page, "avalanche");
+    assert.equal(await page.locator('.md-search-result a[href*="/spec/"]').count(), 0);
     await screenshot(page, "site-search");
     await results(page).first().click();
     await title(page, "avalanche and penetration");

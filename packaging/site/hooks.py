@@ -5,6 +5,7 @@ packaging/build-site sets SITE_MERMAID to the npm package, and SITE_PLAYGROUND t
 
 import dataclasses
 import functools
+import json
 import os
 import pathlib
 import posixpath
@@ -21,6 +22,8 @@ from mkdocs.utils import copy_file, write_file
 from navigation import COURSE, Navigation, markdown_name
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# These long pages for contributors would slow down the search, and push the manual out of its first results.
+FOUND_BY_TITLE_ONLY = ("internals/spec/", "internals/formats/", "source/test/")
 
 
 @functools.cache
@@ -72,8 +75,20 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
     return document.html()
 
 
+def trim_search_index(path: pathlib.Path) -> None:
+    index = json.loads(path.read_bytes())
+    kept = []
+    for entry in index["docs"]:
+        if not entry["location"].startswith(FOUND_BY_TITLE_ONLY):
+            kept.append(entry)
+        elif "#" not in entry["location"]:
+            kept.append({**entry, "text": ""})
+    path.write_text(json.dumps({**index, "docs": kept}))
+
+
 def on_post_build(config: Any) -> None:
     site = pathlib.Path(config["site_dir"])
+    trim_search_index(site / "search/search_index.json")
     mermaid = pathlib.Path(os.environ["SITE_MERMAID"])
     for name in ("dist/mermaid.tiny.js", "LICENSE", "THIRD_PARTY_NOTICES"):
         copy_file(str(mermaid / name), str(site / "assets/mermaid" / posixpath.basename(name)))
