@@ -116,6 +116,11 @@ TEST(Simulate, finds_a_clock_in_apply_even_if_it_counts_seconds) {
 }
 
 TEST(SimulateClocks, finds_a_deadline_that_is_compared_with_the_real_clock) {
+#ifdef __clang__
+#if __has_feature(thread_sanitizer) || __has_feature(address_sanitizer)
+  GTEST_SKIP() << "Clang's sanitizers define clock_gettime(), so simulate() cannot skew the clock";
+#endif
+#endif
   struct Leasing : Tickets {
     std::string apply(const Command& command) override {
       return std::chrono::system_clock::now() < command.time + std::chrono::seconds(5) ? "live" : "expired";
