@@ -63,6 +63,8 @@ constexpr auto further_examples = std::to_array<std::string_view>({
     "lab explore",
     "lab spread",
     "lab history history.txt",
+    "lab challenge lossy-failover",
+    "lab challenge lossy-failover --answer answer.txt",
     "lab explain raft",
     "generate man man1",
     "generate zsh",
