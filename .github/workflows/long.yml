@@ -23,8 +23,8 @@ jobs:
         # All parts but bench, whose figures mean nothing on a shared machine.
         part: >-
           ${{ fromJSON(inputs.parts || '["sim", "explore", "kill", "cluster", "soak", "differential", "systems", "migration",
-          "containers", "kubernetes", "library", "package", "portable", "playground", "hostile", "fuzz", "sanitize", "threads",
-          "crash", "undo", "mutants", "headers", "analyze", "upgrade"]') }}
+          "containers", "kubernetes", "hosts", "library", "package", "portable", "playground", "hostile", "fuzz", "sanitize", "threads",
+          "recovery", "crash", "undo", "mutants", "headers", "analyze", "upgrade"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
