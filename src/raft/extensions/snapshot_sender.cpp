@@ -23,6 +23,10 @@ void give_up(Progress& peer) {
   peer.pause();
 }
 
+bool is_all_sent(const SnapshotTransfer& transfer) {
+  return transfer.total > 0 && transfer.next_offset() == transfer.total;
+}
+
 }  // namespace
 
 void SnapshotSender::begin(Progress& peer) {
@@ -87,8 +91,7 @@ std::int64_t SnapshotSender::chunk_timeout_us(std::int64_t last_took_us) const {
 void SnapshotSender::read_next_chunk(Progress& peer) {
   SnapshotTransfer& transfer = *peer.snapshot;
   ensure(transfer.has_begun && transfer.next_offset() <= transfer.total, "chunks lie inside the snapshot (R-605)");
-  const bool is_all_sent = transfer.total > 0 && transfer.next_offset() == transfer.total;
-  if (!transfer.reading && !is_all_sent && transfer.in_flight.size() < transfer.window) {
+  if (!transfer.reading && !is_all_sent(transfer) && transfer.in_flight.size() < transfer.window) {
     transfer.reading = transfer.next_offset();
     disk_->read_snapshot(SnapshotRead{.peer = peer.id(), .id = transfer.id, .offset = *transfer.reading});
   }
@@ -191,9 +194,13 @@ void SnapshotSender::on_unreachable(NodeId id) {
 }
 
 // The last reply may have been lost with the old connection, so wait for it for at most one more election timeout.
+// A follower that was sent every chunk may have restarted on the snapshot. It then serves clients, but gets no
+// entries until it is asked again, so that wait lasts only one heartbeat (I-402).
 void SnapshotSender::on_connected(NodeId id) {
   if (Progress* const peer = state_->find_peer(id); peer != nullptr && peer->snapshot) {
-    peer->snapshot->deadline = std::min(peer->snapshot->deadline, after_us(state_->now, state_->timing().election_us));
+    SnapshotTransfer& transfer = *peer->snapshot;
+    const std::int64_t wait_us = is_all_sent(transfer) ? state_->timing().heartbeat_us : state_->timing().election_us;
+    transfer.deadline = std::min(transfer.deadline, after_us(state_->now, wait_us));
   }
 }
 
