@@ -196,10 +196,18 @@ class SwitchRun {
 
   [[nodiscard]] bool has_faults() const { return !is_healed_ && !is_calm_; }
 
-  // Clients write to both systems all the time.
+  bool is_overloaded() {
+    const Id number = quorate_leader();
+    return number != 0 && cluster().server(number)->has_throttled_backlog();
+  }
+
+  // Clients write to both systems all the time. More load than a throttled leader can replicate is a fault, which ends
+  // with the others (M-604).
   void write() {
     const Id leader = cluster().leader();
-    simulation_.request(leader != 0 && random_.chance(2, 3) ? leader : pick(stage().voters), false, "", false);
+    if (!is_healed_ || !is_overloaded()) {
+      simulation_.request(leader != 0 && random_.chance(2, 3) ? leader : pick(stage().voters), false, "", false);
+    }
     QuorateNode* server = cluster().server(pick(stage().servers));
     const wire::MigrationPhase phase =
         server != nullptr ? server->replica().migration().phase : wire::MigrationPhase::none;

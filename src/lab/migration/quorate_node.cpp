@@ -100,6 +100,16 @@ bool QuorateNode::try_write() {
   return replica_->submit(0, {.kind = wire::CommandKind::create_session, .request = request});
 }
 
+bool QuorateNode::has_throttled_backlog() const {
+  constexpr std::uint64_t backlog_entries = 200;  // A switch begins only if no voter lags by more than 256.
+  const raft::Core& core = replica_->core();
+  return core.config().limits.inflight_messages_max == 1 &&
+         std::ranges::any_of(core.peers(), [&core](const raft::Progress& peer) {
+           return peer.state() == raft::ProgressState::replicate &&
+                  raw(peer.match()) + backlog_entries < raw(core.commit_index());
+         });
+}
+
 void QuorateNode::turn() {
   replica_->node().tick(MonoTime{world().now()}, WallTime{1 + world().now() / 1000});
   node::Output output;

@@ -39,6 +39,8 @@ class QuorateNode final : public Node {
   [[nodiscard]] migrate::Coordinator* coordinator();
   // Submits a client's write, and returns whether the server takes it.
   bool try_write();
+  // Whether this leader was set to replicate one entry per round trip, and a follower has fallen far behind.
+  [[nodiscard]] bool has_throttled_backlog() const;
 
  private:
   void turn();
