@@ -1,5 +1,4 @@
-# Libraries, all from Debian's packages (docs/internals/architecture.md, chapter 12). Each is behind one interface target, so that
-# a room names what it uses by a short word.
+# Libraries, all from Debian's packages (docs/internals/architecture.md, chapter 12).
 
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -9,11 +8,10 @@ find_package(OpenSSL 3.0 REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
-pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
-pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash>=0.8)
+pkg_check_modules(QUORATE_RSM REQUIRED IMPORTED_TARGET libzstd libxxhash>=0.8)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
-set_source_files_properties(src/auth/java_regex.cpp PROPERTIES COMPILE_DEFINITIONS PCRE2_CODE_UNIT_WIDTH=8)
+target_compile_definitions(PkgConfig::PCRE2 INTERFACE PCRE2_CODE_UNIT_WIDTH=8)
 pkg_check_modules(LIBEDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(QUORATE_SASL REQUIRED IMPORTED_TARGET libsasl2 mit-krb5-gssapi mit-krb5)
 # CMake 3.25 reads their -isystem as a directory when it first configures, and as an option from then on. That would rebuild the tree.
@@ -33,19 +31,10 @@ if(BUILD_TESTING)
     message(FATAL_ERROR "The tests need GoogleTest and Google Benchmark. Install them (Debian: libgtest-dev libgmock-dev "
                         "libbenchmark-dev), or configure with -DBUILD_TESTING=OFF.")
   endif()
+  target_link_libraries(quorate_test_flags INTERFACE GTest::gmock GTest::gtest)
 endif()
 
-set(QUORATE_LINK_threads Threads::Threads)
-set(QUORATE_LINK_fmt fmt::fmt)
-set(QUORATE_LINK_spdlog spdlog::spdlog)
-set(QUORATE_LINK_crypto OpenSSL::Crypto)
-set(QUORATE_LINK_ssl OpenSSL::SSL)
-set(QUORATE_LINK_boost Boost::headers)
-set(QUORATE_LINK_sasl PkgConfig::QUORATE_SASL)
-set(QUORATE_LINK_pcre2 PkgConfig::PCRE2)
-set(QUORATE_LINK_cli11 CLI11::CLI11)
-set(QUORATE_LINK_json nlohmann_json::nlohmann_json)
-set(QUORATE_LINK_zlib PkgConfig::ZLIB)
-set(QUORATE_LINK_snappy Snappy::snappy)
-set(QUORATE_LINK_zstd PkgConfig::ZSTD)
-set(QUORATE_LINK_xxhash PkgConfig::XXHASH)
+# All components are compiled with the same definitions, so that they can share precompiled headers.
+target_link_libraries(quorate_flags INTERFACE
+  Boost::headers CLI11::CLI11 nlohmann_json::nlohmann_json spdlog::spdlog fmt::fmt OpenSSL::SSL OpenSSL::Crypto PkgConfig::LIBEDIT
+  PkgConfig::PCRE2 PkgConfig::QUORATE_RSM PkgConfig::QUORATE_SASL PkgConfig::ZLIB Snappy::snappy Threads::Threads)

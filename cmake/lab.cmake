@@ -41,9 +41,5 @@ list(TRANSFORM lab_protocols REPLACE ".+" "Protocol \\0_protocol()" OUTPUT_VARIA
 list(TRANSFORM lab_protocols APPEND "_protocol()" OUTPUT_VARIABLE lab_calls)
 list(JOIN lab_declarations ";\n" lab_declarations)
 list(JOIN lab_calls ", " lab_calls)
-configure_file(${CMAKE_SOURCE_DIR}/cmake/lab_built_in.cpp.in ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp @ONLY)
-target_sources(quorate_lab PRIVATE ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp)
-
-# `quorate lab run raft` plays the scripts of the Raft core's tests with the tests' own interpreter.
-target_sources(quorate_lab PRIVATE src/raft/testing/cluster.cpp src/raft/testing/notation.cpp src/raft/testing/scenario.cpp
-  src/raft/testing/text_codec.cpp)
+set(lab_built_in ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp)
+configure_file(${CMAKE_SOURCE_DIR}/cmake/lab_built_in.cpp.in ${lab_built_in} @ONLY)

@@ -13,15 +13,13 @@ endfunction()
 
 add_library(Snappy::snappy INTERFACE IMPORTED)
 quorate_link_statically(Snappy::snappy snappy)
-quorate_link_statically(PkgConfig::ZSTD zstd)
+quorate_link_statically(PkgConfig::QUORATE_RSM zstd xxhash)
 quorate_link_statically(PkgConfig::ZLIB z)
-quorate_link_statically(PkgConfig::XXHASH xxhash)
 quorate_link_statically(PkgConfig::PCRE2 pcre2-8)
 quorate_link_statically(PkgConfig::LIBEDIT edit tinfo bsd md)
 
 function(quorate_make_portable binary)
   target_sources(${binary} PRIVATE packaging/portable/formatting.cpp packaging/portable/sasl_plugins.cpp)
-  target_link_libraries(${binary} PRIVATE spdlog::spdlog PkgConfig::QUORATE_SASL)
   # The shared fmt and spdlog define nothing that is still needed. The C++ library would take arc4random from glibc 2.36, and
   # this makes it take libbsd's. A static libgcc would need glibc 2.35, and every system with glibc has the shared one.
   target_link_options(${binary} PRIVATE -static-libstdc++ -Wl,--as-needed -Wl,-u,arc4random)

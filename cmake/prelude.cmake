@@ -1,23 +1,38 @@
-# What nearly every file includes, parsed once a build tree instead of once a file: half of a small file's time. The files
-# still include what they name: tools/std_names.py knows what, and tools/check_headers.sh compiles each header without it.
+# A prelude is a set of precompiled headers. A file still includes what it names, which `./check includes` verifies.
 
-function(quorate_prelude name)
-  file(WRITE ${CMAKE_BINARY_DIR}/prelude/${name}.cpp "// Holds the precompiled headers.\n")
-  add_library(${name} OBJECT ${CMAKE_BINARY_DIR}/prelude/${name}.cpp)
-  target_link_libraries(${name} PRIVATE quorate_flags)
-  target_precompile_headers(${name} PRIVATE
-    <algorithm> <array> <cstddef> <cstdint> <cstring> <deque> <expected> <functional> <limits> <map> <memory> <optional>
-    <set> <span> <string> <string_view> <utility> <variant> <vector>)
+set(QUORATE_STANDARD_HEADERS
+  <algorithm> <array> <atomic> <bit> <charconv> <chrono> <cstddef> <cstdint> <cstring> <deque> <expected> <filesystem> <functional>
+  <future> <iterator> <limits> <map> <memory> <mutex> <optional> <ranges> <set> <span> <string> <string_view> <thread> <utility>
+  <variant> <vector> <fmt/format.h> <fmt/ranges.h> <base/bytes.hpp> <base/ids.hpp> <base/result.hpp>)
+
+# PRELUDE member: the layers that make up a cluster member, for the components above them.
+set(QUORATE_member_HEADERS <host/member/member.hpp> <host/startup/open_data.hpp> <replica/front/front.hpp> <replica/replica.hpp>)
+
+# quorate_prelude(RESULT LAYER trait...): the target that precompiles these headers with the flags of these traits
+# (options.cmake). A compiler accepts a precompiled header only with the flags that it was made with.
+function(quorate_prelude result layer)
+  string(JOIN _ name quorate_prelude ${layer} ${ARGN})
+  set(${result} ${name} PARENT_SCOPE)
+  if(TARGET ${name})
+    return()
+  endif()
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/prelude/${name}.cpp CONTENT "// Holds the precompiled headers.\n")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/prelude/${name}.cpp)
+  list(TRANSFORM ARGN REPLACE ".+" "quorate_\\0_flags" OUTPUT_VARIABLE flags)
+  target_link_libraries(${name} PRIVATE quorate_flags ${flags})
+  target_precompile_headers(${name} PRIVATE ${QUORATE_STANDARD_HEADERS} ${QUORATE_${layer}_HEADERS})
+  if("test" IN_LIST ARGN)
+    target_precompile_headers(${name} PRIVATE <gmock/gmock.h> <gtest/gtest.h>)
+  endif()
 endfunction()
 
-quorate_prelude(quorate_prelude)
-quorate_prelude(quorate_prelude_pure)
-target_compile_options(quorate_prelude_pure PRIVATE -fno-exceptions)
-# Clang accepts a precompiled header only at the optimization level that it was made with.
-quorate_prelude(quorate_prelude_busy)
-set_target_properties(quorate_prelude_pure quorate_prelude_busy PROPERTIES QUORATE_BUSY ON)
-if(BUILD_TESTING)
-  quorate_prelude(quorate_prelude_test)
-  target_link_libraries(quorate_prelude_test PRIVATE quorate_test_flags GTest::gtest)
-  target_precompile_headers(quorate_prelude_test PRIVATE <gtest/gtest.h>)
-endif()
+# quorate_use_prelude(TARGET LAYER trait...): compiles TARGET with the flags of these traits, and with the matching prelude.
+function(quorate_use_prelude target layer)
+  quorate_prelude(prelude "${layer}" ${ARGN})
+  list(TRANSFORM ARGN REPLACE ".+" "quorate_\\0_flags" OUTPUT_VARIABLE flags)
+  target_link_libraries(${target} PRIVATE quorate_flags ${flags})
+  target_precompile_headers(${target} REUSE_FROM ${prelude})
+endfunction()
+
+# Only the sanitizer trees use this one, but every tree has had its target since 0.5.0.
+quorate_prelude(prelude "" busy)

@@ -14,6 +14,7 @@ set(thread_tests ${thread_sample}
 string(REGEX MATCH "^[a-z]+" sanitizer "${QUORATE_SANITIZE} ")
 
 function(quorate_process_test name label)
+  set(program quorate)
   set(runner "")
   set(labels process ${label})
   if(sanitizer)
@@ -23,10 +24,11 @@ function(quorate_process_test name label)
     set(runner ${CMAKE_CURRENT_SOURCE_DIR}/sanitized.py)
     if(label IN_LIST ${sanitizer}_sample)
       list(APPEND labels sample)
+      set(program quorate_service_alone)
     endif()
   endif()
   add_test(NAME process_${label}
-    COMMAND /usr/bin/python3 ${runner} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py --quorate $<TARGET_FILE:quorate> ${ARGN})
+    COMMAND /usr/bin/python3 ${runner} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py --quorate $<TARGET_FILE:${program}> ${ARGN})
   # They mostly wait, so some may run at a time, but for those below.
   set_tests_properties(process_${label} PROPERTIES LABELS "${labels}" TIMEOUT ${QUORATE_TEST_SECONDS})
 endfunction()
@@ -171,19 +173,12 @@ if(sanitizer)
   return()
 endif()
 
-# The next version, as far as a rolling upgrade goes: this one, which knows one more feature level (R-121).
-if(TARGET quorate)
-  add_executable(quorate_next $<TARGET_OBJECTS:quorate_main> next/feature_level.cpp)
-  target_link_libraries(quorate_next PRIVATE quorate_cli)
-  quorate_process_test(upgrade upgrade --next $<TARGET_FILE:quorate_next> ${loops})
-endif()
+quorate_process_test(upgrade upgrade --next $<TARGET_FILE:quorate_next> ${loops})
+quorate_process_test(simulate simulate --canary $<TARGET_FILE:quorate_canary>)
 
-# For ./check: the same binary with a server that votes for more than one candidate when it was restarted in between, and with a
-# founder that forgets then what it promised. A founding meets only the latter, and a log only the former.
-if(TARGET quorate)
-  quorate_canary(durable_vote_not_stored founding_restart_forgets)
-  quorate_process_test(simulate simulate --canary $<TARGET_FILE:quorate_canary>)
-endif()
+# The calls of subtree_api block on a real server, so `./check unit subtree_api` runs the commands that use them.
+add_dependencies(subtree_api_tests quorate)
+set_property(TEST process_subtrees process_undo APPEND PROPERTY LABELS module_subtree_api)
 
 # The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
 set(quick lab challenges commands everyday history golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade

@@ -24,7 +24,8 @@
 #   ./check --long crash           the storage's crash tests over many seeds
 #   ./check --long undo            the property test of undo over 20,000 seeds
 #   ./check --long mutants         every single-rule breakage of the core, against its tests and 1,000 simulated runs; it renews the table
-#   ./check --long headers         each header compiled alone, and each source file
+#   ./check --long mutants:3/8     the third of eight equal shares of them, as the weekly jobs run them
+#   ./check --long headers         the debug preset, and each header and source file compiled alone
 #   ./check --long analyze         clang-tidy over every module, with clang's static analyzer
 #   ./check --long upgrade         a loaded cluster of each release (or of the commit QUORATE_BEFORE) is upgraded one server at a time; mixed clusters
 #   ./check --long bench           the whole comparison with Debian's ZooKeeper, of one server and of three
@@ -32,14 +33,14 @@ set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes hosts library package portable playground hostile fuzz sanitize threads recovery crash undo mutants headers analyze upgrade bench)
-usage() { sed -n '2,29p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+usage() { sed -n '2,/^set /s/^# \{0,1\}//p' tools/check_long.sh; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
 [ ${#parts[@]} -gt 0 ] || parts=("${all_parts[@]}")
 for name in "${parts[@]}"; do
   case " help -h --help ${all_parts[*]} " in
-    *" $name "*) ;;
+    *" ${name/#mutants:*/mutants} "*) ;;
     *) echo "check --long: no part '$name'" >&2; usage >&2; exit 2 ;;
   esac
   case "$name" in help | -h | --help) usage; exit 0 ;; esac
@@ -55,11 +56,11 @@ prepare() {  # part
     hosts) [ -n "${QUORATE_BINARY:-}" ] || tools/build.sh release quorate ;;
     explore) tools/build.sh release explore ;;
     undo) tools/build.sh release history_test ;;
-    crash) tools/build.sh release sim_test ;;
+    crash) tools/build.sh release storage_test sim_test ;;
     sim) tools/build.sh release quorate quorate_canary rsm ;;
     library) tools/build.sh release quorate rsm rsm_test ;;
     fuzz | sanitize) tools/build.sh asan-ubsan all ;;
-    headers) tools/build.sh debug quorate ;;
+    headers) tools/build.sh debug all ;;
     mutants) tools/configure.sh release ;;
     *) tools/build.sh release quorate ;;
   esac
@@ -152,7 +153,8 @@ long_sanitize() {
   done
   ./check sanitize && ctest --test-dir build/asan-ubsan --output-on-failure --no-tests=error -L process -LE sample -j2
 }
-long_threads() { ./check threads && ctest --test-dir build/tsan --output-on-failure --no-tests=error -L process -LE sample -j2; }
+long_threads() { ./check threads && tools/build.sh tsan quorate &&
+  ctest --test-dir build/tsan --output-on-failure --no-tests=error -L process -LE sample -j2; }
 long_recovery() {
   local first=$((RANDOM * 10000 + 10000))
   "$quorate" sim --program recovery --seeds 1..3504 --jobs "$(nproc)" &&
@@ -160,9 +162,12 @@ long_recovery() {
     /usr/bin/python3 test/incidents.py --quorate "$quorate" --count 40 --seed "$first"
 }
 long_undo() { QUORATE_UNDO_SEEDS=20000 build/release/history_test --gtest_filter='UndoProperty.*'; }
-long_crash() { QUORATE_CRASH_SEEDS=3000 QUORATE_EVERY_CALL=1 build/release/sim_test --gtest_filter='Storage*.many_lives*:FailedCalls.*'; }
-long_mutants() { python3 tools/mutants.py --table test/mutants/README.md; }
-long_headers() { tools/check_headers.sh; }
+long_crash() {
+  QUORATE_CRASH_SEEDS=3000 build/release/storage_test --gtest_filter='Storage*.many_lives*' &&
+    QUORATE_EVERY_CALL=1 build/release/sim_test --gtest_filter='FailedCalls.*'
+}
+long_mutants() { python3 tools/mutants.py --shard "$shard" --table test/mutants/README.md; }
+long_headers() { tools/configure.sh asan-ubsan && python3 tools/lint.py --alone build/asan-ubsan; }
 long_analyze() {
   tools/configure.sh asan-ubsan || return 1
   python3 tools/lint.py --only-clang build/asan-ubsan \
@@ -177,6 +182,7 @@ beside_release() {  # commit binary
     8aa2fea0*) tests=("subtrees --only older --older" "journal --only older --older" "clocks --only older --older" "damage --older") ;;
     56c3a0b0*) tests=("damage --older" "keeper_move --only mixed --older") ;;
     adb6bc74*) tests=("damage --older" "directories --older" "quorums --only upgrade --older" "counters --only older --older") ;;
+    13a666b0*) ;;  # It lacks no feature level or format.
     *) echo "no test of a mixed cluster is listed for $1" && [ -n "${QUORATE_BEFORE:-}" ] || status=1 ;;
   esac
   for test in "${tests[@]}"; do
@@ -210,6 +216,8 @@ long_bench() { bench/compare && bench/compare --servers 3 && bench/history && be
 status=0
 for name in "${parts[@]}"; do
   echo "== $name"
+  shard=1/1
+  [[ $name != *:* ]] || shard=${name#*:} name=${name%%:*}
   prepare "$name" && "long_$name" || status=1
 done
 exit $status

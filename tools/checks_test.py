@@ -28,7 +28,7 @@ def run(home, *words):
 
 
 def problems_with_warnings(home):
-    rule = f"rule cxx\n  command = {ROOT}/tools/compile.sh g++ -Wall -o $out -c $in\n"
+    rule = f"rule cxx\n  command = {ROOT}/cmake/compile.sh . g++ -Wall -o $out -c $in\n"
     (home / "b.cpp").write_text("")
     for name, text, warns in [("a", "void f() { int unused; }", True), ("a", None, True), ("b", None, False),
                               ("a", "#define unused 1\n#define unused 2", True), ("a", "void f() {}", False)]:

@@ -4,7 +4,7 @@
     tools/coverage.py               200 seeds of registers and of replica
     tools/coverage.py --seeds 1000
 
-The four modules are compiled with gcov's counters in build/coverage, and linked in front of the libraries of the
+The four modules are compiled with gcov's counters in build/coverage, and linked in place of their objects of the
 release build. Only .cpp files are listed, because other modules have their own copies of inline functions. host/posix
 is left out, because the simulator takes its place. Exit code 1 means that the campaign has failed.
 """
@@ -23,7 +23,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 RELEASE = ROOT / "build/release"
 SCRATCH = ROOT / "build/coverage"
-OBJECT = re.compile(r" -o CMakeFiles/quorate_(raft|node|storage|host)\.dir/")
+OBJECT = re.compile(r"src/(raft|node|storage|host)/CMakeFiles/quorate_\1_\w+\.dir/")
 LISTED = re.compile(r"src/(raft|node|storage|host)/(?!posix/).*\.cpp$")
 CAMPAIGNS = (["--program", "registers", "--seconds", "30"], ["--program", "replica", "--seconds", "20"])
 # The simulator's workers end with _Exit, which would not write the counters.
@@ -55,6 +55,7 @@ def build() -> tuple[pathlib.Path, list[pathlib.Path]]:
     subprocess.run(["gcc", "-x", "c", "-c", "-o", dump, "-"], input=DUMP_AT_EXIT, text=True, check=True)
     commands = subprocess.check_output(["ninja", "-C", RELEASE, "-t", "commands", "quorate"], text=True)
     words = shlex.split(re.sub(r"^: && (.*) && :$", r"\1", commands.splitlines()[-1]))
+    words = [word for word in words if not OBJECT.match(word)]
     at = words.index("-o")
     added = ["--coverage", "-Wl,--wrap=_Exit", *map(str, objects), str(dump), "-o", str(binary)]
     subprocess.run([*words[:at], *added, *words[at + 2:]], cwd=RELEASE, check=True)

@@ -90,10 +90,10 @@ def translation_units(tree: pathlib.Path) -> list[tuple[list[str], list[str]]]:
     """The source files of each translation unit of a configured tree, relative to the root, and its compiler flags."""
     units = []
     for entry in json.loads((tree / "compile_commands.json").read_text()):
-        # Only the compiler that made a precompiled header can read it. The same header is also included as text.
-        words = shlex.split(re.sub(r"-Xclang -include-pch -Xclang \S+", "", entry["command"]))
+        # The precompiled headers are left out. Only their own compiler can read them, and they hide missing includes.
+        words = shlex.split(re.sub(r"-Xclang -include(-pch)? -Xclang \S+", "", entry["command"]))
         unit = pathlib.Path(entry["file"])
-        parts = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parts[-3] == "unity" else [unit]
+        parts = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parts[-2] == "unity" else [unit]
         names = [os.path.relpath((ROOT / "src" / part).resolve(), ROOT) for part in parts]
         units.append((names, words[1 : words.index("-o")]))
     return units
@@ -129,11 +129,26 @@ def lint_cpp(files: list[str], new_files: list[str], tree: pathlib.Path, checks:
     return all(results)
 
 
+def compile_alone(files: list[str], tree: pathlib.Path) -> bool:
+    """Compiles each C++ file by itself. In the build, its neighbors may supply a header that it fails to include."""
+    wanted = [name for name in files if re.fullmatch(r"(src|include)/.*\.[ch]pp", name)]
+    # A header needs no flags but the include paths and definitions, so it gets those of all units.
+    units = translation_units(tree)
+    pattern = re.compile(r"(?<!\S)(?:-[DI]|-isystem\n).+")
+    flags = dict.fromkeys(flag for _, words in units for flag in pattern.findall("\n".join(words)))
+    command = ["clang++-19", "-std=c++23", "-fsyntax-only", "-w", *"\n".join(flags).splitlines(), "-x", "c++"]
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        results = list(pool.map(lambda name: passes(command, [name]), wanted))
+    print(f"lint: {sum(results)} of {len(wanted)} files compile by themselves")
+    return all(results)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     which = parser.add_mutually_exclusive_group(required=True)
     which.add_argument("--no-clang", action="store_true", help="run flake8, mypy and shellcheck")
     which.add_argument("--only-clang", metavar="TREE", type=pathlib.Path, help="run clang-tidy with this tree's flags")
+    which.add_argument("--alone", metavar="TREE", type=pathlib.Path, help="compile each C++ file by itself")
     parser.add_argument("--checks", default="", help="clang-tidy checks to add to those of .clang-tidy")
     parser.add_argument("--since", metavar="COMMIT", help="check only what has changed since this commit")
     parser.add_argument("files", nargs="*", help="check only these files")
@@ -147,6 +162,8 @@ def main() -> int:
         files = sorted(changed_since(options.since, present).intersection(files))
     if options.no_clang:
         is_clean = lint_scripts([name for name in files if name not in exempt])
+    elif options.alone:
+        is_clean = compile_alone(files, options.alone.resolve())
     else:
         is_clean = lint_cpp(files, sorted(present - exempt), options.only_clang.resolve(), options.checks)
     return 0 if is_clean and exempt <= present else 1

@@ -44,6 +44,20 @@ def problems(scratch):
         yield "a stale line of the exemption list was not reported"
 
 
+def problems_with_includes(scratch):
+    """The file is exempt from the linters, and its prelude has the header that it lacks."""
+    planted = scratch / "src/base/planted.cpp"
+    entry = {"file": str(planted), "command": f"clang++-19 -Xclang -include -Xclang cstddef -o planted.o -c {planted}"}
+    (scratch / "tree/compile_commands.json").write_text(json.dumps([entry]))
+    (scratch / "tools/lint_exempt.txt").write_text("src/base/planted.cpp\n")
+    for include, code in [("", 1), ("#include <cstddef>\n", 0)]:
+        planted.write_text(f"{include}std::size_t size;\n")
+        done = subprocess.run([sys.executable, "tools/lint.py", "--alone", "tree"], cwd=scratch, capture_output=True)
+        if done.returncode != code:
+            yield f"--alone with {include!r}: {done}"
+    planted.unlink()
+
+
 def problems_with_since(scratch):
     def commit():
         subprocess.run(["git", "add", "."], cwd=scratch, check=True)
@@ -71,7 +85,7 @@ def main():
         (scratch / "tree").mkdir()
         for name in ("tools/lint.py", ".clang-tidy", ".gitignore"):
             shutil.copy(ROOT / name, scratch / name)
-        found = [*problems(scratch), *problems_with_since(scratch)]
+        found = [*problems(scratch), *problems_with_includes(scratch), *problems_with_since(scratch)]
     print(*found, f"lint_test: {len(CASES)} cases, {len(found)} failed", sep="\n")
     return 1 if found else 0
 

@@ -4,11 +4,12 @@
     tools/mutants.py [NAME ...]     builds and runs the mutants of test/mutants, all by default
     tools/mutants.py --applies      only proves that every patch still fits, and has a row in the table
     tools/mutants.py --sample 5     five of them; others for each commit
+    tools/mutants.py --shard 3/8    every eighth, from the third on
     tools/mutants.py --write DIR NAME ...   writes the broken files below DIR, for a binary that is always built so
 
 A patch is a unified diff behind two lines: "# rule: R-xxx" and "# breaks: ...". Each of its hunks has to fit in exactly one
 place, wherever that has moved. Nothing in the tree is changed: the broken files are compiled in build/mutants and linked
-in front of the libraries of the release build. Exit code 1: one survived, or does not fit.
+in place of their components of the release build. Exit code 1: one survived, or does not fit.
 """
 
 import argparse
@@ -37,11 +38,12 @@ TESTS = {
     "node": ("node_test", {"tables": "*"}),
     "replica": ("replica_test", {"tables": "*"}),
     "tree": ("tree_test", {"tables": "*"}),
-    "storage": ("sim_test", {"starts": "StartTable.*", "tables": "Storage*"}),
-    "host": ("sim_test", {"tables": "HostRules*:StartTable.*"}),
-    "journal": ("sim_test", {"tables": "StorageJournal*"}),
+    "storage": ("storage_test", {"starts": "StartTable.*", "tables": "Storage*"}),
+    "host": ("host_test", {"tables": "HostRules*"}),
+    "host_starts": ("storage_test", {"starts": "StartTable.*"}),
+    "journal": ("journal_test", {"tables": "StorageJournal*"}),
     "diagnosis": ("recovery_test", {"rows": "*"}),
-    "incidents": ("sim_test", {"starts": "StartTable.*", "tables": "WayOn.*", "worlds": "ObedientOperator.*"}),
+    "incidents": ("sim_test", {"tables": "WayOn.*", "worlds": "ObedientOperator.*"}),
     "paxos": ("paxos_test", {"tables": "*"}),
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
@@ -51,7 +53,7 @@ TESTS = {
     "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
 }
 # Modules that are judged by the tests of others.
-JUDGED_BY = {"node": {"node", "replica"}, "wire": {"replica"}}
+JUDGED_BY = {"node": {"node", "replica"}, "wire": {"replica"}, "host": {"host", "host_starts"}, "storage": {"storage", "journal"}}
 # Which program of the simulator meets a mutant: the first of these whose files are all that it breaks, else the whole replica.
 PROGRAMS = [
     (re.compile(r"src/(raft/|node/common/pump\.|host/peers/|host/member/member\.)"), []),  # The registers need no more.
@@ -112,7 +114,7 @@ class Mutant:
 
     def rooms(self):
         if RECOVERY_RULES.search(self.rule):
-            return {"diagnosis", "incidents"}
+            return {"diagnosis", "host_starts", "incidents"}
         if LIBRARY_RULES.search(self.rule):
             return {"rsm"}
         modules = {pathlib.Path(file).parts[1] for file in self.files()}
@@ -187,7 +189,7 @@ class Build:
         self.units = {}  # For each source file, its compiler command and all files of its unity batch.
         for entry in json.loads((directory / "compile_commands.json").read_text()):
             unit = pathlib.Path(entry["file"])
-            names = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parts[-3] == "unity" else [unit]
+            names = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parts[-2] == "unity" else [unit]
             batch = [ROOT / "src" / name for name in names]
             self.units.update({path: (entry["command"], batch) for path in batch})
         self.links = {target: self.link_command(target) for target in targets}
@@ -229,17 +231,19 @@ class Build:
                     (scratch / rest.name).write_text(text)
                     (scratch / rest.name).replace(rest)
                 jobs[rest] = command
-        objects = []
-        for source, command in jobs.items():
-            objects.append(str(scratch / (source.stem + ".o")))
-            compiler, *flags = shlex.split(command)
+        objects = {}  # For each new object, the one of the release build that it replaces.
+        for number, (source, command) in enumerate(jobs.items()):
+            path = str(scratch / f"{number}_{source.stem}.o")
+            # The precompiled headers hold the sound code.
+            compiler, *flags = shlex.split(re.sub(r" -include \S+", "", command) if headers else command)
+            objects[path] = flags[flags.index("-o") + 1]
             flags = [*headers, *flags[: flags.index("-o")], "-Wno-error"]  # What a mutant leaves unused is no matter.
             flags += QUICK_COMPILATION
-            self.run([*self.launcher, compiler, *flags, "-o", objects[-1], "-c", str(source)])
+            self.run([*self.launcher, compiler, *flags, "-o", path, "-c", str(source)])
         return objects
 
     def link(self, target, objects, scratch):
-        words = shlex.split(self.links[target])
+        words = [word for word in shlex.split(self.links[target]) if word not in objects.values()]
         at = words.index("-o")
         binary = scratch / pathlib.Path(target).name
         self.run([*words[:at], *self.linker, *objects, "-o", str(binary), *words[at + 2 :]])
@@ -486,6 +490,14 @@ def sample_of(mutants, count):
     return [mutants[(start + i * step) % len(mutants)] for i in range(count)]
 
 
+def shard_of(text: str) -> slice:
+    """Reads K/N as the K-th of N equal shares."""
+    number, count = map(int, text.split("/"))
+    if not 1 <= number <= count:
+        raise argparse.ArgumentTypeError(f"there is no shard {number} of {count}")
+    return slice(number - 1, None, count)
+
+
 def run_all(mutants, options):
     build = Build(options.build, options.jobs, mutants, options.seeds > 0)
     limits = {} if options.no_tests else check_sound(build, mutants)
@@ -515,6 +527,7 @@ def main():
     parser.add_argument("names", nargs="*")
     parser.add_argument("--applies", action="store_true")
     parser.add_argument("--sample", type=int, default=0)
+    parser.add_argument("--shard", type=shard_of, default="1/1", metavar="K/N")
     parser.add_argument("--write", type=pathlib.Path)
     parser.add_argument("--seeds", type=int, default=1000, help="so many simulated runs at most")
     parser.add_argument("--no-tests", action="store_true", help="the simulator alone")
@@ -523,7 +536,7 @@ def main():
     parser.add_argument("--table", type=pathlib.Path, help="put what was found into this page")
     options = parser.parse_args()
     try:
-        mutants = read_mutants(options.names)
+        mutants = read_mutants(options.names)[options.shard]
         for mutant in mutants:
             broken_files(mutant)
             if options.write:

@@ -57,6 +57,7 @@ def main():
                 f"{mutants.head_commit()[:8]} |",
             ],
         ),
+        ("the shards", ["abcdefg"[mutants.shard_of(f"{k}/3")] for k in (1, 2, 3)], ["adg", "be", "cf"]),
         ("a mutant without a row", is_current("| `gone` | no mutant any more |"), False),
         ("a row for another patch", is_current("| `vote_twice` | R-205 | something else |"), False),
         ("a current row", is_current(table()[1]), True),

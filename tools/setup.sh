@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that are missing, and nothing else. It needs root if something is missing.
+# Installs the Debian packages that are missing, and nothing else. For a user other than root, it offers to use sudo.
 #   tools/setup.sh run       to build and run
 #   tools/setup.sh quick     also for ./check
 #   tools/setup.sh check     also for ./check --strict, ./check --long and bench/compare
@@ -79,10 +79,16 @@ for package in "${wanted[@]}"; do
 done
 [ ${#missing[@]} -gt 0 ] || exit 0
 
+as_root=()
 if [ "$(id -u)" -ne 0 ]; then
   echo "setup: these packages are missing and installing them needs root: ${missing[*]}" >&2
-  echo "setup: run  sudo apt-get install ${missing[*]}" >&2
-  exit 1
+  if [ -t 0 ] && command -v sudo >/dev/null && read -r -p "setup: install them with sudo? [Y/n] " answer && [[ ${answer:-y} == [yY]* ]]; then
+    as_root=(sudo)
+    sudo true || exit 1  # It asks for the password here, because the output of the later commands goes to a log.
+  else
+    echo "setup: run  sudo apt-get install ${missing[*]}" >&2
+    exit 1
+  fi
 fi
 
 log=$(mktemp)
@@ -99,17 +105,17 @@ show_progress() {
   done
 }
 attempt() {
-  apt-get -qq update >>"$log" 2>&1 &&
-    DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends -o APT::Status-Fd=3 -o DPkg::Lock::Timeout=300 "${missing[@]}" \
-      3> >(show_progress) >>"$log" 2>&1
+  "${as_root[@]}" apt-get -qq update >>"$log" 2>&1 &&
+    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends -o APT::Status-Fd=1 \
+      -o DPkg::Lock::Timeout=300 "${missing[@]}" 2>&1 </dev/null | tee -a "$log" | show_progress
 }
 for try in 1 2 3; do
   if attempt; then
     # The tests need only their programs, but these packages start a server. One that was installed before is left alone.
     for service in prometheus clickhouse-server; do
       if [[ " ${missing[*]} " == *" $service "* ]]; then
-        invoke-rc.d --force "$service" stop >>"$log" 2>&1 || true
-        systemctl disable "$service" >>"$log" 2>&1 || update-rc.d "$service" disable >>"$log" 2>&1 || true
+        "${as_root[@]}" invoke-rc.d --force "$service" stop >>"$log" 2>&1 || true
+        "${as_root[@]}" systemctl disable "$service" >>"$log" 2>&1 || "${as_root[@]}" update-rc.d "$service" disable >>"$log" 2>&1 || true
       fi
     done
     echo "setup: done"

@@ -79,8 +79,13 @@ def read_layers():
             pure |= {f"src/{folder}" for folder in rooms.split()}
         elif room.endswith("/"):
             subfolders[room[:-1]] = rooms.split()
-        else:
-            allowed[room] = set(rooms.split()) | {room}
+    for path in ROOT.glob("src/*/CMakeLists.txt"):
+        module = path.parent.name
+        own, _, of_tests = re.search(r"^quorate_module\((.*?)\)", path.read_text(), re.M | re.S)[1].partition("TESTS_USE")
+        allowed[module] = {module, *own.partition("USES")[2].split()}
+        allowed[f"{module} tests"] = set(of_tests.split())
+        if "PURE" in own.split():
+            pure.add(module)
     return allowed, pure, subfolders
 
 
@@ -108,7 +113,7 @@ def check_subfolders(graph, subfolders, report):
 
 
 def check_folder_sizes(report):
-    for folder, files in collections.Counter(path.relative_to(ROOT).parent for path in tracked_files()).items():
+    for folder, files in collections.Counter(path.relative_to(ROOT).parent for path in tracked_files() if path.name != "CMakeLists.txt").items():
         if folder.is_relative_to("src") and files > FOLDER_FILES_MAX:
             report(folder, 1, f"{files} files in one folder, at most {FOLDER_FILES_MAX}")
 
@@ -229,7 +234,7 @@ def check_source(path, relative, outline, allowed, pure, report):
             if not (ROOT / "src" / include.group(1)).is_file():
                 report(relative, number, f'includes "{include.group(1)}", which is not rooted at src/')
             elif target not in allowed.get(room, set()) | allowed.get(f"{room} tests" if test else room, set()):
-                report(relative, number, f"{room} may not include {target} (tools/layers.txt)")
+                report(relative, number, f"{room} may not include {target} (src/{room}/CMakeLists.txt)")
         if room in pure and not test and IMPURE.search(line if line.startswith("#") else code):
             report(relative, number, f"clock, chance, thread, file or socket in the pure room {room}")
         if str(relative.parent) in pure and not test and not str(relative).startswith(SHELLS):

@@ -101,6 +101,9 @@ def main():
         (scratch / "tools").mkdir()
         for name in ("tidy.py", "cpp_outline.py", "layers.txt", "std_names.py"):
             shutil.copy(ROOT / "tools" / name, scratch / "tools" / name)
+        for path in ROOT.glob("src/*/CMakeLists.txt"):
+            (scratch / "src" / path.parent.name).mkdir(parents=True)
+            shutil.copy(path, scratch / path.relative_to(ROOT))
         (scratch / "tools/large_classes.txt").write_text("base/large.hpp Large 2\n")
         for header in ("base/ids.hpp", "raft/common/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(45))):
             (scratch / "src" / header).parent.mkdir(parents=True, exist_ok=True)

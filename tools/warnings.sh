@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the warnings that tools/compile.sh has kept for the objects of a build tree, and fails if there are any.
+# Prints the warnings that cmake/compile.sh has kept for the objects of a build tree, and fails if there are any.
 set -uo pipefail
 cd "$1" || exit 2
 objects=$(ninja -t targets all | sed -n 's/\(\.o\|\.gch\|\.pch\): .*/\1/p') || exit 2

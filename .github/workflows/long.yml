@@ -24,7 +24,8 @@ jobs:
         part: >-
           ${{ fromJSON(inputs.parts || '["sim", "explore", "kill", "cluster", "soak", "differential", "systems", "migration",
           "containers", "kubernetes", "hosts", "library", "package", "portable", "playground", "hostile", "fuzz", "sanitize", "threads",
-          "recovery", "crash", "undo", "mutants", "headers", "analyze", "upgrade"]') }}
+          "recovery", "crash", "undo", "headers", "analyze", "upgrade",
+          "mutants:1/8", "mutants:2/8", "mutants:3/8", "mutants:4/8", "mutants:5/8", "mutants:6/8", "mutants:7/8", "mutants:8/8"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:

@@ -1,5 +1,5 @@
 # Quorate's container image (docs/containers.md). Build it in the root of the repository:
-#   docker build -f packaging/docker/Dockerfile -t quorate:0.5.0 .
+#   docker build -f packaging/docker/Dockerfile -t quorate:0.6.0 .
 
 FROM debian:12-slim AS build
 WORKDIR /src
@@ -7,7 +7,7 @@ WORKDIR /src
 COPY tools/setup.sh tools/
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && tools/setup.sh run
 COPY . .
-# Compilers that run at once; by default, one for each CPU.
+# The most compilers that run at once. The build runs fewer if its memory or its CPU quota is too small for them.
 ARG JOBS
 RUN cmake -S . -B build -G Ninja -DBUILD_TESTING=OFF \
  && cmake --build build --target quorate --parallel "${JOBS:-$(nproc)}" \

@@ -17,7 +17,7 @@
 namespace quorate::admin {
 namespace {
 
-std::uint64_t milliseconds(std::uint64_t microseconds) {
+std::uint64_t milliseconds_text(std::uint64_t microseconds) {
   return microseconds / 1000;
 }
 
@@ -42,9 +42,9 @@ std::string figures(const ServerStatus& server) {
   std::string text = fmt::format(
       "Latency min/avg/max: {}/{}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\nZxid: 0x{:x}\n"
       "Mode: {}\nNode count: {}\n",
-      milliseconds(latency.minimum_us), decimal(latency.sum_us, latency.count * 1000), milliseconds(latency.maximum_us),
-      server.packets_received, server.packets_sent, server.connections, server.outstanding, bits(server.last_zxid),
-      describe(server.role), server.znodes + 1);
+      milliseconds_text(latency.minimum_us), decimal(latency.sum_us, latency.count * 1000),
+      milliseconds_text(latency.maximum_us), server.packets_received, server.packets_sent, server.connections,
+      server.outstanding, bits(server.last_zxid), describe(server.role), server.znodes + 1);
   if (server.ensemble && server.ensemble->leader) {
     const SizeStatus& sizes = server.ensemble->leader->proposal_sizes;
     text += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.minimum, sizes.maximum);
@@ -75,8 +75,9 @@ std::string connection_line(const ConnectionStatus& connection, bool brief) {
       line += fmt::format(",lcxid=0x{:x}", session.last_xid);
     }
     line += fmt::format(",lzxid=0x{:x},lresp={},llat={},minlat={},avglat={},maxlat={}", bits(session.last_zxid),
-                        session.response_ms, milliseconds(session.last_latency_us), milliseconds(latency.minimum_us),
-                        milliseconds(average), milliseconds(latency.maximum_us));
+                        session.response_ms, milliseconds_text(session.last_latency_us),
+                        milliseconds_text(latency.minimum_us), milliseconds_text(average),
+                        milliseconds_text(latency.maximum_us));
   }
   return line + ")\n";
 }

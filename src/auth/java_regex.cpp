@@ -10,7 +10,6 @@
 #include "base/utf8.hpp"
 
 namespace quorate::auth {
-namespace {
 
 struct PcreFree {
   void operator()(pcre2_code* code) const { pcre2_code_free(code); }
@@ -19,6 +18,8 @@ struct PcreFree {
 };
 template <class T>
 using PcrePtr = std::unique_ptr<T, PcreFree>;
+
+namespace {
 
 std::unexpected<Error> pcre_failure(int code) {
   std::array<PCRE2_UCHAR, 256> text{};

@@ -3,6 +3,7 @@
 // The commands of the quorate binary. Each function adds subcommands to `app`. Parsing the command line runs the chosen
 // subcommand, which sets `exit_code`.
 
+#include <initializer_list>
 #include <string>
 #include <vector>
 
@@ -30,5 +31,9 @@ void add_client_commands(CLI::App& app, int& exit_code);  // get, set, ls and th
 // For `quorate shell`, translates zkCli's flags into ours, such as -server into --server, because CLI11 cannot declare
 // a long flag with a single dash. `words` are the program's arguments. Only leading flags are translated.
 void translate_zkcli_flags(const CLI::App& app, std::vector<std::string>& words);
+
+// Runs the program with the commands of the service and with `further` ones. Returns the exit code.
+using AddCommands = void (*)(CLI::App& app, int& exit_code);
+[[nodiscard]] int run_commands(int count, char** arguments, std::initializer_list<AddCommands> further);
 
 }  // namespace quorate::cli

@@ -1,6 +1,7 @@
 // quorate up: runs a whole cluster on this machine. Its subcommands control that cluster from another terminal.
 
 #include <CLI/CLI.hpp>
+#include <cerrno>
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
@@ -70,10 +71,14 @@ Result<void> find_ports_free(const up::Layout& layout) {
   return {};
 }
 
-// The path of this binary, relative to the working directory if it is below it.
+// The path of this binary, relative to the working directory if it is below it. The path by which it was started is
+// preferred, because ./run starts a part of the binary under the name of the whole.
 std::string own_path() {
   std::error_code failed;
-  const std::filesystem::path path = std::filesystem::read_symlink("/proc/self/exe", failed);
+  const std::filesystem::path started_as = program_invocation_name;
+  const std::filesystem::path path = started_as.has_parent_path()
+                                         ? std::filesystem::absolute(started_as, failed).lexically_normal()
+                                         : std::filesystem::read_symlink("/proc/self/exe", failed);
   const std::filesystem::path here = std::filesystem::current_path(failed);
   const std::string relative = path.lexically_relative(here).string();
   return failed ? "quorate" : relative.empty() || relative.starts_with("..") ? path.string() : relative;

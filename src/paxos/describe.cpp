@@ -10,53 +10,54 @@ std::string brief(ClusterId id) {
   return describe(id).substr(0, 4);
 }
 // The last four digits of a nonce are enough to tell rounds apart.
-std::string text(std::uint64_t nonce) {
+std::string field_text(std::uint64_t nonce) {
   return std::to_string(nonce % 10'000);
 }
-std::string text(Ballot ballot) {
+std::string field_text(Ballot ballot) {
   return std::to_string(ballot.counter) + "." + std::to_string(raw(ballot.proposer));
 }
-std::string text(const Blob& value) {
+std::string field_text(const Blob& value) {
   const Result<Cluster> cluster = decode_cluster(value.view());
   return "of " + (cluster ? brief(cluster->id) : "?");
 }
-std::string text(const Proposal& proposal) {
-  return text(proposal.ballot) + " " + text(proposal.value);
+std::string field_text(const Proposal& proposal) {
+  return field_text(proposal.ballot) + " " + field_text(proposal.value);
 }
 
 // Returns a suffix for a description, which is empty or begins with a space.
-std::string text(const RestoreState& state) {
-  return (state.backup ? " with backup " + text(state.backup->fingerprint) : "") +
-         (state.vote ? " voted for " + describe(Seats{state.vote->candidate}) + "." + text(state.vote->candidacy) : "");
+std::string field_text(const RestoreState& state) {
+  return (state.backup ? " with backup " + field_text(state.backup->fingerprint) : "") +
+         (state.vote ? " voted for " + describe(Seats{state.vote->candidate}) + "." + field_text(state.vote->candidacy)
+                     : "");
 }
 
 std::string body(const Prepare& m) {
-  return "prepare " + text(m.ballot);
+  return "prepare " + field_text(m.ballot);
 }
 std::string body(const Promise& m) {
-  return "promise " + text(m.ballot) + (m.accepted ? " accepted " + text(*m.accepted) : "");
+  return "promise " + field_text(m.ballot) + (m.accepted ? " accepted " + field_text(*m.accepted) : "");
 }
 std::string body(const Accept& m) {
-  return "accept " + text(m.proposal);
+  return "accept " + field_text(m.proposal);
 }
 std::string body(const Accepted& m) {
-  return "accepted " + text(m.ballot);
+  return "accepted " + field_text(m.ballot);
 }
 std::string body(const Refusal& m) {
-  return "refused " + text(m.ballot) + " promised " + text(m.promised);
+  return "refused " + field_text(m.ballot) + " promised " + field_text(m.promised);
 }
 std::string body(const Question& /*m*/) {
   return "chosen?";
 }
 std::string body(const Chosen& m) {
-  return "chosen " + text(m.value);
+  return "chosen " + field_text(m.value);
 }
 
 std::string body(const Ask& m) {
-  return "ask " + text(m.nonce) + (m.cluster ? " of " + brief(*m.cluster) : "");
+  return "ask " + field_text(m.nonce) + (m.cluster ? " of " + brief(*m.cluster) : "");
 }
 std::string body(const Answer& m) {
-  std::string line = "answer " + text(m.nonce) + " lists";
+  std::string line = "answer " + field_text(m.nonce) + " lists";
   for (const NodeId id : m.listed) {
     line += " " + std::to_string(raw(id));
   }
@@ -64,7 +65,7 @@ std::string body(const Answer& m) {
   line += m.cluster ? " member of " + brief(m.cluster->id) : "";
   line += m.is_admitted ? " as you are" : "";
   line += m.is_led ? " which is led" : "";
-  line += text(m.restore);
+  line += field_text(m.restore);
   return line + (m.is_told_to_found ? " told to found" : "");
 }
 std::string body(const Deliberation& m) {
@@ -92,13 +93,13 @@ std::string describe(const FoundingState& state) {
     return "member of " + brief(state.cluster->id);
   }
   if (state.restore != RestoreState{}) {
-    return "restoring" + text(state.restore);
+    return "restoring" + field_text(state.restore);
   }
   return state.enrolled.empty()
              ? std::string("nothing")
              : "enrolled in " + describe(state.enrolled) +
-                   (state.decree.promised == Ballot{} ? "" : ", promised " + text(state.decree.promised)) +
-                   (state.decree.accepted ? ", accepted " + text(*state.decree.accepted) : "");
+                   (state.decree.promised == Ballot{} ? "" : ", promised " + field_text(state.decree.promised)) +
+                   (state.decree.accepted ? ", accepted " + field_text(*state.decree.accepted) : "");
 }
 
 }  // namespace quorate::paxos

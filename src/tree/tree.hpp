@@ -23,6 +23,7 @@
 #include "tree/common/access_rule.hpp"
 #include "tree/common/change_sink.hpp"
 #include "tree/common/high_counter.hpp"
+#include "tree/common/operation.hpp"
 #include "tree/common/status.hpp"
 #include "tree/common/types.hpp"
 #include "tree/quota_excess.hpp"
@@ -48,16 +49,6 @@ struct ApplyContext {
   CredentialsView credentials;
   ChangeSink* changes = nullptr;   // Null if no history is kept.
   const PathHint* hint = nullptr;  // Saves hashing the path, if it points to the same memory as the operation's path.
-};
-
-using Operation = std::variant<Create, Delete, SetData, SetAcl, Check, RaiseCounter>;
-
-// The outcome of one operation. `path` is valid until the next call that changes the tree.
-struct OperationResult {
-  Status status = Status::ok;
-  bool is_no_op = false;  // A conditional create or delete that succeeded without changing anything.
-  std::string_view path;  // The created path, including any sequence number.
-  Stat stat;              // The znode's Stat right after a create, setData or setACL.
 };
 
 // A znode as readers see it; views are valid until the next change of the tree.

@@ -1,6 +1,7 @@
 #include "cli/play/play.hpp"
 
 #include <CLI/CLI.hpp>
+#include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <memory>
@@ -14,8 +15,8 @@
 #include "cli/play/run_request.hpp"
 #include "lab/framework/scenario.hpp"
 #include "net/http/service.hpp"
+#include "net/signal_reader.hpp"
 #include "server/process/exit_codes.hpp"
-#include "server/process/signals.hpp"
 #include "web/assets.hpp"
 
 namespace quorate::cli {
@@ -37,10 +38,10 @@ Result<std::string> link_to_scenario_file(const std::string& file) {
 
 // Checks for a stop signal on a timer. A signal thread is not an option, because replays fork, which is safe only with
 // a single thread.
-void stop_playground_on_signal(net::http::Service& service, server::Signals& signals) {
+void stop_playground_on_signal(net::http::Service& service, net::SignalReader& signals) {
   constexpr std::int64_t poll_ms = 100;
   service.after(poll_ms, [&service, &signals] {
-    if (signals.take_stop()) {
+    if (const auto received = signals.take(); received && *received != SIGHUP) {
       service.stop();
     } else {
       stop_playground_on_signal(service, signals);
@@ -64,7 +65,7 @@ server::ExitCode serve_playground(std::optional<std::uint16_t> port, const std::
     report("play", fragment.error().message);
     return server::ExitCode::invalid_config;
   }
-  server::Signals signals;
+  net::SignalReader signals;
   auto listener = listen_for_playground(port.value_or(playground_port));
   // A learner often has a playground running already. The printed address is needed to open the file in any case.
   if (!listener && !file.empty() && !port) {

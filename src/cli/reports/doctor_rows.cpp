@@ -7,6 +7,7 @@
 
 #include "base/text.hpp"
 #include "cli/connect/four_letter_word.hpp"
+#include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/input/input_file.hpp"
 #include "client/load/channel.hpp"

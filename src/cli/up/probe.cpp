@@ -7,7 +7,7 @@ namespace quorate::cli::up {
 
 namespace {
 
-constexpr std::size_t answer_bytes_max = 256 << 10;
+constexpr std::size_t probe_answer_bytes_max = 256 << 10;
 
 }  // namespace
 
@@ -40,7 +40,7 @@ std::optional<std::string> Probe::proceed() {
   while (true) {
     const net::Transfer got = stream_->read(bytes);
     answer_.append(bytes.data(), got.bytes);
-    if (got.ended || answer_.size() > answer_bytes_max) {
+    if (got.ended || answer_.size() > probe_answer_bytes_max) {
       return end();
     }
     if (got.bytes == 0) {

@@ -14,7 +14,7 @@ namespace quorate::client::load {
 namespace {
 
 constexpr std::int32_t no_node = -101;
-constexpr std::int32_t node_exists = -110;
+constexpr std::int32_t already_exists = -110;
 constexpr std::int32_t not_empty = -111;
 constexpr std::size_t removals_in_flight = 1000;
 
@@ -59,7 +59,7 @@ Result<void> create_paths(Fleet& fleet, const std::vector<std::string>& paths, M
   std::size_t left = paths.size();
   const auto on_reply = [&](const Reply& reply) -> Result<void> {
     --left;
-    if (reply.error != 0 && reply.error != node_exists) {
+    if (reply.error != 0 && reply.error != already_exists) {
       return failure(ErrorCode::refused, "create " + paths[reply.tag] + ": " + wire::describe_error(reply.error));
     }
     return {};
@@ -111,12 +111,12 @@ void Preparation::fill(std::size_t position) {
 Result<void> Preparation::take_reply(std::size_t position, const Reply& reply) {
   const bool is_directory = reply.tag == keys_max;
   --cursors_[position].in_flight;
-  if (reply.error == node_exists && !is_directory) {
+  if (reply.error == already_exists && !is_directory) {
     ++cursors_[position].in_flight;
     fleet_.connection(position).submit_frame(workload_.set_frame(reply.tag), reply.tag);
     return {};
   }
-  if (reply.error != 0 && reply.error != node_exists) {
+  if (reply.error != 0 && reply.error != already_exists) {
     return failure(ErrorCode::refused,
                    "cannot create the keys: the server returned " + wire::describe_error(reply.error));
   }

@@ -11,7 +11,7 @@
 namespace quorate::formats {
 namespace {
 
-constexpr std::string_view magic = "QUORATFD";
+constexpr std::string_view founding_magic = "QUORATFD";
 constexpr std::uint32_t first_version = 1;
 // This version is written only during a restore, so that older releases can still read a member's directory.
 constexpr std::uint32_t restore_version = 2;
@@ -111,7 +111,7 @@ void encode_founding_record(std::string& out, const paxos::FoundingState& state)
   }
   const std::size_t start = out.size();
   Packer record(out);
-  record.write_raw(magic);
+  record.write_raw(founding_magic);
   record.write_fixed32(is_restoring ? restore_version : first_version);
   record.write_fixed32(static_cast<std::uint32_t>(content.size()));
   record.write_raw(content);
@@ -121,11 +121,11 @@ void encode_founding_record(std::string& out, const paxos::FoundingState& state)
 
 Result<paxos::FoundingState> decode_founding_record(ByteView bytes) {
   Unpacker unpacker(bytes);
-  const ByteView mark = unpacker.read_raw(magic.size());
+  const ByteView mark = unpacker.read_raw(founding_magic.size());
   const std::uint32_t written = unpacker.read_fixed32();
   const ByteView content = unpacker.read_raw(unpacker.read_fixed32());
   const std::size_t covered = unpacker.position();
-  if (unpacker.read_fixed64() != checksum(bytes.substr(0, covered)) || !unpacker.finished() || mark != magic) {
+  if (unpacker.read_fixed64() != checksum(bytes.substr(0, covered)) || !unpacker.finished() || mark != founding_magic) {
     return failure(ErrorCode::corrupt, "the bootstrap record is damaged");
   }
   // The version is checked after the checksum, because damage could look like a newer version. Every version has the

@@ -27,10 +27,10 @@ constexpr std::uint32_t codec_zstd = 1;
 
 constexpr std::uint64_t footer_mark = 0x00444E45524F5551;  // "QUOREND\0"
 
-constexpr std::size_t member_bytes_min = 1 + 8 + 8 + 1;
+constexpr std::size_t header_member_bytes_min = 1 + 8 + 8 + 1;
 constexpr std::size_t stream_bytes_min = 1 + 8 + 1 + 1;
 
-std::unexpected<Error> corrupt(const char* what) {
+std::unexpected<Error> corrupt_snapshot(const char* what) {
   return failure(ErrorCode::corrupt, std::string("snapshot: ") + what);
 }
 
@@ -79,7 +79,7 @@ void read_extensions(Unpacker& unpacker, SnapshotHeader& header) {
 
 // Reads the member list of a version 1 header.
 void read_first_members(Unpacker& unpacker, raft::Configuration& configuration) {
-  for (std::size_t left = unpacker.read_count(member_bytes_min); left > 0 && unpacker.ok(); --left) {
+  for (std::size_t left = unpacker.read_count(header_member_bytes_min); left > 0 && unpacker.ok(); --left) {
     raft::Member member;
     member.id = NodeId{unpacker.read_varint()};
     member.incarnation_high = unpacker.read_fixed64();
@@ -93,12 +93,12 @@ void read_first_members(Unpacker& unpacker, raft::Configuration& configuration) 
 }
 
 // Returns an error for an invalid configuration. Truncated input only marks the unpacker as failed.
-Result<void> read_configuration(Unpacker& unpacker, SnapshotHeader& header) {
+Result<void> read_header_configuration(Unpacker& unpacker, SnapshotHeader& header) {
   if (header.version == first_header_version) {
     read_first_members(unpacker, header.configuration);
     // The next snapshot encodes this configuration again, and the encoder asserts that it is valid.
     if (unpacker.ok() && !broken_rule(header.configuration).empty()) {
-      return corrupt("the configuration is invalid");
+      return corrupt_snapshot("the configuration is invalid");
     }
     return {};
   }
@@ -124,7 +124,7 @@ Result<void> read_header_body(Unpacker& unpacker, SnapshotHeader& header) {
   header.zxid_base = Zxid{unpacker.read_zigzag()};
   header.feature_level =
       static_cast<std::uint32_t>(unpacker.read_varint_up_to(std::numeric_limits<std::uint32_t>::max()));
-  if (auto read = read_configuration(unpacker, header); !read) {
+  if (auto read = read_header_configuration(unpacker, header); !read) {
     return read;
   }
   for (std::size_t left = unpacker.read_count(stream_bytes_min); left > 0 && unpacker.ok(); --left) {
@@ -170,7 +170,7 @@ void encode_snapshot_header(std::string& out, const SnapshotHeader& header) {
 
 Result<std::pair<SnapshotHeader, std::size_t>> decode_snapshot_header(ByteView bytes) {
   if (bytes.size() < header_fixed_bytes) {
-    return corrupt("shorter than its header");
+    return corrupt_snapshot("shorter than its header");
   }
   Unpacker fixed(bytes.substr(0, header_fixed_bytes));
   SnapshotHeader header;
@@ -179,13 +179,13 @@ Result<std::pair<SnapshotHeader, std::size_t>> decode_snapshot_header(ByteView b
   const std::size_t length = fixed.read_fixed32();
   const std::uint64_t sum = fixed.read_fixed64();
   if (mark != header_mark) {
-    return corrupt("the header is missing");
+    return corrupt_snapshot("the header is missing");
   }
   if (length > bytes.size() - header_fixed_bytes || length > snapshot_header_bytes_max) {
-    return corrupt("the header is truncated");
+    return corrupt_snapshot("the header is truncated");
   }
   if (sum != header_sum(bytes, length)) {
-    return corrupt("the header's checksum does not match");
+    return corrupt_snapshot("the header's checksum does not match");
   }
   if (header.version < first_header_version || header.version > snapshot_version_with_attachments) {
     return newer_than_known("snapshot", "format version " + std::to_string(header.version));
@@ -231,7 +231,7 @@ struct BlockHeader {
 
 Result<BlockHeader> decode_block_header(ByteView bytes) {
   if (bytes.size() < snapshot_block_header_bytes) {
-    return corrupt("a block is truncated");
+    return corrupt_snapshot("a block is truncated");
   }
   Unpacker unpacker(bytes.substr(0, snapshot_block_header_bytes));
   BlockHeader header;
@@ -241,11 +241,11 @@ Result<BlockHeader> decode_block_header(ByteView bytes) {
   header.compressed_bytes = unpacker.read_fixed32();
   header.codec = unpacker.read_fixed32();
   if (mark != block_mark) {
-    return corrupt("a block header is missing");
+    return corrupt_snapshot("a block header is missing");
   }
   const bool stored_whole = header.codec != codec_stored || header.compressed_bytes == header.raw_bytes;
   if (header.raw_bytes > snapshot_block_raw_bytes_max || header.compressed_bytes > header.raw_bytes || !stored_whole) {
-    return corrupt("a block has impossible sizes");
+    return corrupt_snapshot("a block has impossible sizes");
   }
   return header;
 }
@@ -269,10 +269,10 @@ Result<BlockFrame> peek_block(ByteView bytes) {
   frame.raw_bytes = header->raw_bytes;
   frame.bytes = snapshot_block_header_bytes + header->compressed_bytes;
   if (frame.bytes > bytes.size()) {
-    return corrupt("a block is truncated");
+    return corrupt_snapshot("a block is truncated");
   }
   if (header->checksum != checksum(bytes.substr(block_checked_from, frame.bytes - block_checked_from))) {
-    return corrupt("a block's checksum does not match");
+    return corrupt_snapshot("a block's checksum does not match");
   }
   if (header->codec != codec_stored && header->codec != codec_zstd) {
     return newer_than_known("snapshot", "a block's compression " + std::to_string(header->codec));
@@ -288,7 +288,7 @@ Result<std::string> open_block(const BlockFrame& block) {
   }
   // The zstd frame must declare the same size as the block header before memory is allocated (S-601).
   if (ZSTD_getFrameContentSize(block.compressed.data(), block.compressed.size()) != block.raw_bytes) {
-    return corrupt("a block's sizes do not agree");
+    return corrupt_snapshot("a block's sizes do not agree");
   }
   std::string items;
   std::size_t taken = 0;
@@ -300,7 +300,7 @@ Result<std::string> open_block(const BlockFrame& block) {
     return failure(ErrorCode::busy, "there is no memory to decompress a block");  // This is no damage.
   }
   if (taken != block.raw_bytes) {
-    return corrupt("a block does not decompress");
+    return corrupt_snapshot("a block does not decompress");
   }
   return items;
 }
@@ -323,7 +323,7 @@ void encode_snapshot_footer(std::string& out, const SnapshotFooter& footer) {
 
 Result<SnapshotFooter> decode_snapshot_footer(ByteView last_bytes) {
   if (last_bytes.size() < snapshot_footer_bytes) {
-    return corrupt("shorter than its footer");
+    return corrupt_snapshot("shorter than its footer");
   }
   const ByteView bytes = last_bytes.substr(last_bytes.size() - snapshot_footer_bytes);
   Unpacker unpacker(bytes);
@@ -335,10 +335,10 @@ Result<SnapshotFooter> decode_snapshot_footer(ByteView last_bytes) {
   footer.digest = unpacker.read_fixed64();
   const std::size_t checked = unpacker.position();
   if (mark != footer_mark) {
-    return corrupt("the footer is missing: the file is unfinished or truncated");
+    return corrupt_snapshot("the footer is missing: the file is unfinished or truncated");
   }
   if (unpacker.read_fixed64() != checksum(bytes.substr(0, checked))) {
-    return corrupt("the footer's checksum does not match");
+    return corrupt_snapshot("the footer's checksum does not match");
   }
   return footer;
 }

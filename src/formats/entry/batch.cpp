@@ -37,7 +37,7 @@ std::uint64_t sum_of(ByteView batch) {
   return checksum(batch.substr(checked_from), get_little<std::uint64_t>(batch.data()));
 }
 
-[[gnu::noinline]] std::unexpected<Error> corrupt(const char* what) {
+[[gnu::noinline]] std::unexpected<Error> corrupt_batch(const char* what) {
   return failure(ErrorCode::corrupt, std::string("batch of log entries: ") + what);
 }
 
@@ -52,7 +52,7 @@ struct BatchHeader {
 // Returns the header if the whole batch is present and its checksum matches.
 Result<BatchHeader> decode_batch_header(ByteView bytes) {
   if (bytes.size() < batch_header_bytes) {
-    return corrupt("shorter than its header");
+    return corrupt_batch("shorter than its header");
   }
   Unpacker unpacker(bytes.substr(0, batch_header_bytes));
   const std::uint32_t mark = unpacker.read_fixed32();
@@ -65,13 +65,13 @@ Result<BatchHeader> decode_batch_header(ByteView bytes) {
   header.time = WallTime{static_cast<std::int64_t>(unpacker.read_fixed64())};
   header.count = unpacker.read_fixed32();
   if ((mark & magic_mask) != magic) {
-    return corrupt("no batch header found");
+    return corrupt_batch("no batch header found");
   }
   if (header.bytes > bytes.size() || header.bytes > batch_encoded_bytes_max) {
-    return corrupt("longer than the remaining data");
+    return corrupt_batch("longer than the remaining data");
   }
   if (sum != sum_of(bytes.substr(0, header.bytes))) {
-    return corrupt("the checksum does not match");
+    return corrupt_batch("the checksum does not match");
   }
   if (mark >> 24 != version) {
     return newer_than_known("batch of log entries", "version " + std::to_string(mark >> 24));
@@ -88,8 +88,8 @@ bool is_possible(const BatchHeader& header) {
          raw(header.first) <= std::numeric_limits<std::uint64_t>::max() - header.count;
 }
 
-[[gnu::flatten]] Result<void> decode_entries(const Blob& bytes, const BatchHeader& header,
-                                             std::vector<raft::Entry>& into) {
+[[gnu::flatten]] Result<void> decode_batch_entries(const Blob& bytes, const BatchHeader& header,
+                                                   std::vector<raft::Entry>& into) {
   Unpacker unpacker(bytes.view().substr(0, header.bytes));
   unpacker.read_raw(batch_header_bytes);
   Index index = header.first;
@@ -99,7 +99,7 @@ bool is_possible(const BatchHeader& header) {
     const std::size_t start = unpacker.position();
     unpacker.read_raw(length);
     if (!unpacker.ok()) {
-      return corrupt("an entry does not decode");
+      return corrupt_batch("an entry does not decode");
     }
     if (kind > last_kind) {
       return newer_than_known("log entry", "kind " + std::to_string(std::to_underlying(kind)));
@@ -112,7 +112,7 @@ bool is_possible(const BatchHeader& header) {
     index = next(index);
   }
   if (!unpacker.finished()) {
-    return corrupt("trailing bytes after the last entry");
+    return corrupt_batch("trailing bytes after the last entry");
   }
   return {};
 }
@@ -155,10 +155,10 @@ Result<std::size_t> decode_batch(const Blob& bytes, std::vector<raft::Entry>& in
     return std::unexpected(header.error());
   }
   if (!is_possible(*header)) {
-    return corrupt("impossible counts");
+    return corrupt_batch("impossible counts");
   }
   const std::size_t before = into.size();
-  if (const Result<void> decoded = decode_entries(bytes, *header, into); !decoded) {
+  if (const Result<void> decoded = decode_batch_entries(bytes, *header, into); !decoded) {
     into.resize(before);
     return std::unexpected(decoded.error());
   }

@@ -13,7 +13,7 @@ namespace quorate::formats {
 namespace {
 
 // Offsets in a frame's header; the checksum covers all that follows it.
-constexpr std::size_t checked_from = 8;
+constexpr std::size_t frame_checked_from = 8;
 constexpr std::size_t payload_bytes_at = 8;
 constexpr std::size_t type_at = 12;
 constexpr std::size_t sequence_at = 16;
@@ -119,7 +119,7 @@ void finish_frame(std::string& out, std::size_t begun, FrameType type, FrameCoun
   put_little(at + payload_bytes_at, static_cast<std::uint32_t>(payload_bytes));
   put_little(at + type_at, static_cast<std::uint32_t>(type));
   put_little(at + sequence_at, counter.next++);
-  put_little(at, checksum(ByteView(out).substr(begun + checked_from), counter.connection));
+  put_little(at, checksum(ByteView(out).substr(begun + frame_checked_from), counter.connection));
 }
 
 void encode_empty_frame(std::string& out, FrameType type, FrameCounter& counter) {
@@ -170,7 +170,7 @@ Result<std::optional<Frame>> FrameReader::next() {
   if (bytes.size() < whole) {
     return std::nullopt;
   }
-  if (checksum(bytes.substr(checked_from, whole - checked_from), counter_.connection) !=
+  if (checksum(bytes.substr(frame_checked_from, whole - frame_checked_from), counter_.connection) !=
       get_little<std::uint64_t>(bytes.data())) {
     return corrupt("the checksum does not match");
   }

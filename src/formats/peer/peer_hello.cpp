@@ -13,8 +13,8 @@ namespace {
 // The mark, checksum and length have the same offsets in every version. New fields are only added at the end.
 constexpr std::string_view hello_mark = "QUORPEER";
 constexpr std::string_view answer_mark = "QUORHERE";
-constexpr std::size_t checksum_at = 8;
-constexpr std::size_t checked_from = 16;
+constexpr std::size_t hello_checksum_at = 8;
+constexpr std::size_t hello_checked_from = 16;
 constexpr std::size_t length_end = 20;
 constexpr std::size_t identity_bytes = 52;  // The fields that both messages share. They start at length_end.
 constexpr std::size_t hello_bytes = length_end + identity_bytes + 13;
@@ -111,26 +111,26 @@ bool read_extension(Unpacker& unpacker, VersionRange& versions, NodeId& sender, 
   return unpacker.ok();
 }
 
-bool is_possible(VersionRange versions, const PeerIdentity& identity) {
+bool is_possible_hello(VersionRange versions, const PeerIdentity& identity) {
   return versions.lowest >= 1 && versions.lowest <= versions.highest && is_server(identity.server) &&
          identity.incarnation != paxos::Incarnation{} && identity.start >= 1;
 }
 
-bool is_possible(const Hello& hello) {
+bool is_possible_hello(const Hello& hello) {
   const bool has_lane = hello.lane >= Lane::founding && hello.lane <= Lane::bulk;
   // Only the bootstrap lane is open to a server without a cluster.
   const bool fits = hello.lane == Lane::founding || hello.sender.cluster != paxos::ClusterId{};
-  return is_possible(hello.versions, hello.sender) && is_server(hello.receiver) &&
+  return is_possible_hello(hello.versions, hello.sender) && is_server(hello.receiver) &&
          hello.receiver != hello.sender.server && has_lane && fits && hello.connection >= 1;
 }
 
 void finish(std::string& out, std::size_t start) {
   const std::size_t bytes = out.size() - start;
-  put_little(out.data() + start + checked_from, static_cast<std::uint32_t>(bytes));
-  put_little(out.data() + start + checksum_at, checksum(ByteView(out).substr(start + checked_from)));
+  put_little(out.data() + start + hello_checked_from, static_cast<std::uint32_t>(bytes));
+  put_little(out.data() + start + hello_checksum_at, checksum(ByteView(out).substr(start + hello_checked_from)));
 }
 
-std::unexpected<Error> corrupt(const char* what) {
+std::unexpected<Error> corrupt_hello(const char* what) {
   return failure(ErrorCode::corrupt, std::string("peer connection: ") + what);
 }
 
@@ -138,21 +138,21 @@ std::unexpected<Error> corrupt(const char* what) {
 Result<std::optional<std::size_t>> whole_bytes(ByteView bytes, std::string_view mark, std::size_t bytes_min) {
   const std::size_t marked = std::min(bytes.size(), mark.size());
   if (bytes.substr(0, marked) != mark.substr(0, marked)) {
-    return corrupt("the remote side is not a Quorate server");
+    return corrupt_hello("the remote side is not a Quorate server");
   }
   if (bytes.size() < length_end) {
     return std::nullopt;
   }
-  const std::size_t length = get_little<std::uint32_t>(bytes.data() + checked_from);
+  const std::size_t length = get_little<std::uint32_t>(bytes.data() + hello_checked_from);
   if (length < bytes_min || length > hello_bytes_max) {
-    return corrupt("invalid handshake length");
+    return corrupt_hello("invalid handshake length");
   }
   if (bytes.size() < length) {
     return std::nullopt;
   }
-  if (checksum(bytes.substr(checked_from, length - checked_from)) !=
-      get_little<std::uint64_t>(bytes.data() + checksum_at)) {
-    return corrupt("the handshake's checksum does not match");
+  if (checksum(bytes.substr(hello_checked_from, length - hello_checked_from)) !=
+      get_little<std::uint64_t>(bytes.data() + hello_checksum_at)) {
+    return corrupt_hello("the handshake's checksum does not match");
   }
   return length;
 }
@@ -219,7 +219,7 @@ std::string describe(const PeerIdentity& identity) {
 }
 
 void encode_hello(std::string& out, const Hello& hello) {
-  ensure(is_possible(hello), "only a valid hello is encoded");
+  ensure(is_possible_hello(hello), "only a valid hello is encoded");
   const std::size_t start = out.size();
   out.append(hello_mark);
   Packer packer(out);
@@ -240,7 +240,7 @@ void encode_hello(std::string& out, const Hello& hello) {
 }
 
 void encode_hello_answer(std::string& out, const HelloAnswer& answer) {
-  ensure(is_possible(answer.versions, answer.sender), "only a valid answer is encoded");
+  ensure(is_possible_hello(answer.versions, answer.sender), "only a valid answer is encoded");
   const std::size_t start = out.size();
   out.append(answer_mark);
   Packer packer(out);
@@ -273,8 +273,8 @@ Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {
   hello.connection = unpacker.read_fixed64();
   const bool has_ids = read_extension(unpacker, hello.versions, hello.sender.server, hello.receiver);
   hello.origin = read_origin(unpacker, unpacker.remaining());
-  if (!has_ids || !is_possible(hello)) {
-    return corrupt("inconsistent handshake request");
+  if (!has_ids || !is_possible_hello(hello)) {
+    return corrupt_hello("inconsistent handshake request");
   }
   return Greeting<Hello>{.value = hello, .bytes = **length};
 }
@@ -293,8 +293,8 @@ Result<std::optional<Greeting<HelloAnswer>>> decode_hello_answer(ByteView bytes)
   NodeId no_receiver{};
   const bool has_ids = read_extension(unpacker, answer.versions, answer.sender.server, no_receiver);
   answer.origin = read_origin(unpacker, unpacker.remaining());
-  if (!has_ids || !is_possible(answer.versions, answer.sender)) {
-    return corrupt("inconsistent handshake response");
+  if (!has_ids || !is_possible_hello(answer.versions, answer.sender)) {
+    return corrupt_hello("inconsistent handshake response");
   }
   return Greeting<HelloAnswer>{.value = answer, .bytes = **length};
 }

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "net/descriptor.hpp"
+#include "net/signal_reader.hpp"
 
 namespace quorate::server {
 
@@ -15,13 +15,13 @@ std::uint64_t hangup_count();
 class Signals {
  public:
   // Blocks the signals in this thread and in all threads that it starts later. Construct it before starting any thread.
-  Signals();
+  Signals() = default;
   // Returns true, and notifies the service manager, if a stop was requested since the last call.
   bool take_stop();
-  [[nodiscard]] int number() const { return events_.number(); }
+  [[nodiscard]] int number() const { return reader_.number(); }
 
  private:
-  net::Descriptor events_;
+  net::SignalReader reader_;
 };
 
 }  // namespace quorate::server

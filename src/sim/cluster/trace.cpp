@@ -13,7 +13,7 @@ namespace quorate::sim {
 namespace {
 
 // Returns a JSON string. The simulator generates all texts, so only quotes, backslashes and newlines need escaping.
-std::string quoted(std::string_view text) {
+std::string json_quoted(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
     if (c == '"' || c == '\\' || c == '\n') {
@@ -73,7 +73,8 @@ std::string_view first_word(std::string_view message) {
 // Returns the JSON fields that the events `send`, `receive` and `lost` share.
 std::string message_keys(std::string_view direction, NodeId other, std::string_view message, std::uint32_t id,
                          std::string_view type) {
-  return fmt::format(R"("{}":{},"message":{},"id":{},"type":"{}")", direction, raw(other), quoted(message), id, type);
+  return fmt::format(R"("{}":{},"message":{},"id":{},"type":"{}")", direction, raw(other), json_quoted(message), id,
+                     type);
 }
 
 std::string send_keys(std::uint32_t copy_of, std::string_view fields) {
@@ -102,7 +103,7 @@ void Trace::plan(std::uint64_t seed, std::string_view profile, std::string_view 
     line(NodeId{}, "plan",
          fmt::format(R"("seed":{},"profile":{},"program":{},"voters":{},"learners":{},"spares":{},)"
                      R"("version":{},"source":"sim","nodes":[{}])",
-                     seed, quoted(profile), quoted(program), voters, learners, spares, trace_version, nodes));
+                     seed, json_quoted(profile), json_quoted(program), voters, learners, spares, trace_version, nodes));
   }
 }
 
@@ -129,8 +130,8 @@ void Trace::append(NodeId server, const raft::Entry& entry) {
     std::string fields = fmt::format(R"({},"kind":"{}","bytes":{})", id_fields(entry.term, entry.index),
                                      name_of(entry.kind), entry.command.size());
     if (entry.kind == raft::EntryKind::configuration) {
-      fields +=
-          fmt::format(R"(,"members":{})", quoted(raft::describe(*formats::decode_configuration(entry.command.view()))));
+      fields += fmt::format(R"(,"members":{})",
+                            json_quoted(raft::describe(*formats::decode_configuration(entry.command.view()))));
     }
     line(server, "append", fields);
   }
@@ -179,7 +180,8 @@ void Trace::drop(NodeId from, NodeId to, const formats::PeerMessage& message, st
                  std::string_view reason) {
   if (id != 0) {
     line(from, "lost",
-         message_keys("to", to, describe(message), id, peer_message_type(message)) + R"(,"reason":)" + quoted(reason));
+         message_keys("to", to, describe(message), id, peer_message_type(message)) + R"(,"reason":)" +
+             json_quoted(reason));
   }
 }
 
@@ -199,7 +201,8 @@ void Trace::receive(NodeId from, NodeId to, std::string_view message, std::uint3
 
 void Trace::drop(NodeId from, NodeId to, std::string_view message, std::uint32_t id, std::string_view reason) {
   if (id != 0) {
-    line(from, "lost", message_keys("to", to, message, id, first_word(message)) + R"(,"reason":)" + quoted(reason));
+    line(from, "lost",
+         message_keys("to", to, message, id, first_word(message)) + R"(,"reason":)" + json_quoted(reason));
   }
 }
 
@@ -216,7 +219,8 @@ void Trace::state(NodeId server, std::string_view fields) {
 }
 
 void Trace::bootstrap_state(NodeId server, bool is_up, std::string_view disk) {
-  state(server, fmt::format(R"("status":"{}","role":"","disk":{},"timers":[])", is_up ? "up" : "down", quoted(disk)));
+  state(server,
+        fmt::format(R"("status":"{}","role":"","disk":{},"timers":[])", is_up ? "up" : "down", json_quoted(disk)));
 }
 
 void Trace::link(NodeId from, NodeId to, bool is_cut) {
@@ -227,7 +231,7 @@ void Trace::link(NodeId from, NodeId to, bool is_cut) {
 
 void Trace::event(NodeId server, std::string_view what, std::string_view words) {
   if (is_on()) {
-    line(server, what, words.empty() ? std::string() : fmt::format(R"("words":{})", quoted(words)));
+    line(server, what, words.empty() ? std::string() : fmt::format(R"("words":{})", json_quoted(words)));
   }
 }
 

@@ -28,7 +28,7 @@ bool may_write(const Operation& operation) {
 
 // Returns the value that the register must have held when the operation took effect. Returns nothing if the operation
 // does not reveal that value.
-std::optional<std::int64_t> found_value(const Operation& operation) {
+std::optional<std::int64_t> observed_value(const Operation& operation) {
   if (operation.kind == Kind::read && operation.outcome == Outcome::done) {
     return operation.result;
   }
@@ -54,7 +54,7 @@ class Builder {
     }
     list_events();
     for (Event& event : events_.list) {
-      const std::optional<std::int64_t> found = found_value(operations_[event.position]);
+      const std::optional<std::int64_t> found = observed_value(operations_[event.position]);
       if (!event.is_write && found != initial_value) {
         event.source = write_of_[writers_.at({event.key, *found})];
       }
@@ -89,7 +89,7 @@ class Builder {
     while (!fresh.empty()) {
       const Position position = fresh.back();
       fresh.pop_back();
-      const std::optional<std::int64_t> found = found_value(operations_[position]);
+      const std::optional<std::int64_t> found = observed_value(operations_[position]);
       if (!found || *found == initial_value) {
         continue;
       }

@@ -8,7 +8,7 @@ namespace {
 
 using Kind = Fault::Kind;
 
-constexpr std::int64_t second = 1'000'000;
+constexpr std::int64_t scene_second = 1'000'000;
 constexpr NodeId leader{};
 
 // Adds the faults of one scene to a plan. Times are in per cent of an election timeout, from the scene's start.
@@ -149,7 +149,7 @@ void draw_tears(Prng& prng, Plan& plan) {
   plan.knobs.padding = 2000;
   plan.knobs.reads_percent = 20;
   plan.knobs.flush_max_us = 30'000;
-  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+  for (std::int64_t at = 2 * scene_second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
     if (plan.knobs.servers == 3 && prng.chance(1, 2)) {
       ask_in_doubt(scene, draw_cast(scene, plan));
@@ -202,7 +202,7 @@ void read_two_leaders(Scene& scene, const Cast& cast) {
 void draw_awakenings(Prng& prng, Plan& plan) {
   plan.knobs.servers = 5;
   plan.knobs.reads_percent = 20;
-  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+  for (std::int64_t at = 2 * scene_second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
     read_two_leaders(scene, draw_cast(scene, plan));
     at += scene.part(scene.draw(900, 1200));
@@ -211,7 +211,7 @@ void draw_awakenings(Prng& prng, Plan& plan) {
 
 // F-706: an operator restores one member from a copy that is a few restarts old, while the others are healthy.
 void draw_backups(Prng& prng, Plan& plan) {
-  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+  for (std::int64_t at = 2 * scene_second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
     const NodeId one = scene.draw_server();
     for (std::int64_t starts = scene.draw(0, 3); starts > 0; --starts) {
@@ -227,7 +227,7 @@ void draw_backups(Prng& prng, Plan& plan) {
 // its only server, which has to report the session to the new leader.
 void draw_outage(Plan& plan) {
   // Includes the half timeout for which servers keep their clients while waiting for a leader.
-  constexpr std::int64_t outage_us = 13 * second;
+  constexpr std::int64_t outage_us = 13 * scene_second;
   plan.knobs.users_stay = true;
   plan.knobs.users = 2 * plan.knobs.servers;
   const std::int64_t at = std::max(plan.safety_us - outage_us, plan.safety_us / 2);
@@ -242,7 +242,7 @@ void draw_snapshot_scenes(Prng& prng, Plan& plan) {
   knobs.limits.uncommitted_entries_max = raft::Limits{}.uncommitted_entries_max;
   knobs.padding = 500;
   knobs.reads_percent = 20;
-  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+  for (std::int64_t at = 2 * scene_second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
     switch (prng.below(3)) {
       case 0:
@@ -296,7 +296,7 @@ bool draw_disk_scenes(Plan& plan) {
   }
   // Healing does not speed up a write that has already stalled, so such a scene has to end within the fault phase.
   const std::int64_t end_us = plan.safety_us - (is_about_snapshots ? 50 * plan.knobs.timing.election_us : 0);
-  for (std::int64_t at = 2 * second; at < end_us;) {
+  for (std::int64_t at = 2 * scene_second; at < end_us;) {
     Scene scene(prng, plan, at);
     if (is_about_snapshots) {
       begin_snapshot_again(scene);
@@ -333,7 +333,7 @@ bool draw_rare_run(Plan& plan) {
 
 // The timing of these scenes relies on a lease being shorter than an election timeout.
 void draw_lease_scenes(Prng& prng, Plan& plan) {
-  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+  for (std::int64_t at = 2 * scene_second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
     const NodeId one = scene.draw_server();
     const std::int64_t later = scene.draw(0, 50);
@@ -382,7 +382,7 @@ void draw_lease_scenes(Prng& prng, Plan& plan) {
         scene.add(Kind::isolate, 1, 300, leader);
         break;
     }
-    at += second + scene.part(scene.draw(500, 900));
+    at += scene_second + scene.part(scene.draw(500, 900));
   }
 }
 
@@ -407,7 +407,7 @@ void draw_scenes(Prng& prng, Plan& plan) {
   if (kind == 2) {
     return draw_snapshot_scenes(prng, plan);
   }
-  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+  for (std::int64_t at = 2 * scene_second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);
     const auto choice = static_cast<std::int64_t>(prng.below(1'000'000));
     if (plan.knobs.spares > 0 && choice % 4 == 2) {

@@ -25,7 +25,7 @@ namespace {
 
 using enum host::StartFailure::Kind;
 
-constexpr const char* first_segment = "datalog/log/00000000000000000001.log";
+constexpr const char* oldest_segment = "datalog/log/00000000000000000001.log";
 constexpr const char* identity_file = "data/identity";
 
 // Server 1, on an empty disk.
@@ -89,7 +89,7 @@ class StartTable : public ::testing::Test {
     const auto report = storage::repair(register_format, disk, machine_paths, {}, /*act=*/true);
     return report ? Error{ErrorCode::refused, "it was repaired"} : report.error();
   }
-  void damage_second_entry() { disk.corrupt(first_segment, 2 * formats::log_block_bytes + 80, 1); }
+  void damage_second_entry() { disk.corrupt(oldest_segment, 2 * formats::log_block_bytes + 80, 1); }
   void restore() {
     ASSERT_TRUE(restore_backup(register_format, disk, {.cluster_high = 5, .node = NodeId{1}, .incarnation_high = 1}));
   }
@@ -295,7 +295,7 @@ TEST_F(StartTable, a_restored_directory_waits_for_the_other_listed_voters) {  //
 
 TEST_F(StartTable, a_restored_directory_is_refused_beside_an_old_log) {
   restore();
-  disk.plant(first_segment, "old");
+  disk.plant(oldest_segment, "old");
   EXPECT_EQ(repair_error().code, ErrorCode::invalid);
   expect_refusal(unusable, "from before the restore");
 }
@@ -327,15 +327,15 @@ TEST_F(StartTable, a_damaged_log_is_cut_only_with_peers) {  // R-117, R-125
 
 TEST_F(StartTable, a_member_that_may_have_lost_its_vote_resyncs) {
   live(3);
-  disk.erase(first_segment);
+  disk.erase(oldest_segment);
   disk.corrupt(identity_file, 30, 1);
   expect_resync(damaged);
 }
 
 TEST_F(StartTable, a_crash_during_that_resync_does_not_bring_the_old_vote_back) {
   live(3);
-  disk.corrupt(first_segment, 9, 1);
-  disk.cut_off(first_segment, 2 * formats::log_block_bytes);
+  disk.corrupt(oldest_segment, 9, 1);
+  disk.cut_off(oldest_segment, 2 * formats::log_block_bytes);
   disk.corrupt(identity_file, 30, 1);
   peers.has_found_leader = true;
   after_each_crash([this] { EXPECT_FALSE(start()) << "the old incarnation runs again"; });
@@ -350,7 +350,7 @@ TEST_F(StartTable, a_crash_during_the_start_does_not_end_the_doubt_about_a_lost_
 TEST_F(StartTable, data_is_not_set_aside_for_a_read_error_that_has_passed) {
   live(3);
   disk.corrupt(identity_file, 30, 1);
-  disk.fail_reads(first_segment, 0);
+  disk.fail_reads(oldest_segment, 0);
   options.logger.sink = [this](host::LogLevel, std::string_view) { disk.mend_sectors(); };
   peers.has_found_leader = true;
   {

@@ -20,7 +20,7 @@ using tree::WatchKind;
 using wire::Opcode;
 
 constexpr std::size_t header_bytes = 16;
-constexpr std::size_t length_bytes = 4;
+constexpr std::size_t length_prefix_bytes = 4;
 
 bool is_write(Opcode opcode) {
   return info_of(opcode).op_class == wire::OpClass::write;
@@ -257,7 +257,7 @@ std::string Witness::expected_read(const Call& call, const UserReply& reply) con
 }
 
 void Witness::judge_bytes(const Call& call, const UserReply& reply, const std::string& expected) {
-  const ByteView wanted = ByteView(expected).substr(length_bytes);
+  const ByteView wanted = ByteView(expected).substr(length_prefix_bytes);
   if (judges_.checks("I-302") && reply.whole != wanted) {
     violate("I-302",
             fmt::format("{} {} at zxid {} is answered with {} {}; by the log it is {} {}", name_of(call.opcode),

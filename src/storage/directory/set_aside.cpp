@@ -15,7 +15,7 @@ namespace quorate::storage {
 
 namespace {
 
-constexpr const char* identity_name = "identity";
+constexpr const char* identity_file_name = "identity";
 
 struct Move {
   std::string from;
@@ -92,7 +92,7 @@ Result<void> move_directory(const DataDirectory& directory, const Paths& from, c
       return moved;
     }
   }
-  for (const std::string name : {"founding", origin_file_name, divergence_file.name, identity_name}) {
+  for (const std::string name : {"founding", origin_file_name, divergence_file.name, identity_file_name}) {
     const bool stays = name == divergence_file.name && what != Aside::everything;
     const Result<bool> exists = stays ? false : disk.exists(fmt::format("{}/{}", from.data, name));
     if (!exists) {
@@ -119,7 +119,7 @@ bool is_superseded(const DataDirectory& directory, const Paths& aside) {
 // interrupted.
 Result<void> vacate(const DataDirectory& directory, const Paths& aside, Aside what) {
   Disk& disk = directory.disk();
-  const auto is_whole = disk.exists(aside.data + "/" + identity_name);
+  const auto is_whole = disk.exists(aside.data + "/" + identity_file_name);
   if (!is_whole || !*is_whole) {
     return is_whole ? Result<void>{} : std::unexpected(is_whole.error());
   }
@@ -131,7 +131,7 @@ Result<void> vacate(const DataDirectory& directory, const Paths& aside, Aside wh
                                     aside.data + "/salvage", aside.data + "/history"}) {
     done = done ? remove_files(disk, folder) : done;
   }
-  for (const char* const name : {"founding", identity_name}) {
+  for (const char* const name : {"founding", identity_file_name}) {
     done = done ? remove_files(disk, aside.data, name) : done;
   }
   return done;
@@ -144,14 +144,14 @@ Paths set_aside_paths(const Paths& paths) {
 }
 
 bool has_set_aside(const DataDirectory& directory) {
-  return directory.disk().exists(set_aside_paths(directory.paths()).data + "/" + identity_name).value_or(true);
+  return directory.disk().exists(set_aside_paths(directory.paths()).data + "/" + identity_file_name).value_or(true);
 }
 
 Result<Paths> next_quarantine(const DataDirectory& directory) {
   for (std::uint64_t number = 1;; ++number) {
     const std::string name = fmt::format("/quarantine-{}", number);
     const Paths paths{.data = directory.paths().data + name, .log = directory.paths().log + name};
-    const Result<bool> is_taken = directory.disk().exists(paths.data + "/" + identity_name);
+    const Result<bool> is_taken = directory.disk().exists(paths.data + "/" + identity_file_name);
     if (!is_taken || !*is_taken) {
       return is_taken ? Result<Paths>(paths) : std::unexpected(is_taken.error());
     }

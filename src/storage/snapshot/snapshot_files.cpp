@@ -14,7 +14,7 @@
 namespace quorate::storage {
 namespace {
 
-constexpr std::size_t name_digits = 20;
+constexpr std::size_t snapshot_name_digits = 20;
 constexpr std::string_view snapshot_suffix = ".snapshot";
 constexpr std::string_view install_suffix = ".install";
 // A wave is a group of blocks that are read at once and decompressed in parallel. This is its size in the file.
@@ -24,10 +24,10 @@ constexpr std::size_t wave_raw_bytes = 16U << 20;
 constexpr std::size_t read_bytes_min = 64U << 10;
 
 std::optional<Index> parse_name(std::string_view name, std::string_view suffix) {
-  if (name.size() != name_digits + suffix.size() || !name.ends_with(suffix)) {
+  if (name.size() != snapshot_name_digits + suffix.size() || !name.ends_with(suffix)) {
     return std::nullopt;
   }
-  const auto index = parse_number<std::uint64_t>(name.substr(0, name_digits));
+  const auto index = parse_number<std::uint64_t>(name.substr(0, snapshot_name_digits));
   return index ? std::optional(Index{*index}) : std::nullopt;
 }
 

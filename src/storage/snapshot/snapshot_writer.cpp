@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t buffer_bytes = 8U << 20;
 // The file is synced after this many bytes, because one sync of hundreds of megabytes would stall the log's syncs.
-constexpr std::uint64_t unsynced_bytes_max = 4U << 20;
+constexpr std::uint64_t written_unsynced_bytes_max = 4U << 20;
 
 // Whether another program has deleted the file. That is not a disk failure.
 bool was_removed(const Error& error) {
@@ -177,7 +177,7 @@ Result<void> SnapshotWriter::State::append(ByteView bytes) {
   }
   offset += bytes.size();
   unsynced += bytes.size();
-  if (unsynced >= unsynced_bytes_max) {
+  if (unsynced >= written_unsynced_bytes_max) {
     unsynced = 0;
     return file->sync();
   }

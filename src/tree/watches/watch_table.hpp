@@ -15,24 +15,13 @@
 #include "base/ids.hpp"
 #include "tree/acl/acl.hpp"
 #include "tree/common/access_rule.hpp"
+#include "tree/common/operation.hpp"
 #include "tree/common/types.hpp"
 
 namespace quorate::tree {
 
 // Identifies a connection of the Front that owns the table. The Front keeps the ids small and dense.
 enum class WatcherId : std::uint32_t {};
-
-// The kinds of watch that requests can set (protocol 7.1). Setting the same (watcher, path, kind) again changes
-// nothing.
-enum class WatchKind : std::uint8_t {
-  data,                  // getData, exists, setWatches data and exist lists: one-shot, data registry.
-  child,                 // getChildren(2), setWatches child list: one-shot, child registry.
-  persistent,            // addWatch mode 0: both registries, re-arms itself.
-  persistent_recursive,  // addWatch mode 1: data registry, the path and everything below it.
-};
-
-// The watch type in checkWatches and removeWatches requests, with its wire values (protocol 3.11).
-enum class WatcherType : std::int32_t { children = 1, data = 2, any = 3, persistent = 4, persistent_recursive = 5 };
 
 // Limits on watch registrations (S-202).
 struct WatchLimits {

@@ -21,11 +21,11 @@ enum class Tag : std::uint8_t { state = 1, acl = 2, session = 3, znode = 4, time
 constexpr std::uint64_t migration_tag = 2;  // The tags of the snapshot header's extensions.
 constexpr std::uint64_t erasure_tag = 4;
 
-constexpr std::size_t acl_entry_bytes_min = 3;
+constexpr std::size_t stored_acl_entry_bytes_min = 3;
 constexpr std::uint64_t u32_max = std::numeric_limits<std::uint32_t>::max();
 
 // Flags for the optional fields of a znode, in encoding order.
-namespace has {
+namespace item_has {
 constexpr std::uint8_t data = 1;
 constexpr std::uint8_t acl = 2;
 constexpr std::uint8_t modification = 4;  // mzxid and mtime, as differences from czxid and ctime.
@@ -33,7 +33,7 @@ constexpr std::uint8_t pzxid = 8;         // Stored as the difference from czxid
 constexpr std::uint8_t counters = 16;     // version, aversion, create counter
 constexpr std::uint8_t owner = 32;
 constexpr std::uint8_t all = 63;
-}  // namespace has
+}  // namespace item_has
 
 // Subtracts with wraparound, because imported data may hold arbitrary values.
 std::uint64_t distance(std::int64_t from, std::int64_t to) {
@@ -90,21 +90,21 @@ void pack(Packer& packer, const tree::SessionImage& session) {
   packer.write_varint(session.generation);
 }
 
-std::uint8_t flags_of(const tree::ZnodeImage& znode) {
+std::uint8_t item_flags_of(const tree::ZnodeImage& znode) {
   const bool modified = znode.mzxid != znode.czxid || znode.mtime != znode.ctime;
   const bool counted = znode.version != 0 || znode.aversion != 0 || znode.create_counter != 0;
   unsigned flags = 0;
-  flags |= is_null(znode.data) ? 0U : has::data;
-  flags |= znode.acl == tree::open_acl ? 0U : has::acl;
-  flags |= modified ? has::modification : 0U;
-  flags |= znode.pzxid == znode.czxid ? 0U : has::pzxid;
-  flags |= counted ? has::counters : 0U;
-  flags |= znode.owner == 0 ? 0U : has::owner;
+  flags |= is_null(znode.data) ? 0U : item_has::data;
+  flags |= znode.acl == tree::open_acl ? 0U : item_has::acl;
+  flags |= modified ? item_has::modification : 0U;
+  flags |= znode.pzxid == znode.czxid ? 0U : item_has::pzxid;
+  flags |= counted ? item_has::counters : 0U;
+  flags |= znode.owner == 0 ? 0U : item_has::owner;
   return static_cast<std::uint8_t>(flags);
 }
 
 void pack(Packer& packer, const tree::ZnodeImage& znode) {
-  const std::uint8_t flags = flags_of(znode);
+  const std::uint8_t flags = item_flags_of(znode);
   packer.write_byte(std::to_underlying(Tag::znode));
   packer.write_byte(flags);
   packer.write_varint(std::to_underlying(znode.slot));
@@ -113,25 +113,25 @@ void pack(Packer& packer, const tree::ZnodeImage& znode) {
   packer.write_sized(znode.name);
   packer.write_zigzag(raw(znode.czxid));
   packer.write_zigzag(raw(znode.ctime));
-  if ((flags & has::data) != 0) {
+  if ((flags & item_has::data) != 0) {
     packer.write_sized(znode.data);
   }
-  if ((flags & has::acl) != 0) {
+  if ((flags & item_has::acl) != 0) {
     packer.write_varint(std::to_underlying(znode.acl));
   }
-  if ((flags & has::modification) != 0) {
+  if ((flags & item_has::modification) != 0) {
     packer.write_varint(distance(raw(znode.czxid), raw(znode.mzxid)));
     packer.write_varint(distance(raw(znode.ctime), raw(znode.mtime)));
   }
-  if ((flags & has::pzxid) != 0) {
+  if ((flags & item_has::pzxid) != 0) {
     packer.write_varint(distance(raw(znode.czxid), raw(znode.pzxid)));
   }
-  if ((flags & has::counters) != 0) {
+  if ((flags & item_has::counters) != 0) {
     packer.write_zigzag(znode.version);
     packer.write_zigzag(znode.aversion);
     packer.write_zigzag(znode.create_counter);
   }
-  if ((flags & has::owner) != 0) {
+  if ((flags & item_has::owner) != 0) {
     packer.write_fixed64(static_cast<std::uint64_t>(znode.owner));
   }
 }
@@ -152,10 +152,10 @@ tree::StateImage read_state(Unpacker& unpacker) {
   return state;
 }
 
-tree::AclImage read_acl(Unpacker& unpacker, std::vector<tree::AclEntry>& scratch) {
+tree::AclImage read_acl_item(Unpacker& unpacker, std::vector<tree::AclEntry>& scratch) {
   tree::AclImage image;
   image.id = tree::AclId{read_u32(unpacker)};
-  for (std::size_t left = unpacker.read_count(acl_entry_bytes_min); left > 0 && unpacker.ok(); --left) {
+  for (std::size_t left = unpacker.read_count(stored_acl_entry_bytes_min); left > 0 && unpacker.ok(); --left) {
     tree::AclEntry entry;
     entry.permissions = unpacker.read_zigzag32();
     entry.identity.scheme = unpack_scheme(unpacker);
@@ -166,7 +166,7 @@ tree::AclImage read_acl(Unpacker& unpacker, std::vector<tree::AclEntry>& scratch
   return image;
 }
 
-tree::SessionImage read_session(Unpacker& unpacker) {
+tree::SessionImage read_session_item(Unpacker& unpacker) {
   tree::SessionImage session;
   session.id = SessionId{static_cast<std::int64_t>(unpacker.read_fixed64())};
   std::ranges::copy(unpacker.read_raw(session.password.size()), session.password.begin());
@@ -179,7 +179,7 @@ tree::SessionImage read_session(Unpacker& unpacker) {
 tree::ZnodeImage read_znode(Unpacker& unpacker) {
   tree::ZnodeImage znode;
   const std::uint8_t flags = unpacker.read_byte();
-  if ((flags & ~has::all) != 0) {
+  if ((flags & ~item_has::all) != 0) {
     unpacker.fail_unknown("a znode's flag");
   }
   znode.slot = tree::Slot{read_u32(unpacker)};
@@ -188,23 +188,23 @@ tree::ZnodeImage read_znode(Unpacker& unpacker) {
   znode.name = unpacker.read_sized();
   znode.czxid = Zxid{unpacker.read_zigzag()};
   znode.ctime = WallTime{unpacker.read_zigzag()};
-  if ((flags & has::data) != 0) {
+  if ((flags & item_has::data) != 0) {
     znode.data = unpacker.read_sized();
   }
-  if ((flags & has::acl) != 0) {
+  if ((flags & item_has::acl) != 0) {
     znode.acl = tree::AclId{read_u32(unpacker)};
   }
-  const bool modified = (flags & has::modification) != 0;
+  const bool modified = (flags & item_has::modification) != 0;
   znode.mzxid = modified ? Zxid{at_distance(raw(znode.czxid), unpacker.read_zigzag())} : znode.czxid;
   znode.mtime = modified ? WallTime{at_distance(raw(znode.ctime), unpacker.read_zigzag())} : znode.ctime;
-  const bool has_pzxid = (flags & has::pzxid) != 0;
+  const bool has_pzxid = (flags & item_has::pzxid) != 0;
   znode.pzxid = has_pzxid ? Zxid{at_distance(raw(znode.czxid), unpacker.read_zigzag())} : znode.czxid;
-  if ((flags & has::counters) != 0) {
+  if ((flags & item_has::counters) != 0) {
     znode.version = unpacker.read_zigzag32();
     znode.aversion = unpacker.read_zigzag32();
     znode.create_counter = unpacker.read_zigzag();
   }
-  if ((flags & has::owner) != 0) {
+  if ((flags & item_has::owner) != 0) {
     znode.owner = static_cast<std::int64_t>(unpacker.read_fixed64());
   }
   return znode;
@@ -226,10 +226,10 @@ Result<std::size_t> decode_item(ByteView bytes, std::vector<tree::AclEntry>& scr
       into = read_state(unpacker);
       break;
     case Tag::acl:
-      into = read_acl(unpacker, scratch);
+      into = read_acl_item(unpacker, scratch);
       break;
     case Tag::session:
-      into = read_session(unpacker);
+      into = read_session_item(unpacker);
       break;
     case Tag::znode:
       into = read_znode(unpacker);

@@ -8,7 +8,6 @@
 #include <string_view>
 
 #include "base/bytes.hpp"
-#include "formats/peer/peer_frame.hpp"
 #include "wire/packing.hpp"
 
 namespace quorate::wire {

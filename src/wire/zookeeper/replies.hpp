@@ -11,9 +11,9 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "tree/common/operation.hpp"
 #include "tree/common/status.hpp"
 #include "tree/common/types.hpp"
-#include "tree/tree.hpp"
 #include "wire/zookeeper/jute.hpp"
 #include "wire/zookeeper/opcodes.hpp"
 

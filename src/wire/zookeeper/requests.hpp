@@ -13,10 +13,9 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "tree/common/access_rule.hpp"
+#include "tree/common/operation.hpp"
 #include "tree/common/status.hpp"
 #include "tree/common/types.hpp"
-#include "tree/tree.hpp"
-#include "tree/watches/watch_table.hpp"
 #include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::wire {

@@ -1,0 +1,48 @@
+# The programs that only the process tests and the benchmarks use.
+
+# The client library as it is installed, for test/client.py.
+add_executable(client_live_test test/client/live_test.cpp)
+target_link_libraries(client_live_test PRIVATE quorate_client_package GTest::gtest_main)
+quorate_use_prelude(client_live_test "" test)
+
+# The workloads of bench/instructions and bench/library.
+add_executable(replica_instructions EXCLUDE_FROM_ALL test/instructions/main.cpp)
+target_link_libraries(replica_instructions PRIVATE quorate_replica)
+add_executable(rsm_rate EXCLUDE_FROM_ALL bench/rsm_rate.cpp)
+target_link_libraries(rsm_rate PRIVATE quorate_rsm_package quorate_flags)
+add_dependencies(benchmarks rsm_rate)
+
+if(QUORATE_FUZZ)
+  add_test(NAME fuzz_seeds COMMAND ${PROJECT_SOURCE_DIR}/tools/fuzz_seeds.py ${PROJECT_BINARY_DIR}/seeds)
+  set_tests_properties(fuzz_seeds PROPERTIES LABELS fuzz FIXTURES_SETUP fuzz_seeds)
+endif()
+
+# Linking them shows that their lists of components are complete.
+set_property(TARGET quorate_service_alone quorate_lab_alone PROPERTY EXCLUDE_FROM_ALL OFF)
+if(QUORATE_SANITIZE)
+  return()
+endif()
+
+# quorate_variant(TARGET PATH WITHOUT component... SOURCES file...): the whole binary, with other code for some pure components.
+function(quorate_variant target path)
+  cmake_parse_arguments(arg "" "" "WITHOUT;SOURCES" ${ARGN})
+  list(REMOVE_ITEM quorate_components ${arg_WITHOUT})
+  quorate_program(${target} ${path} ${quorate_components} main)
+  target_sources(${target} PRIVATE ${arg_SOURCES})
+  quorate_use_prelude(${target} "" pure)
+  set_property(TARGET ${target} PROPERTY EXCLUDE_FROM_ALL OFF)
+endfunction()
+
+# It knows one more feature level, so it stands for the next release in a rolling upgrade (R-121).
+quorate_variant(quorate_next test/quorate_next WITHOUT formats_level SOURCES test/next/feature_level.cpp)
+
+# The canary forgets its votes and its bootstrap promises in a restart. A simulator campaign counts only if the canary fails it (I-504).
+set(mutants durable_vote_not_stored founding_restart_forgets)
+set(originals src/raft/basic/election.cpp src/paxos/founding.cpp)
+list(TRANSFORM mutants REPLACE ".+" "test/mutants/\\0.patch" OUTPUT_VARIABLE patches)
+list(TRANSFORM originals PREPEND ${PROJECT_BINARY_DIR}/canary/ OUTPUT_VARIABLE broken)
+add_custom_command(OUTPUT ${broken}
+  COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/mutants.py --write ${PROJECT_BINARY_DIR}/canary ${mutants}
+  COMMAND ${CMAKE_COMMAND} -E touch ${broken}
+  DEPENDS ${patches} ${originals} tools/mutants.py)
+quorate_variant(quorate_canary quorate_canary WITHOUT raft_election paxos_founding SOURCES ${broken})

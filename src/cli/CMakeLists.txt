@@ -1,0 +1,16 @@
+quorate_module(cli UNFUZZED
+  USES base raft paxos node tree formats wire history dump replica storage host journal recovery migrate net web
+    auth client subtree subtree_api admin sim server lab)
+
+# The command-line parser, the help and the terminal.
+quorate_component(cli_common COLD BUSY FILES
+  command_line.cpp help_format.cpp mistakes.cpp manual input connect/progress.cpp connect/terminal.cpp connect/text.cpp)
+quorate_component(cli_lab COLD FILES lab play)
+quorate_component(cli_sim COLD PRELUDE member FILES check_history.cpp sim.cpp sim_options.cpp sim_words.cpp sim_workers.cpp)
+# The commands that work on znodes, and those that work on a cluster.
+quorate_component(cli_znodes COLD PRELUDE member FILES connect past znodes history shell edits)
+quorate_component(cli_cluster COLD PRELUDE member FILES init up status backup migrate reports caps access)
+# The flags of all those commands. They stay together, because CLI11 is slow to compile.
+quorate_component(cli_definitions COLD PRELUDE member)
+
+quorate_tests(PRELUDE member)

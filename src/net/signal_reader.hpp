@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+
+#include "net/descriptor.hpp"
+
+namespace quorate::net {
+
+// Turns SIGTERM, SIGINT and SIGHUP into input for an event loop. It makes the process ignore SIGPIPE, SIGQUIT and
+// SIGXFSZ.
+class SignalReader {
+ public:
+  // Blocks the signals in this thread and in all threads that it starts later. Construct it before starting any thread.
+  SignalReader();
+  // Returns the number of the next pending signal, if there is one. It never waits.
+  [[nodiscard]] std::optional<int> take();
+  // The descriptor that is readable while a signal is pending.
+  [[nodiscard]] int number() const { return events_.number(); }
+
+ private:
+  Descriptor events_;
+};
+
+}  // namespace quorate::net

@@ -1,0 +1,6 @@
+quorate_module(recovery USES base raft paxos formats node tree wire history replica storage host journal)
+
+quorate_component(recovery_core COLD PRELUDE member)
+
+quorate_tests(PRELUDE member)
+quorate_tested_in(sim WayOn.* ObedientOperator.*)
