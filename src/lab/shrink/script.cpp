@@ -1,6 +1,7 @@
 #include "lab/shrink/script.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/text.hpp"
@@ -128,15 +129,17 @@ Script spelled_out(const Setup& setup, std::vector<IssuedCommand> commands, Time
     return command.time > end || is_replaced(command.words[0]) ||
            !(command.source.empty() || is_replaced(command.source));
   });
+  // Commands with equal times keep their order. Clang warns about the std::stable_sort of libstdc++ 12.
+  std::multimap<Time, Words> by_time;
   for (IssuedCommand& command : commands) {
-    command.time -= command.source.empty() ? 0 : std::min(lead, command.time);
+    const Time time = command.time - (command.source.empty() ? 0 : std::min(lead, command.time));
+    by_time.emplace(time, std::move(command.words));
   }
-  std::ranges::stable_sort(commands, {}, &IssuedCommand::time);
   Script script{.setup = setup, .moves = {}, .tail = 0};
   Time now = 0;
-  for (IssuedCommand& command : commands) {
-    script.moves.push_back(Move{.wait = command.time - now, .words = std::move(command.words)});
-    now = command.time;
+  for (auto& [time, words] : by_time) {
+    script.moves.push_back(Move{.wait = time - now, .words = std::move(words)});
+    now = time;
   }
   script.tail = std::max<Time>(end - now, 0);
   return script;
