@@ -2,14 +2,15 @@
 # Runs a compiler once the machine has memory for it: compile.sh BUILD_TREE COMMAND...
 # The compiler's warnings are kept in OBJECT.warnings. ./check fails on those files instead of compiling with -Werror, so it can
 # use the objects that ./run has built.
-slots=$1/compiler-slots
+slots=${QUORATE_SLOTS:-$1/compiler-slots}
 shift
 
 # Each running compiler holds the lock of one slot. This works with any build tool and any value of --parallel.
 take_slot() {
   local count slot
   count=$(bash "${BASH_SOURCE[0]%/*}/jobs.sh")
-  flock "$queue" || return # Only the first in the queue polls. Without locks, the build has no limit.
+  # Waiting compilers queue on this lock, so that only one polls the slots. If locking fails, the compiler runs anyway.
+  flock "$queue" || return
   while true; do
     for ((slot = 0; slot < count; slot++)); do
       exec {held}>>"$slots/$slot" || return

@@ -42,7 +42,9 @@ function(quorate_component name)
   quorate_batch(sources ${name} "" ${files})
   add_library(quorate_${name} OBJECT EXCLUDE_FROM_ALL ${sources})
   target_link_libraries(quorate_${name} PRIVATE quorate_flags)
-  target_sources(quorate_${module} PRIVATE $<TARGET_OBJECTS:quorate_${name}>)
+  if(NOT files MATCHES "/testing/")  # Test helpers stay out of the module's library, because they do not link by themselves.
+    target_sources(quorate_${module} PRIVATE $<TARGET_OBJECTS:quorate_${name}>)
+  endif()
   set_property(TARGET quorate_${name} PROPERTY QUORATE_COLD ${arg_COLD})
   if(NOT PROJECT_IS_TOP_LEVEL)  # The other project chooses the flags.
     return()

@@ -3,7 +3,7 @@
 #   jobs.sh [ROOT]    ROOT takes the place of / in tests.
 root=${1:-}
 compiler_mib=1700 # The largest component needs nearly this much.
-reserved_mib=400  # For everything else, such as the servers that ./run has started.
+reserved_mib=300  # For everything else, such as the servers that ./run has started.
 jobs=1024
 
 limit_jobs() { jobs=$(($1 < jobs ? $1 : jobs)); }

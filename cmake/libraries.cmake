@@ -17,7 +17,8 @@ function(quorate_library name)
   add_library(Quorate::${name} ALIAS ${target})
 endfunction()
 
-# An installed library is complete by itself. Fetched ones share an archive, so that a program can link all of both.
+# When installed, Quorate::client and Quorate::rsm each contain the common components. When fetched, they share one archive
+# of them, so that linking both with WHOLE_ARCHIVE defines no symbol twice.
 set(own_copy ${common_components})
 set(common_libraries Threads::Threads OpenSSL::SSL)
 if(NOT PROJECT_IS_TOP_LEVEL)

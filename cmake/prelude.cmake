@@ -34,5 +34,5 @@ function(quorate_use_prelude target layer)
   target_precompile_headers(${target} REUSE_FROM ${prelude})
 endfunction()
 
-# Only the sanitizer trees use this one, but every tree has had its target since 0.5.0.
+# Only the sanitizer trees use quorate_prelude_busy. The other trees declare it so that the released target name keeps working.
 quorate_prelude(prelude "" busy)

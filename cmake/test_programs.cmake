@@ -17,7 +17,7 @@ if(QUORATE_FUZZ)
   set_tests_properties(fuzz_seeds PROPERTIES LABELS fuzz FIXTURES_SETUP fuzz_seeds)
 endif()
 
-# Linking them shows that their lists of components are complete.
+# The target `all` links the two partial programs, so that a component missing from their lists fails ./check.
 set_property(TARGET quorate_service_alone quorate_lab_alone PROPERTY EXCLUDE_FROM_ALL OFF)
 if(QUORATE_SANITIZE)
   return()
@@ -33,7 +33,7 @@ function(quorate_variant target path)
   set_property(TARGET ${target} PROPERTY EXCLUDE_FROM_ALL OFF)
 endfunction()
 
-# It knows one more feature level, so it stands for the next release in a rolling upgrade (R-121).
+# quorate_next knows one more feature level, so it stands for the next release in a rolling upgrade (R-121).
 quorate_variant(quorate_next test/quorate_next WITHOUT formats_level SOURCES test/next/feature_level.cpp)
 
 # The canary forgets its votes and its bootstrap promises in a restart. A simulator campaign counts only if the canary fails it (I-504).

@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 lock_build release
 tree=build/release
 
-# A dry run of build.ninja itself would stop at CMake's search for new files, so Ninja reads it under another name.
+# Ninja first regenerates the file that it reads, and a dry run stops at that step. No rule regenerates a link with another name.
 is_current() { # target
   ln -sf build.ninja $tree/dry_run.ninja
   [[ $(ninja -C $tree -f dry_run.ninja -n "$1") == *"no work to do"* ]]

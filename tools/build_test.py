@@ -140,6 +140,15 @@ class Run(Scratch):
         self.assertEqual(self.quorate("sim"), "> whole sim")
         self.assertEqual(self.quorate("get"), "> whole get")
 
+    def test_the_lab_does_not_wait_for_the_background_build(self):
+        (self.home / "gate").unlink()
+        os.mkfifo(self.home / "gate")
+        with subprocess.Popen("./run", cwd=self.home, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
+            self.assertIn("> service up\n", run.stdout)
+            with open(self.home / "gate", "w"):
+                self.assertIn("> lab play", self.call("./run", "--lab").stdout)
+            self.assertIsNone(run.poll())
+
     def test_the_lab_needs_no_service(self):
         self.assertIn("> lab play", self.call("./run", "--lab").stdout)
         self.assertEqual([self.quorate("help", "lab"), self.quorate("--version")], ["> lab help", "> lab --version"])

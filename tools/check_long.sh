@@ -167,9 +167,9 @@ long_crash() {
     QUORATE_EVERY_CALL=1 build/release/sim_test --gtest_filter='FailedCalls.*'
 }
 long_mutants() { python3 tools/mutants.py --shard "$shard" --table test/mutants/README.md; }
-long_headers() { tools/configure.sh asan-ubsan && python3 tools/lint.py --alone build/asan-ubsan; }
+long_headers() { tools/ninja.sh asan-ubsan build.ninja && python3 tools/lint.py --alone build/asan-ubsan; }
 long_analyze() {
-  tools/configure.sh asan-ubsan || return 1
+  tools/ninja.sh asan-ubsan build.ninja || return 1
   python3 tools/lint.py --only-clang build/asan-ubsan \
     --checks 'clang-analyzer-core.*,clang-analyzer-cplusplus.*,clang-analyzer-deadcode.*'
 }

@@ -13,12 +13,13 @@ import argparse
 import concurrent.futures
 import itertools
 import json
-import os
 import pathlib
 import re
 import shlex
 import subprocess
 import sys
+
+from jobs import compilers_max
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 RELEASE = ROOT / "build/release"
@@ -49,7 +50,7 @@ def build() -> tuple[pathlib.Path, list[pathlib.Path]]:
         counters.unlink()
     entries = json.loads((RELEASE / "compile_commands.json").read_text())
     entries = [entry for entry in entries if OBJECT.search(entry["command"])]
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+    with concurrent.futures.ThreadPoolExecutor(compilers_max()) as pool:
         objects = list(pool.map(compile_with_counters, entries))
     dump, binary = SCRATCH / "dump.o", SCRATCH / "quorate"
     subprocess.run(["gcc", "-x", "c", "-c", "-o", dump, "-"], input=DUMP_AT_EXIT, text=True, check=True)

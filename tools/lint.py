@@ -15,6 +15,8 @@ import shlex
 import subprocess
 import sys
 
+from jobs import compilers_max
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 EXEMPT = "tools/lint_exempt.txt"
 CPP = re.compile(r"^(src|test/client)/.*\.cpp$")
@@ -123,7 +125,7 @@ def lint_cpp(files: list[str], new_files: list[str], tree: pathlib.Path, checks:
             print(done.stdout + done.stderr, flush=True)
         return done.returncode == 0
 
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+    with concurrent.futures.ThreadPoolExecutor(compilers_max()) as pool:
         results = list(pool.map(check, units))
     print(f"lint: clang-tidy on {len(wanted)} files")
     return all(results)
@@ -137,7 +139,7 @@ def compile_alone(files: list[str], tree: pathlib.Path) -> bool:
     pattern = re.compile(r"(?<!\S)(?:-[DI]|-isystem\n).+")
     flags = dict.fromkeys(flag for _, words in units for flag in pattern.findall("\n".join(words)))
     command = ["clang++-19", "-std=c++23", "-fsyntax-only", "-w", *"\n".join(flags).splitlines(), "-x", "c++"]
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+    with concurrent.futures.ThreadPoolExecutor(compilers_max()) as pool:
         results = list(pool.map(lambda name: passes(command, [name]), wanted))
     print(f"lint: {sum(results)} of {len(wanted)} files compile by themselves")
     return all(results)

@@ -82,8 +82,9 @@ def main():
         scratch = pathlib.Path(directory).resolve()
         subprocess.run(["git", "init", "-q"], cwd=scratch, check=True)
         (scratch / "tools").mkdir()
+        (scratch / "cmake").mkdir()
         (scratch / "tree").mkdir()
-        for name in ("tools/lint.py", ".clang-tidy", ".gitignore"):
+        for name in ("tools/lint.py", "tools/jobs.py", "cmake/jobs.sh", ".clang-tidy", ".gitignore"):
             shutil.copy(ROOT / name, scratch / name)
         found = [*problems(scratch), *problems_with_includes(scratch), *problems_with_since(scratch)]
     print(*found, f"lint_test: {len(CASES)} cases, {len(found)} failed", sep="\n")

@@ -30,6 +30,8 @@ import subprocess
 import sys
 import time
 
+from jobs import compilers_max
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PATCHES = ROOT / "test/mutants"
 # What notices: a room's tests, by group; and the simulator.
@@ -234,7 +236,7 @@ class Build:
         objects = {}  # For each new object, the one of the release build that it replaces.
         for number, (source, command) in enumerate(jobs.items()):
             path = str(scratch / f"{number}_{source.stem}.o")
-            # The precompiled headers hold the sound code.
+            # A mutated header would be hidden by its precompiled original, so the precompiled headers are left out.
             compiler, *flags = shlex.split(re.sub(r" -include \S+", "", command) if headers else command)
             objects[path] = flags[flags.index("-o") + 1]
             flags = [*headers, *flags[: flags.index("-o")], "-Wno-error"]  # What a mutant leaves unused is no matter.
@@ -531,7 +533,7 @@ def main():
     parser.add_argument("--write", type=pathlib.Path)
     parser.add_argument("--seeds", type=int, default=1000, help="so many simulated runs at most")
     parser.add_argument("--no-tests", action="store_true", help="the simulator alone")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="mutants at a time")
+    parser.add_argument("--jobs", type=int, default=compilers_max(), help="mutants at a time")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/release")
     parser.add_argument("--table", type=pathlib.Path, help="put what was found into this page")
     options = parser.parse_args()

@@ -19,7 +19,7 @@ case $name in
 esac
 
 if [ -z "$part" ] || [ ! -x "$tree/$part/quorate" ]; then
-  echo "quorate: this command has not been compiled yet, and runs when the build has finished" >&2
+  echo "quorate: '$name' is not among the commands that have been compiled so far. Building more; Ctrl-C cancels." >&2
   "$root/tools/ninja.sh" release "quorate${part:+_${part}_alone}" >&2 </dev/null
 fi
 exec -a "$0" "$tree/$part/quorate" "$@"

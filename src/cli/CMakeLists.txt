@@ -2,7 +2,7 @@ quorate_module(cli UNFUZZED
   USES base raft paxos node tree formats wire history dump replica storage host journal recovery migrate net web
     auth client subtree subtree_api admin sim server lab)
 
-# The command-line parser, the help and the terminal.
+# The command-line parser, the help and the terminal. It is BUSY because every command of a process test runs the parser.
 quorate_component(cli_common COLD BUSY FILES
   command_line.cpp help_format.cpp mistakes.cpp manual input connect/progress.cpp connect/terminal.cpp connect/text.cpp)
 quorate_component(cli_lab COLD FILES lab play)

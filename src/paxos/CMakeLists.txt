@@ -1,6 +1,6 @@
 quorate_module(paxos PURE UNFUZZED USES base)
 
-quorate_component(paxos_founding FILES founding.cpp)  # The canary replaces it.
+quorate_component(paxos_founding FILES founding.cpp)  # cmake/test_programs.cmake replaces this file with a mutant.
 # The models and searches that the tests, the simulator and the lab run.
 quorate_component(paxos_models FILES decree_search.cpp founding_world.cpp)
 quorate_component(paxos_core)

@@ -201,8 +201,8 @@ class SwitchRun {
     return number != 0 && cluster().server(number)->has_throttled_backlog();
   }
 
-  // Clients write to both systems all the time. More load than a throttled leader can replicate is a fault, which ends
-  // with the others (M-604).
+  // Clients write to both systems all the time. After healing, ZooKeeper's clients pause while Quorate's leader is
+  // overloaded. Otherwise a lagging follower would never catch up, and the switch could not begin (M-604).
   void write() {
     const Id leader = cluster().leader();
     if (!is_healed_ || !is_overloaded()) {
