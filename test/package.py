@@ -200,13 +200,11 @@ def install_from_clone(home):
     for name in (clone / ".dockerignore").read_text().splitlines():  # The image is built without these folders.
         if name.isalpha() and (clone / name).is_dir():
             shutil.rmtree(clone / name)
-    # Only to keep the test short: with the release tree's flags and depth, the compiler cache that ./check fills in CI
-    # has nearly every object.
     tree = "build/plain"
     run("cmake", "-S", ".", "-B", tree, "-DBUILD_TESTING=OFF", "-DCMAKE_DISABLE_FIND_PACKAGE_GTest=ON",
         "-DCMAKE_DISABLE_FIND_PACKAGE_benchmark=ON", "-DCMAKE_CXX_COMPILER=g++", cwd=clone)
     run("cmake", "--build", tree, "--target", "quorate", "--parallel", len(os.sched_getaffinity(0)), cwd=clone,
-        seconds=3600, env={**os.environ, "CCACHE_BASEDIR": str(clone), "CCACHE_NOHASHDIR": "1"})
+        seconds=3600)
     run("cmake", "--install", tree, "--prefix", prefix, cwd=clone)
     shutil.rmtree(clone)
     config = prefix / "etc/quorate/zoo.cfg"
