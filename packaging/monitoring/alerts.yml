@@ -119,7 +119,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A sequence counter on {{ $labels.instance }} is going to wrap. Run quorate doctor for the znode and the remedy."
+          summary: "A sequence counter on {{ $labels.instance }} nears its limit. Run quorate doctor for the znode and the remedy."
 
       - alert: QuorateNearOpenFileLimit
         expr: open_file_descriptor_count / max_file_descriptor_count > 0.8

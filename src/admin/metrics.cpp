@@ -271,10 +271,10 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
                  "New sessions that waited for a cap.");
     list.gauge(
         "sequence_counters_high", metrics->high_counter_count,
-        "Znodes whose sequence counter has reached 2^30. Delete each and create it again before it wraps at 2^31; the "
-        "log and quorate doctor name them.");
+        "Znodes whose sequence counter nears or has passed its limit. quorate doctor names them and the remedy, which "
+        "depends on their clients; see docs/sequence-counters.md.");
     list.gauge("sequence_number_max", metrics->high_counters.empty() ? 0 : metrics->high_counters.front().creates,
-               "The highest of those counters, or 0. From 2147483648 on, it has wrapped.");
+               "The highest of those counters, or 0. Unless counters are wide, it has wrapped from 2147483648 on.");
     if (const auto& history = metrics->history) {
       list.gauge("history_bytes", history->bytes, "Size of the history journal's files.");
       list.gauge("history_gaps", history->gaps, "Ranges that the history journal lacks after its oldest change.");

@@ -172,7 +172,7 @@ void export_high_counters(const Metrics& metrics, Exposition& out) {
     if (counter.is_visible && counter.path.size() <= label_bytes_max) {
       out.gauge(
           "quorate_sequence_number",
-          "A sequence counter that has reached 2^30. Delete the znode and create it again before it wraps at 2^31.",
+          "A sequence counter that nears or has passed its limit. The remedies are in docs/sequence-counters.md.",
           counter.creates, path_label(counter.path));
     }
   }
