@@ -23,7 +23,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr const char* client_footer =
-    "Exit codes: 0 success; 1 failure; 2 invalid arguments or input. See docs/command-line.md.";
+    "Exit codes: 0 success; 1 failure; 2 invalid arguments or input. See docs/exit-codes.md.";
 
 // Declares one of the commands of znodes/commands.hpp, with the flags that they all have.
 class ZnodeCommand {

@@ -289,7 +289,7 @@ constexpr std::array cluster_rows = std::to_array<Setting>({
     {"reconfigMovesServers", "", Kind::boolean, "true", 0, 0, "", Effect::active,
      "false: addresses come only from the server lines, and /zookeeper/config follows them; reconfig changes only membership and roles. Must be the same on all servers. Quorate only."},
     {"reloadServerLines", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: added and removed server lines take effect [without a restart](operations.md#change-the-members-without-restarts). Quorate only."},
+     "true: added and removed server lines take effect [without a restart](membership.md#change-the-members-without-restarts). Quorate only."},
     {"readonlymode.enabled", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: serve read-only clients [without a leader](reads.md#read-without-a-leader), and enable isro."},
 });
@@ -414,7 +414,7 @@ constexpr std::array sasl_rows = std::to_array<Setting>({
     {"java.security.krb5.conf", "", Kind::text, "", 0, 0, "path", Effect::ignored,
      "It is a property of Java. Name the file in the environment variable KRB5_CONFIG, as the container image does for this JVM flag."},
     {"kinit", "", Kind::text, "", 0, 0, "path", Effect::ignored, "The server renews its tickets from the keytab, at half of their life."},
-    {"security.auth_to_local", "", Kind::text, "DEFAULT", 0, 0, "", Effect::active, "[Rules](sasl.md#kerberos) that map Kerberos principals to short names."},
+    {"security.auth_to_local", "", Kind::text, "DEFAULT", 0, 0, "", Effect::active, "[Rules](sasl.md#shorten-principals) that map Kerberos principals to short names."},
 });
 // clang-format on
 
