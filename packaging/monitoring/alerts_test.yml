@@ -214,7 +214,7 @@ tests:
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: warning, job: quorate, instance: a}
-            exp_annotations: {summary: "A sequence counter on a is going to wrap. Run quorate doctor for the znode and the remedy."}
+            exp_annotations: {summary: "A sequence counter on a nears its limit. Run quorate doctor for the znode and the remedy."}
 
   - interval: 1m
     input_series:
