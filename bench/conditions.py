@@ -60,6 +60,8 @@ LOADS = [
     Load("sets, lists of 10,000 1x64", "set=10,top=1", 1, 64, {"slow-disk": 1, "sites": 1}, keys=LONG_KEYS),
     Load("sets and gets of 100 KB 1x16", "set,get", 1, 16, {"slow-disk": 1, "sites": 1}, keys=LARGE_KEYS),
     Load("lone sync at a follower", "sync", 1, 1, {}),
+    Load("waiting writers 4x1", "set", 4, 1, {"slow-disk": 1.5}),
+    Load("waiting writers 16x1", "set", 16, 1, {"slow-disk": 1.5}),
 ]
 SECURED_LOADS = [Load("sets 16x16", "set", 16, 16, {}), Load("gets 16x16", "get", 16, 16, {}), LOADS[3]]
 GOALS = {f"{MODELS[model].title}: {load.title}": goal for load in LOADS for model, goal in load.goals.items()}

@@ -29,6 +29,7 @@ constexpr std::uint64_t journal_unsynced_bytes_max = 2U << 20;
 constexpr std::uint64_t journal_block_weight_min = 512;
 
 // Blocks of at least this many pages bypass the page cache, which would cost a busy server a fifth of its throughput.
+// On a busy server, the size before compression counts.
 constexpr std::uint64_t journal_uncached_pages_min = 32;
 constexpr std::size_t journal_buffer_bytes_kept = 4U << 20;
 
@@ -286,19 +287,6 @@ Result<void> Journal::append_if_allowed(const history::Block& block) {
   return written;
 }
 
-std::optional<std::string> Journal::pack(const history::Block& block) {
-  constexpr std::int64_t day_ms = 86'400'000;
-  const std::int64_t passed_ms = end_ ? std::clamp<std::int64_t>(block.span.last_time - end_->last_time, 0, day_ms) : 0;
-  const std::uint64_t second_bytes = 1000 * config_.packed_bytes_a_ms;
-  packing_debt_ -= std::min(packing_debt_, static_cast<std::uint64_t>(passed_ms) * config_.packed_bytes_a_ms);
-  const bool is_calm = packing_debt_ < second_bytes;
-  packing_debt_ = std::min(packing_debt_ + block.body.size(), 2 * second_bytes);
-  if (!is_calm || block.body.size() < journal_block_weight_min || block.body.size() > wire::journal_packed_bytes_max) {
-    return std::nullopt;
-  }
-  return wire::pack_journal_body(block.body);
-}
-
 Result<void> Journal::write(const history::Block& block) {
   // The empty block that marks the journal's end has last < first. Naming its file after `last` gives the next block a
   // different file, so that the two never share a sector.
@@ -306,12 +294,12 @@ Result<void> Journal::write(const history::Block& block) {
   if (Result<void> begun = writing_ ? Result<void>() : begin_file(first); !begun) {
     return begun;
   }
-  const std::optional<std::string> packed = pack(block);
+  const std::optional<std::string> packed = packer_.pack(block.body, end_ ? block.span.last_time - end_->last_time : 0);
   const ByteView body = packed ? *packed : block.body;
   const std::uint64_t offset = files_.back().bytes;
   const std::uint64_t page = config_.page_bytes;
   const std::uint64_t end = offset + JournalHeader::bytes + body.size();
-  const bool is_large = body.size() >= journal_uncached_pages_min * page;
+  const bool is_large = (packer_.is_busy() ? block.body.size() : body.size()) >= journal_uncached_pages_min * page;
   const JournalHeader header{.cluster_high = config_.cluster_high,
                              .cluster_low = config_.cluster_low,
                              .span = block.span,

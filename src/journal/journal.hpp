@@ -12,6 +12,7 @@
 
 #include "history/recorder.hpp"
 #include "history/times.hpp"
+#include "journal/block_packer.hpp"
 #include "storage/disk.hpp"
 
 namespace quorate::journal {
@@ -26,8 +27,7 @@ struct JournalConfig {
   // reserve.
   std::uint64_t reserved_bytes = 256U << 20;
   std::uint16_t page_bytes = 4096;  // A power of two. Large blocks end at a multiple of it.
-  // Above this rate of recording, in bytes per millisecond, blocks are not compressed. That saves CPU time at full
-  // load.
+  // Above this rate of recording, in bytes per millisecond, only blocks of large changes are compressed.
   std::uint64_t packed_bytes_a_ms = 2000;
 };
 
@@ -135,7 +135,6 @@ class Journal final : private history::BlockSource {
   void add_to_index(const wire::JournalHeader& header, std::uint64_t offset);
   Result<void> append_if_allowed(const history::Block& block);
   [[nodiscard]] bool needs_new_file(const wire::JournalSpan& span) const;
-  [[nodiscard]] std::optional<std::string> pack(const history::Block& block);
   Result<void> write(const history::Block& block);
   Result<void> write_block(const wire::JournalHeader& header, ByteView body, std::uint64_t offset);
   void trim_buffer();
@@ -160,8 +159,7 @@ class Journal final : private history::BlockSource {
   const JournalFile* read_file_ = nullptr;
   std::string buffer_;
   std::string unpacked_;
-  // A leaky bucket of recently recorded bytes, which drains at packed_bytes_a_ms in log time.
-  std::uint64_t packing_debt_ = 0;
+  BlockPacker packer_{config_.packed_bytes_a_ms};
   std::vector<std::string> recovered_exclusions_;
   std::int64_t failed_through_ = 0;
   std::uint64_t bytes_cut_ = 0;

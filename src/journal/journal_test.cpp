@@ -110,18 +110,21 @@ TEST_F(StorageJournal, packs_blocks_and_finds_a_quiet_path_without_their_entries
   EXPECT_EQ(journal->summary().gaps, 1U);
 }
 
-TEST_F(StorageJournal, packs_nothing_while_more_than_its_rate_is_recorded) {
+TEST_F(StorageJournal, packs_only_large_changes_while_more_than_its_rate_is_recorded) {
   config.age_ms_max = INT32_MAX;
   config.packed_bytes_a_ms = 1;
   open();
   std::int64_t zxid = 0;
-  const auto stored_bytes_at = [&](std::int64_t time) {
+  const auto stored_bytes_at = [&](std::int64_t time, std::int32_t changes = 10) {
     std::string body;
     wire::encode_journal_exclusions(body, std::vector<std::string>{});
     const std::size_t start = body.size();
-    const std::string data(3000, 'a');
+    const std::string data(3000 / static_cast<std::size_t>(changes), 'a');
     wire::begin_journal_entry(body, ++zxid, time, {.session = SessionId{7}, .server = NodeId{1}});
-    wire::encode_journal_change(body, 0, {.type = tree::ChangeType::data, .path = "/a", .znode = {}, .data = data});
+    for (std::int32_t ordinal = 0; ordinal < changes; ++ordinal) {
+      wire::encode_journal_change(body, ordinal,
+                                  {.type = tree::ChangeType::data, .path = "/a", .znode = {}, .data = data});
+    }
     wire::end_journal_entry(body, start);
     const std::uint64_t before = journal->summary().bytes;
     EXPECT_TRUE(journal->append({.span = {.first = zxid, .last = zxid, .last_time = time}, .body = body}));
@@ -131,6 +134,7 @@ TEST_F(StorageJournal, packs_nothing_while_more_than_its_rate_is_recorded) {
   for (std::int64_t time = 500; time < 10'000; time += 500) {
     EXPECT_GT(stored_bytes_at(time), 3000U) << time;
   }
+  EXPECT_LT(stored_bytes_at(9600, 2), 1000U);
   EXPECT_LT(stored_bytes_at(12'000), 1000U);
 }
 
@@ -164,7 +168,7 @@ TEST_F(StorageJournal, large_blocks_end_at_a_page_border) {
   ASSERT_TRUE(append(1, 2));
   history::Recorder recorder({.block_bytes = 1}, Zxid{2}, WallTime{2000}, std::nullopt);
   for (std::int64_t zxid = 3; zxid <= 20; ++zxid) {
-    history::testing::record_set(recorder, zxid, "/a", std::string(600 + static_cast<std::size_t>(zxid), 'v'));
+    history::testing::record_set(recorder, zxid, "/a", std::string(600 + (51 * static_cast<std::size_t>(zxid)), 'v'));
     ASSERT_TRUE(journal->append(*recorder.take_blocks().at(0)));
     EXPECT_EQ(journal->summary().bytes % 16, 0U);
   }

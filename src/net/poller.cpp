@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <system_error>
 #include <utility>
@@ -14,6 +15,7 @@ namespace quorate::net {
 namespace {
 
 constexpr int events_a_wait = 1024;
+constexpr int exact_wait_ms_max = 4;  // Rounding a longer wait up matters less than a second system call.
 
 std::uint32_t mask_of(Interest interest) {
   switch (interest) {
@@ -78,7 +80,15 @@ void Poller::remove(int descriptor) {
 void Poller::wait(MonoTime now, std::optional<MonoTime> deadline, std::vector<Ready>& into) {
   into.clear();
   std::array<epoll_event, events_a_wait> events;
-  const int count = ::epoll_wait(epoll_.number(), events.data(), events_a_wait, timeout_ms(now, deadline));
+  int wait_ms = timeout_ms(now, deadline);
+  if (deadline && wait_ms > 0 && wait_ms <= exact_wait_ms_max) {
+    // epoll_wait counts whole milliseconds, and epoll_pwait2 needs Linux 5.11.
+    pollfd any{.fd = epoll_.number(), .events = POLLIN, .revents = 0};
+    const timespec left{.tv_sec = 0, .tv_nsec = 1000 * elapsed_us(now, *deadline)};
+    (void)::ppoll(&any, 1, &left, nullptr);
+    wait_ms = 0;
+  }
+  const int count = ::epoll_wait(epoll_.number(), events.data(), events_a_wait, wait_ms);
   for (int position = 0; position < count; ++position) {
     const epoll_event& event = events[static_cast<std::size_t>(position)];
     into.push_back(Ready{

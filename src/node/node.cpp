@@ -136,7 +136,6 @@ void Node::take_output(Output& into) {
   gate_.take_output(into.send);
   std::ranges::move(outbox_, std::back_inserter(into.send));
   outbox_.clear();
-  into.start_snapshot = snapshots_.is_due(clock_.now());
 }
 
 // A diverged server must send no vote, acknowledgement or reply. If it leads, it sends only a TimeoutNow to its

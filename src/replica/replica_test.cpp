@@ -417,7 +417,7 @@ TEST(Snapshots, of_a_large_tree_are_due_later_unless_the_count_is_fixed) {
     server.replica.node().snapshot_durable(header.point);
     server.turn();
     int writes = 0;
-    for (; !server.output.start_snapshot && writes < 1000; ++writes) {
+    for (; !server.replica.node().snapshots().is_due(server.now) && writes < 1000; ++writes) {
       client.create("/0");
     }
     EXPECT_GE(writes, grows ? 98 : 3);
@@ -433,7 +433,7 @@ TEST(Snapshots, of_a_few_large_znodes_are_due_later_too) {
   Client client = Client::with_session(server);
   client.create("/large", std::string(6400, 'x'));
   int writes = 0;
-  for (; !server.output.start_snapshot && writes < 1000; ++writes) {
+  for (; !server.replica.node().snapshots().is_due(server.now) && writes < 1000; ++writes) {
     client.create("/large");
   }
   EXPECT_GE(writes, 95);
@@ -448,7 +448,7 @@ TEST(Snapshots, are_due_between_half_and_the_whole_count) {
   std::vector<std::uint64_t> gaps;
   for (int round = 0; round < 5; ++round) {
     const Index start = server.replica.applied();
-    while (!server.output.start_snapshot) {
+    while (!server.replica.node().snapshots().is_due(server.now)) {
       client.create("/a");
     }
     gaps.push_back(raw(server.replica.applied()) - raw(start));
@@ -458,7 +458,7 @@ TEST(Snapshots, are_due_between_half_and_the_whole_count) {
     }
     server.replica.node().snapshot_durable(header.point);
     server.turn();
-    EXPECT_FALSE(server.output.start_snapshot);
+    EXPECT_FALSE(server.replica.node().snapshots().is_due(server.now));
   }
   for (const std::uint64_t gap : gaps) {
     EXPECT_GE(gap, 48U);
@@ -499,7 +499,7 @@ TEST(Snapshots, are_due_and_waited_for_before_the_log_outgrows_the_memory) {
   client.create("/a");
   const std::string set = set_body("/a", std::string(value_bytes, 'x'));
   std::size_t before = 0;
-  for (; !server.output.start_snapshot && before < 1000; ++before) {
+  for (; !server.replica.node().snapshots().is_due(server.now) && before < 1000; ++before) {
     client.call(wire::Opcode::set_data, set);
   }
   EXPECT_GE(before * value_bytes, 30U << 20);
@@ -529,7 +529,7 @@ TEST(Snapshots, while_they_fail_the_log_grows_no_further_than_a_start_could_read
   std::size_t answered = 0;
   for (; client.call(wire::Opcode::set_data, set).error == 0; ++answered) {
     ASSERT_LT(answered, 1000U);
-    if (server.output.start_snapshot) {
+    if (server.replica.node().snapshots().is_due(server.now)) {
       server.replica.node().begin_snapshot([](ByteView) {});
       server.replica.node().abandon_snapshot();
     }
@@ -539,7 +539,7 @@ TEST(Snapshots, while_they_fail_the_log_grows_no_further_than_a_start_could_read
   EXPECT_EQ(server.replica.stats().refused_for_log, 1U);
   server.advance_ms(10001);
   server.turn();
-  ASSERT_TRUE(server.output.start_snapshot);
+  ASSERT_TRUE(server.replica.node().snapshots().is_due(server.now));
   const formats::SnapshotHeader header = server.replica.node().snapshot_header();
   server.replica.node().begin_snapshot([](ByteView) {});
   while (!server.replica.node().application().step_snapshot(1000)) {
@@ -555,16 +555,16 @@ TEST(Snapshots, an_abandoned_one_is_due_again_after_a_while) {
     options.snapshot_entries_grow = grows;
     Server server(options);
     Client client = Client::with_session(server, 40000);
-    while (!server.output.start_snapshot) {
+    while (!server.replica.node().snapshots().is_due(server.now)) {
       client.create("/a", std::string(6400, 'x'));
     }
     server.replica.node().begin_snapshot([](ByteView) {});
     server.replica.node().abandon_snapshot();
     server.turn();
-    EXPECT_FALSE(server.output.start_snapshot);
+    EXPECT_FALSE(server.replica.node().snapshots().is_due(server.now));
     server.advance_ms(10001);
     server.turn();
-    EXPECT_TRUE(server.output.start_snapshot);
+    EXPECT_TRUE(server.replica.node().snapshots().is_due(server.now));
   }
 }
 

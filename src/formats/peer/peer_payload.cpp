@@ -241,6 +241,8 @@ void pass_fields(auto& io, Is<Standing> auto& message) {
   });
   io.require(message.voters.size() <= 2);
   pass_fields(io, message.lineage);
+  io.number(message.snapshot);
+  io.require(message.snapshot <= SnapshotPhase::writing);
 }
 
 // ---- Frame types, in the order of the variants' alternatives.

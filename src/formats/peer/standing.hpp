@@ -25,6 +25,10 @@ struct Leadership {
 using Lineage = std::vector<Leadership>;
 inline constexpr std::size_t leaderships_max = 256;
 
+// A server is waiting if its snapshot is due, but a peer goes first.
+// NOLINTNEXTLINE(performance-enum-size): it is decoded from a varint, which must not be truncated.
+enum class SnapshotPhase : std::uint64_t { none, waiting, writing };
+
 // What a server tells its peers about its log, so that they notice a disk that has gone back in time.
 struct Standing {
   std::uint64_t sequence = 0;  // It rises with each standing of one process.
@@ -40,6 +44,7 @@ struct Standing {
   std::uint64_t election_us = 0;
   std::vector<QuorumSystem> voters{};  // A joint configuration has two sets.
   Lineage lineage{};
+  SnapshotPhase snapshot = SnapshotPhase::none;
 
   friend bool operator==(const Standing&, const Standing&) = default;
 };

@@ -71,7 +71,8 @@ class MessageMaker {
                  .leads = coin(),
                  .election_us = positive(),
                  .voters = {{.voters = {stream().server}}},
-                 .lineage = {{.term = term(), .first = Index{3}, .last = Index{9}, .noop = any()}}},
+                 .lineage = {{.term = term(), .first = Index{3}, .last = Index{9}, .noop = any()}},
+                 .snapshot = coin() ? SnapshotPhase::writing : SnapshotPhase::waiting},
     };
     return messages;
   }

@@ -1,5 +1,6 @@
 #include "host/disk/log_writer.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 #include <vector>
@@ -14,6 +15,9 @@ namespace {
 // How many seconds the disk must have had space before that is logged. A nearly full disk can change between full and
 // not full several times a second.
 constexpr int ticks_until_told = 10;
+// On a slower disk the change of threads costs little, and the loop has to see the writes that arrive meanwhile
+//
+constexpr std::int64_t usual_inline_us_max = 1000;
 
 }  // namespace
 
@@ -44,7 +48,7 @@ void LogWriter::flush(bool may_wait) {
       staged_entries_ <= options_.inline_entries_max && wal_.staged_bytes() <= options_.inline_bytes_max;
   // Flush on the loop thread only if that will be quick. This rules out a nearly full segment too, because starting the
   // next segment takes several syncs.
-  const bool is_quick = environment_.now() >= quick_since_;
+  const bool is_quick = environment_.now() >= quick_since_ && usual_flush_us_ < usual_inline_us_max;
   if (options_.may_flush_inline && may_wait && is_small && is_quick && wal_.room() > options_.inline_bytes_max) {
     flush_inline();
   } else {
@@ -103,16 +107,20 @@ LogWriter::Outcome LogWriter::run(storage::Wal::Flush& flush, std::function<void
   return outcome;
 }
 
-void LogWriter::flush_inline() {
+storage::Wal::Flush LogWriter::begin_flush() {
   stats_.batch_entries.record(std::exchange(staged_entries_, 0));
-  storage::Wal::Flush flush = wal_.take_flush();
+  flush_began_ = environment_.now();
+  return wal_.take_flush();
+}
+
+void LogWriter::flush_inline() {
+  storage::Wal::Flush flush = begin_flush();
   const Outcome outcome = run(flush);
   take_back(std::move(flush), outcome);
 }
 
 void LogWriter::flush_on_thread() {
-  stats_.batch_entries.record(std::exchange(staged_entries_, 0));
-  environment_.run_on(DiskThread::flush, [this, flush = wal_.take_flush()]() mutable {
+  environment_.run_on(DiskThread::flush, [this, flush = begin_flush()]() mutable {
     Outcome outcome = run(flush, [this] { environment_.run_on_loop([this] { has_synced_ = true; }); });
     environment_.run_on_loop([this, flush = std::move(flush), outcome = std::move(outcome)]() mutable {
       take_back(std::move(flush), outcome);
@@ -122,6 +130,9 @@ void LogWriter::flush_on_thread() {
 
 void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
   const raft::PersistToken durable = wal_.finish(std::move(flush));
+  // One stall must not move the average far.
+  const std::int64_t waited_us = std::min(elapsed_us(flush_began_, environment_.now()), (2 * usual_flush_us_) + 1000);
+  usual_flush_us_ += (waited_us - usual_flush_us_) / 8;
   if (outcome.took_us > options_.inline_us_max) {
     quick_since_ = after_ms(environment_.now(), options_.wary_ms);
   }

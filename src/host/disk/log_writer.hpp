@@ -58,6 +58,8 @@ class LogWriter {
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
   [[nodiscard]] bool is_busy() const { return wal_.flush_under_way(); }
+  // A moving average of the time from starting a flush until the loop learns of its end, or 0 before the first one.
+  [[nodiscard]] std::int64_t usual_flush_us() const { return usual_flush_us_; }
   [[nodiscard]] const storage::Wal& wal() const { return wal_; }
   [[nodiscard]] const LogStats& stats() const { return stats_; }
 
@@ -73,6 +75,7 @@ class LogWriter {
     Installed done;
   };
   void begin_installation();
+  storage::Wal::Flush begin_flush();
   void flush_inline();
   void flush_on_thread();
   void take_back(storage::Wal::Flush&& flush, const Outcome& outcome);
@@ -86,6 +89,8 @@ class LogWriter {
   std::size_t staged_entries_ = 0;
   std::optional<Installation> installation_;  // A snapshot installation that waits for the running flush to end.
   MonoTime quick_since_{};  // After a slow flush, the time from which the loop thread may flush again.
+  MonoTime flush_began_{};
+  std::int64_t usual_flush_us_ = 0;
   raft::PersistToken durable_{};
   bool has_synced_ = false;  // An fsync has completed since the last take_durable().
   bool is_keeping_house_ = false;

@@ -31,17 +31,17 @@ std::optional<raft::PersistToken> StorageService::report_durable() {
   const std::optional<raft::PersistToken> token = log_.take_durable();
   if (token) {
     node_.persisted(*token);
+    node_.writes().gatherer().set_flush_time(log_.usual_flush_us());
   }
   return token;
 }
 
 bool StorageService::step_snapshot(bool is_wanted, MonoTime now) {
   const Index newest = snapshotter_.newest();
-  const std::uint64_t logged = wal_->bytes_since(newest);
-  const std::uint64_t applied = logged - std::min(logged, wal_->bytes_since(node_.applied()));
-  const bool is_due = is_wanted || node_.snapshots().is_due_on_disk(applied, now) ||
-                      (catch_up_ && catch_up_->wants_snapshot()) || file_scrubber_.wants_snapshot() ||
-                      (node_.applied() > newest && wal_->crowds_snapshot(newest));
+  const node::SnapshotNeed need = snapshot_need(now);
+  const bool has_turn = turns_.may_begin(need, need == node::SnapshotNeed::due && is_peer_ahead(), now);
+  const bool is_due = is_wanted || has_turn || (catch_up_ && catch_up_->wants_snapshot()) ||
+                      file_scrubber_.wants_snapshot() || (node_.applied() > newest && wal_->crowds_snapshot(newest));
   snapshotter_.consider(is_due, log_.is_disk_full(), wal_->segments(), now);
   const bool has_work = snapshotter_.step(now);
   if (const std::optional<Index> release = snapshotter_.take_release()) {
@@ -51,7 +51,23 @@ bool StorageService::step_snapshot(bool is_wanted, MonoTime now) {
   if (!snapshotter_.is_running()) {
     state_scrubber_.step(now);
   }
-  return has_work || node_.has_diverged();
+  using enum formats::SnapshotPhase;
+  const bool waits = need == node::SnapshotNeed::due && !has_turn;
+  const bool has_news = node_.gate().announce(snapshotter_.is_running() ? writing : waits ? waiting : none);
+  return has_work || has_news || node_.has_diverged();
+}
+
+node::SnapshotNeed StorageService::snapshot_need(MonoTime now) const {
+  if (snapshotter_.is_running()) {
+    return node::SnapshotNeed::none;
+  }
+  const std::uint64_t logged = wal_->bytes_since(snapshotter_.newest());
+  return node_.snapshots().need(logged - std::min(logged, wal_->bytes_since(node_.applied())), now);
+}
+
+bool StorageService::is_peer_ahead() const {
+  return node::SnapshotTurns::is_peer_ahead(node_.core().configuration(), node_.core().self(),
+                                            [this](NodeId peer) { return node_.gate().snapshot_phase(peer); });
 }
 
 // Entries that a live follower lacks are kept, unless the disk is full or the log has grown too long.

@@ -21,6 +21,7 @@
 #include "host/disk/state_scrubber.hpp"
 #include "host/disk/storage_options.hpp"
 #include "node/node.hpp"
+#include "node/state/snapshot_turns.hpp"
 
 namespace quorate::host {
 
@@ -37,7 +38,7 @@ class StorageService {
   // has completed since the last call.
   std::optional<raft::PersistToken> report_durable();
   // Begins a snapshot if one is due, or continues a running snapshot. Also releases the log segments that a finished
-  // snapshot has made obsolete. `is_wanted` says that the node has requested a snapshot. Returns true if the next loop
+  // snapshot has made obsolete. `is_wanted` asks for a snapshot that waits for no peer. Returns true if the next loop
   // iteration should start at once.
   [[nodiscard]] bool step_snapshot(bool is_wanted, MonoTime now);
   // Call this at the end of each loop iteration. It tells the node how much disk space is left. When writes have
@@ -72,6 +73,8 @@ class StorageService {
   [[nodiscard]] CatchUpDesk* catch_up() { return catch_up_.get(); }
 
  private:
+  [[nodiscard]] node::SnapshotNeed snapshot_need(MonoTime now) const;
+  [[nodiscard]] bool is_peer_ahead() const;
   void release_segments();
 
   StorageOptions options_;
@@ -80,6 +83,7 @@ class StorageService {
   std::unique_ptr<storage::Wal> wal_;
   LogWriter log_;
   Snapshotter snapshotter_;
+  node::SnapshotTurns turns_;
   std::unique_ptr<CatchUpDesk> catch_up_;
   MarkWriter marks_;
   RepairStats repairs_;

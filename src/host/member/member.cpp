@@ -47,7 +47,8 @@ MonoTime Member::next_turn(MonoTime now) {
   if (was_busy_) {
     return now;
   }
-  const MonoTime deadline = application_.deadline(now);
+  MonoTime deadline = application_.deadline(now);
+  deadline = std::min(deadline, node_.writes().gatherer().deadline().value_or(deadline));
   return peers_ ? std::min(deadline, peers_->deadline(now, now >= idle_from_)) : deadline;
 }
 
@@ -126,8 +127,7 @@ void Member::run_application() {
   const MonoTime applied = environment_.now();
   is_catching_up_ = !skips_apply && applied >= peers_due;
   if (!is_catching_up_ && !is_state_wrong()) {
-    const bool wants_snapshot = application_.wants_snapshot(now_) || output_.start_snapshot;
-    has_work_ = storage_.step_snapshot(wants_snapshot, now_) || has_work_;
+    has_work_ = storage_.step_snapshot(application_.wants_snapshot(now_), now_) || has_work_;
     application_.after_snapshot_step(elapsed_us(applied, environment_.now()));
   }
   // Send no replies if the state has just turned out to be corrupt.

@@ -60,7 +60,6 @@ void Output::clear() {
   change.reset();
   divergence.reset();
   can_apply = false;
-  start_snapshot = false;
 }
 
 void Output::swap(Output& other) noexcept {
@@ -80,7 +79,6 @@ void Output::swap(Output& other) noexcept {
   std::swap(change, other.change);
   std::swap(divergence, other.divergence);
   std::swap(can_apply, other.can_apply);
-  std::swap(start_snapshot, other.start_snapshot);
 }
 
 bool Pump::has_batch() {

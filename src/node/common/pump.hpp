@@ -37,8 +37,7 @@ struct Output {
   std::optional<raft::ChangeOutcome> change;
   // If set, this server no longer acknowledges or applies anything, and must stop.
   std::optional<Divergence> divergence;
-  bool can_apply = false;       // There are committed entries that are not applied yet.
-  bool start_snapshot = false;  // A snapshot is due. The host begins it when storage is ready.
+  bool can_apply = false;  // There are committed entries that are not applied yet.
 
   void clear();
   void swap(Output& other) noexcept;  // Swaps the buffers too, without moving their elements.

@@ -99,6 +99,22 @@ std::vector<formats::PeerMessage> HistoryGate::take_held(NodeId peer) {
   return std::exchange(peers_[peer].held, {});
 }
 
+bool HistoryGate::announce(formats::SnapshotPhase phase) {
+  if (std::exchange(snapshot_, phase) == phase) {
+    return false;
+  }
+  for (auto& [id, peer] : peers_) {
+    peer.is_owed_standing = peer.is_owed_standing || peer.is_connected;
+  }
+  return !peers_.empty();
+}
+
+formats::SnapshotPhase HistoryGate::snapshot_phase(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.standing ? found->second.standing->snapshot
+                                                         : formats::SnapshotPhase::none;
+}
+
 // After a fork, a more up-to-date log need not contain the committed entries of a less up-to-date one.
 bool HistoryGate::would_erase_commit(const formats::Standing& candidate, const raft::VoteRequest& request) const {
   const auto erases = [&](raft::LogId commit) {
@@ -184,7 +200,8 @@ formats::Standing HistoryGate::own_standing() const {
       .is_repairing = is_repairing,
       .election_us = static_cast<std::uint64_t>(election_us()),
       .voters = {raft::incoming_quorums(core_.configuration())},
-      .lineage = lineage_};
+      .lineage = lineage_,
+      .snapshot = snapshot_};
   if (raft::is_joint(core_.configuration())) {
     own.voters.push_back(raft::outgoing_quorums(core_.configuration()));
   }

@@ -36,6 +36,9 @@ class HistoryGate {
   [[nodiscard]] bool admits(NodeId from, formats::PeerMessage& message);
   // After a peer's standing, offer these messages to admits() again.
   [[nodiscard]] std::vector<formats::PeerMessage> take_held(NodeId peer);
+  // Sets what this server's standings say of its snapshot. Returns whether that makes new standings due.
+  bool announce(formats::SnapshotPhase phase);
+  [[nodiscard]] formats::SnapshotPhase snapshot_phase(NodeId peer) const;
 
   // ---- For the node.
 
@@ -81,6 +84,7 @@ class HistoryGate {
   RollCall roll_call_{election_us()};
   RollCall::Verdict verdict_;
   bool is_fresh_ = true;
+  formats::SnapshotPhase snapshot_ = formats::SnapshotPhase::none;
   std::optional<MonoTime> started_;
   MonoTime now_{};
   Term announced_{};  // The newest term in which this server has sent its standing as the leader.

@@ -38,28 +38,26 @@ std::uint64_t SnapshotPolicy::log_bytes_max() const {
   return std::max(smallest_log_bytes, config_.memory_bytes - std::min(config_.memory_bytes, taken));
 }
 
-bool SnapshotPolicy::is_due(MonoTime now) const {
-  const StateSize size = size_();
-  // Begin a snapshot by the time the log has used half of its memory, because entries keep arriving during the
-  // snapshot.
-  const std::uint64_t bytes_for_state =
-      std::min(std::max<std::uint64_t>(small_log_bytes, size.bytes) * state_share_ / whole_share, log_bytes_max() / 2);
-  const std::uint64_t entries_for_state =
-      config_.snapshot_entries_grow ? size.entries_worth_snapshot * state_share_ / whole_share : 0;
-  return (entries_ >= std::max(entries_threshold_, entries_for_state) ||
-          bytes_ >= std::min(bytes_threshold_, bytes_for_state)) &&
-         now >= not_before_ && !size.is_busy;
-}
-
-bool SnapshotPolicy::is_due_on_disk(std::uint64_t bytes, MonoTime now) const {
+SnapshotNeed SnapshotPolicy::need(std::uint64_t disk_bytes, MonoTime now) const {
   constexpr std::uint64_t small_bytes_on_disk = 768U << 20;  // A restart reads this much in six seconds at 125 MB/s.
-  if (is_in_progress_ || bytes < std::min(bytes_threshold_, small_bytes_on_disk / 2)) {
-    return false;
-  }
   const StateSize size = size_();
-  const std::uint64_t bytes_for_state =
-      std::max<std::uint64_t>(small_bytes_on_disk, size.bytes / 3) * state_share_ / whole_share;
-  return bytes >= std::min(bytes_threshold_, bytes_for_state) && now >= not_before_ && !size.is_busy;
+  if (now < not_before_ || size.is_busy) {
+    return SnapshotNeed::none;
+  }
+  const auto share = [this](std::uint64_t whole) { return whole * state_share_ / whole_share; };
+  const std::uint64_t entries_max =
+      std::max(entries_threshold_, config_.snapshot_entries_grow ? share(size.entries_worth_snapshot) : 0);
+  const std::uint64_t bytes_max = std::min(bytes_threshold_, share(std::max(small_log_bytes, size.bytes)));
+  const std::uint64_t disk_bytes_max = std::min(bytes_threshold_, share(std::max(small_bytes_on_disk, size.bytes / 3)));
+  const auto has_reached = [&](std::uint64_t times) {
+    return entries_ / times >= entries_max || bytes_ / times >= bytes_max ||
+           (!is_in_progress_ && disk_bytes / times >= disk_bytes_max);
+  };
+  // The other half of the log's memory is for the entries that arrive during the snapshot.
+  if (bytes_ >= log_bytes_max() / 2 || has_reached(2)) {
+    return SnapshotNeed::urgent;
+  }
+  return has_reached(1) ? SnapshotNeed::due : SnapshotNeed::none;
 }
 
 void SnapshotPolicy::on_begun() {

@@ -4,7 +4,7 @@
 //
 // The log may grow about as large as the state, so that writing snapshots costs no more than writing the log. A restart
 // loads all entries after the snapshot, so those entries must also fit in memory beside the state. The thresholds are
-// randomized so that the servers of a cluster do not all write their snapshots at once.
+// randomized so that the servers of a cluster rarely need their snapshots at once.
 
 #include <cstdint>
 #include <functional>
@@ -14,6 +14,9 @@
 #include "node/common/node_types.hpp"
 
 namespace quorate::node {
+
+// A snapshot that is due may wait for those of the peers. An urgent one may not.
+enum class SnapshotNeed : std::uint8_t { none, due, urgent };
 
 class SnapshotPolicy {
  public:
@@ -26,10 +29,12 @@ class SnapshotPolicy {
     ++entries_;
     bytes_ += sizeof(raft::Entry) + entry.command.size();
   }
-  [[nodiscard]] bool is_due(MonoTime now) const;
-  // Like is_due(), but for the `bytes` that the entries applied since the newest snapshot occupy on disk. A small write
-  // that is flushed alone occupies a whole block, and a restart has to read all those blocks.
-  [[nodiscard]] bool is_due_on_disk(std::uint64_t bytes, MonoTime now) const;
+  // A snapshot is urgent at twice a threshold, or when the log has half of its memory. `disk_bytes` is what the entries
+  // applied since the newest snapshot occupy on disk. A small write that is flushed alone occupies a whole block, and a
+  // restart has to read all those blocks.
+  [[nodiscard]] SnapshotNeed need(std::uint64_t disk_bytes, MonoTime now) const;
+  // Returns whether a snapshot is needed even without counting the disk.
+  [[nodiscard]] bool is_due(MonoTime now) const { return need(0, now) != SnapshotNeed::none; }
 
   // A snapshot that has begun either becomes durable or fails. After a failure, the next one is due in ten seconds.
   void on_begun();

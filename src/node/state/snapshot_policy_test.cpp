@@ -22,17 +22,40 @@ TEST(SnapshotPolicy, a_snapshot_is_due_by_the_configured_count_and_again_after_a
   EXPECT_TRUE(policy.is_due(after_ms(MonoTime{}, 10000)));
 }
 
+//
+TEST(SnapshotPolicy, a_snapshot_is_urgent_at_twice_its_threshold_or_with_half_of_the_memory) {
+  NodeConfig config;
+  config.snapshot_entries = 100;
+  SnapshotPolicy policy(config, [] { return StateSize{}; }, Prng(1));
+  const auto entries_until = [&policy](SnapshotNeed need) {
+    int applied = 0;
+    for (; applied < 1000 && policy.need(0, MonoTime{}) != need; ++applied) {
+      policy.count_applied({});
+    }
+    return applied;
+  };
+  const int threshold = entries_until(SnapshotNeed::due);
+  EXPECT_EQ(entries_until(SnapshotNeed::urgent), threshold);
+  policy.on_installed();
+  config.memory_bytes = 1;
+  raft::Entry large;
+  large.command = Blob::adopt(std::string(8U << 20, 'x'));
+  policy.count_applied(large);
+  EXPECT_EQ(policy.need(0, MonoTime{}), SnapshotNeed::urgent);
+}
+
 TEST(SnapshotPolicy, the_bytes_on_disk_are_bounded_although_the_entries_are_small) {
   constexpr std::uint64_t mebibyte = 1U << 20;
   NodeConfig config;
   StateSize size{.bytes = 1700 * mebibyte};
   const SnapshotPolicy policy(config, [&size] { return size; }, Prng(1));
-  EXPECT_FALSE(policy.is_due_on_disk(383 * mebibyte, MonoTime{}));
-  EXPECT_TRUE(policy.is_due_on_disk(768 * mebibyte, MonoTime{}));
+  EXPECT_EQ(policy.need(383 * mebibyte, MonoTime{}), SnapshotNeed::none);
+  EXPECT_NE(policy.need(768 * mebibyte, MonoTime{}), SnapshotNeed::none);
   size.bytes *= 10;
-  EXPECT_FALSE(policy.is_due_on_disk(768 * mebibyte, MonoTime{}));
+  EXPECT_EQ(policy.need(768 * mebibyte, MonoTime{}), SnapshotNeed::none);
   config.snapshot_log_bytes = 4 * mebibyte;
-  EXPECT_TRUE(SnapshotPolicy(config, [&size] { return size; }, Prng(1)).is_due_on_disk(4 * mebibyte, MonoTime{}));
+  EXPECT_NE(
+      SnapshotPolicy(config, [&size] { return size; }, Prng(1)).need(4 * mebibyte, MonoTime{}), SnapshotNeed::none);
 }
 
 TEST(SnapshotPolicy, a_log_that_exceeds_memory_counts_until_a_snapshot_is_durable) {

@@ -65,8 +65,12 @@ std::optional<std::uint64_t> StreamIntake::offer(formats::StreamWrites&& writes)
   return std::nullopt;
 }
 
-bool StreamIntake::has_waiting() const {
-  return std::ranges::any_of(queues_, [](const Queue& queue) { return !queue.commands.empty(); });
+std::size_t StreamIntake::waiting() const {
+  std::size_t count = 0;
+  for (const Queue& queue : queues_) {
+    count += queue.commands.size();
+  }
+  return count;
 }
 
 void StreamIntake::gather(OwnStream& own, raft::ProposalRoom room, std::vector<Blob>& into) {

@@ -38,7 +38,8 @@ class StreamIntake {
   // The other servers whose writes the last gather() took.
   [[nodiscard]] std::span<const NodeId> gathered_from() const { return gathered_from_; }
 
-  [[nodiscard]] bool has_waiting() const;
+  // The number of queued writes.
+  [[nodiscard]] std::size_t waiting() const;
 
  private:
   // The writes from one server that wait to be proposed.

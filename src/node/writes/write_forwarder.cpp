@@ -51,7 +51,7 @@ void WriteForwarder::abandon_refused_raises() {
         empty, {.kind = formats::abandoned_kind, .stream = facts.command.stream, .number = facts.command.number}, {});
     bytes = Blob::adopt(std::move(empty));
   }
-  if (own_.unresolved() == 0 && !intake_.has_waiting()) {
+  if (own_.unresolved() == 0 && intake_.waiting() == 0) {
     queued_level_ = 0;
   }
 }
@@ -70,6 +70,7 @@ void WriteForwarder::on_new_leader(bool was_leader) {
     own_.give_up_decisions();
   }
   intake_ = StreamIntake();
+  gatherer_ = BatchGatherer();
   syncs_ = SyncCounter();
   if (core_.leader() != core_.self()) {
     resend_all();
@@ -108,7 +109,10 @@ StreamTable WriteForwarder::streams_in_log() {
 
 void WriteForwarder::propose(bool must_wait) {
   own_.close_batch();
-  if (!must_wait) {
+  const bool is_held =
+      core_.leader() == core_.self() &&
+      gatherer_.holds(clock_.now(), own_.waiting() + intake_.waiting(), core_.commit_index(), core_.log().last().index);
+  if (!must_wait && !is_held) {
     intake_.gather(own_, core_.room(), proposal_);
   }
   if (queued_level_ > state_.feature_level()) [[unlikely]] {
@@ -117,6 +121,7 @@ void WriteForwarder::propose(bool must_wait) {
   if (!proposal_.empty()) {
     ensure(core_.propose(proposal_, clock_.log_time()).has_value(),
            "the core accepts a proposal that fits its reported capacity (R-317)");
+    gatherer_.on_proposed(clock_.now(), core_.log().last().index);
     for (const NodeId server : intake_.gathered_from()) {
       core_.await_commit(server);
     }

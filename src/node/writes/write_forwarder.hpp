@@ -16,6 +16,7 @@
 #include "node/common/node_types.hpp"
 #include "node/state/applied_state.hpp"
 #include "node/state/log_clock.hpp"
+#include "node/writes/batch_gatherer.hpp"
 #include "node/writes/stream_intake.hpp"
 #include "node/writes/sync_counter.hpp"
 #include "raft/core.hpp"
@@ -44,7 +45,7 @@ class WriteForwarder {
   // How many of this server's writes are not applied yet.
   [[nodiscard]] std::size_t unapplied() const { return own_.unresolved(); }
   // Whether any write, local or forwarded, waits to be proposed.
-  [[nodiscard]] bool has_waiting() const { return own_.waiting() > 0 || intake_.has_waiting(); }
+  [[nodiscard]] bool has_waiting() const { return own_.waiting() > 0 || intake_.waiting() > 0; }
 
   // Whether `command` is this server's oldest unapplied write. Returns false for a later duplicate in the log.
   [[nodiscard]] bool is_next(const formats::CommandHeader& command) const {
@@ -61,8 +62,11 @@ class WriteForwarder {
   // Call it whenever the term or the leader has changed.
   void on_new_leader(bool was_leader);
 
-  // Closes the current batch. A leader then proposes as much as its log accepts, unless `must_wait` is set.
+  // Closes the current batch. A leader then proposes as much as its log accepts, unless `must_wait` is set or
+  // the gatherer holds the writes.
   void propose(bool must_wait);
+  [[nodiscard]] BatchGatherer& gatherer() { return gatherer_; }
+  [[nodiscard]] const BatchGatherer& gatherer() const { return gatherer_; }
   // Sets the check that propose() runs on each raise of the feature level. A raise that fails it is abandoned.
   void check_raises_with(std::function<bool(std::uint32_t level)> may_raise) { may_raise_ = std::move(may_raise); }
   // Validates forwarded writes, so that nothing enters the log that a server could not apply (S-301).
@@ -90,6 +94,7 @@ class WriteForwarder {
   NodeStats& stats_;
   OwnStream own_;
   StreamIntake intake_;
+  BatchGatherer gatherer_;
   SyncCounter syncs_;
   std::uint64_t oldest_unapplied_ = 0;  // The number of the oldest unapplied write at `progress_at_`.
   MonoTime progress_at_{};

@@ -94,6 +94,7 @@ void MemberChecker::after_output(const node::Output& output) {
     }
   }
   note_staged(output);
+  check_held_writes();
   if (output.role) {
     around_.trace.role(id_, core_.role(), core_.term());
   }
@@ -158,6 +159,27 @@ void MemberChecker::after_turn(MonoTime now) {
   }
   check_quorum_contact();
   check_leader_progress();
+}
+
+// a leader holds writes for a bounded time, and wakes up to release them.
+void MemberChecker::check_held_writes() {
+  if (!subject_.node.writes().gatherer().deadline()) {
+    holds_writes_since_.reset();
+    return;
+  }
+  const MonoTime now = subject_.node.clock().now();
+  holds_writes_since_ = holds_writes_since_.value_or(now);
+  const std::int64_t held_us = elapsed_us(*holds_writes_since_, now);
+  if (around_.judges.checks("R-323") && held_us > node::BatchGatherer::hold_us_max) {
+    violate("R-323", fmt::format("has held writes for {} ms to gather a batch", held_us / 1000));
+  }
+}
+
+void MemberChecker::before_wait(MonoTime now, MonoTime until) const {
+  const std::optional<MonoTime> release = subject_.node.writes().gatherer().deadline();
+  if (release && around_.judges.checks("R-323") && until > std::max(now, *release)) {
+    violate("R-323", "sleeps beyond the time at which its held writes are due");
+  }
 }
 
 // F-108: a leader steps down if the network does not deliver its entries. This checks that the leader counts entries as

@@ -37,6 +37,8 @@ class MemberChecker {
   void after_output(const node::Output& output);
   void after_flush(raft::PersistToken token);
   void after_turn(MonoTime now);
+  // The member has asked to sleep until `until`, by its own clock.
+  void before_wait(MonoTime now, MonoTime until) const;
 
   // Returns the true simulated time of the node's last tick.
   [[nodiscard]] MonoTime ticked_at() const { return ticked_at_; }
@@ -45,6 +47,7 @@ class MemberChecker {
   void check_sender(NodeId from, const raft::Message& message);
   void note_staged(const node::Output& output);
   void note_role();
+  void check_held_writes();
   void check_undelivered() const;
   void check_quorum_contact() const;
   void check_leader_progress();
@@ -56,6 +59,7 @@ class MemberChecker {
 
   Surroundings around_;
   Subject subject_;
+  std::optional<MonoTime> holds_writes_since_;  // By the clock of the server.
   const raft::Core& core_ = subject_.node.core();
   const NodeId id_ = core_.self();
 

@@ -290,12 +290,16 @@ void Server::run_turn(host::Member::Wakeup wakeup) {
 void Server::schedule_turn() {
   constexpr std::int64_t wait_us_max = 200'000;  // Waits are limited, because the clock's rate may change.
   Process& process = *process_;
-  std::int64_t wait_us = elapsed_us(now(), process.member->next_turn(now()));
+  const MonoTime next_turn = process.member->next_turn(now());
+  process.checker->before_wait(now(), next_turn);
+  std::int64_t wait_us = elapsed_us(now(), next_turn);
   const bool has_output = is_in_slow_call() ? process.node->has_batch() : process.node->has_output();
   if (std::exchange(process.has_missed_turn, false) || has_output || peers().has_work()) {
     wait_us = busy_turn_us;
   } else if (wait_us <= 0) {
     wait_us = snapshot_turn_us;
+  } else if (process.node->writes().gatherer().deadline()) {
+    wait_us = std::min(clock_.world_us(wait_us) + 1, wait_us_max);  // This wait is shorter than a tick.
   } else {
     wait_us =
         std::max(std::min(clock_.world_us(wait_us) + 1, wait_us_max), around_.knobs.tick_us * 100 / speed_percent_);

@@ -19,7 +19,6 @@ constexpr std::uint64_t filter_probes = 7;
 // Only this many ancestors of a path, from the root down, go into the filter. This bounds the hashing per path.
 constexpr std::size_t ancestors_max = 16;
 
-constexpr int compression_level = 3;  // zstd's default.
 constexpr std::size_t checksum_bytes = sizeof(std::uint64_t);
 
 std::uint64_t key_as_changed(std::string_view path) {
@@ -104,7 +103,7 @@ std::string filter_of(const std::vector<std::uint64_t>& keys) {
 
 }  // namespace
 
-std::optional<std::string> pack_journal_body(ByteView body) {
+std::optional<std::string> pack_journal_body(ByteView body, int compression_level) {
   ByteView entries = body;
   std::vector<std::string_view> excluded;
   const auto keys = take_journal_exclusions(entries, excluded) ? keys_of(entries) : std::nullopt;

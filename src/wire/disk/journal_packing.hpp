@@ -13,8 +13,9 @@
 
 namespace quorate::wire {
 
-// Returns nothing if the body does not decode. The body has at most journal_packed_bytes_max bytes.
-[[nodiscard]] std::optional<std::string> pack_journal_body(ByteView body);
+// Returns nothing if the body does not decode. The body has at most journal_packed_bytes_max bytes. The level and its
+// default are zstd's.
+[[nodiscard]] std::optional<std::string> pack_journal_body(ByteView body, int compression_level = 3);
 inline constexpr std::size_t journal_packed_bytes_max = 16U << 20;
 // The only error is corrupt.
 Result<std::string> unpack_journal_body(ByteView packed);
