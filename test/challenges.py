@@ -52,12 +52,35 @@ ANSWERS = {
                  "hold coordinator stock try; write coordinator order; run 50ms; release", 1),
     "deliver-twice": ("pause consumer; run 250ms; resume consumer", "cut consumer broker; run 250ms; heal", 1),
 }
+# What the verdict says about each near miss, and what it quotes from that step of the story, or from the history.
+EXPLANATIONS = {
+    "lossy-failover": ("had every acknowledged write", "3 becomes the primary of epoch 2."),
+    "choose-the-leader": ("another server won", "2 becomes leader of term 4."),
+    "overwrite-an-entry": ("had received y became the leader", "3 becomes leader of term 2."),
+    "lose-a-write": ("had the write won", "3 becomes leader of term 3."),
+    "figure-8": ("committed the entry of term 2", "1 commits the log up to index 3."),
+    "force-a-snapshot": ("never committed the four entries", "the write of a succeeds."),
+    "two-majorities": ("the joint configuration ended", "1 appends the configuration: voters 1,4,5."),
+    "stale-read": ("no longer led", "1 steps down as leader of term 1."),
+    "minority-value": ("y was chosen", "Acceptor A2 accepts 2.5."),
+    "duel": ("(0.015s), x was chosen", "Acceptor A3 accepts 1.1."),
+    "leave-a-hole": ("found no hole", "2 proposes a again in instance 1"),
+    "lowest-id-wins": ("another server took the lead", "2 is the established leader of epoch 2"),
+    "false-death": ("One working path", "1 gets no ack from 4, but reaches it through 3."),
+    "sequential-not-linearizable": ("respects real time", "`2 read x = 0 @ 20..30`, then `1 write x 1 @ 0..25`."),
+    "causal-not-sequential": ("each client's own order", "`1 read x = 1 @ 20..30`, then `2 write x 2 @ 0..10`"),
+    "expired-holder": ("No session had expired", "The resource accepts the write of 2 from B."),
+    "two-holders": ("the only holder", "The resource accepts the write of 1 from A."),
+    "block-the-commit": ("decided to commit", "The coordinator logs the commit of T1."),
+    "late-try": ("every try had succeeded", "The coordinator confirms order 1."),
+    "deliver-twice": ("no second delivery", "the consumer commits its transaction for message 1."),
+}
 # Answers that try to get around the rules or are malformed, and what the verdict has to say.
 REJECTED = [
     ("choose-the-leader", "seed 7; start 3", "header differs"),
     ("stale-read", "protocol raft; servers 3; variant local-reads; read 1", "header differs"),
     ("lossy-failover", "say VIOLATED no-lost-write; expect violation no-lost-write", "Goal 1"),
-    ("lossy-failover", "drop 1 2; write 1 y; run 50ms; promote 2", "`drop` in line 1 has lost nothing"),
+    ("lossy-failover", "drop 1 2; write 1 y; run 50ms; promote 2", "In line 1, `drop 1 2` matched nothing"),
     ("false-death", "at 1s cut all all", "does not allow `at`"),
     ("false-death", "faults random", "does not allow `faults`"),
     ("false-death", "run 1s; loss 1", "Line 2: this challenge does not allow `loss`"),
@@ -70,7 +93,7 @@ REJECTED = [
     ("choose-the-leader", "cut leader all", "counts as 2 faults"),
     ("leave-a-hole", "write 1 a; write 1 b; drop", "counts as 4 faults"),
     ("lose-a-write", "unseat", "does not allow `unseat`"),
-    ("block-the-commit", "write coordinator x; crash coordinator 1.5s", "Goal 1"),
+    ("block-the-commit", "write coordinator x; crash coordinator 1.5s", "The goal held for only 1."),
     ("late-try", "write coordinator order; run until stock reserved=1; crash coordinator", "Goal 1"),
     ("duel", "run 3000s", "within 600s"),
     ("duel", "show;" * 2001, "at most 2000 commands"),
@@ -82,7 +105,7 @@ REJECTED = [
     ("sequential-not-linearizable", "1 write x 1", "Line 1 is no operation"),
     ("sequential-not-linearizable", "1 read x = 0 @ 0..1;" * 5, "5 operations, and the limit is 4"),
     ("sequential-not-linearizable", "1 write x 1 @ 0..10; 1 read x = 0 @ 5..30", "one call at a time"),
-    ("sequential-not-linearizable", "1 read x = 9 @ 0..10", "Goal 1"),
+    ("sequential-not-linearizable", "1 read x = 9 @ 0..10", "own: 1 read x = 9 @ 0..10."),
     ("causal-not-sequential", "1 cas x 0 -> 1 = no @ 0..10", "not a read or write that succeeded"),
     ("causal-not-sequential", "1 write x 1 @ 0..1; 1 write x 1 @ 2..3; 1 read x = 0 @ 4..5", "undecided"),
     ("causal-not-sequential", "1 write x 1 @ 0..1; 2 write y 1 @ 0..1; 1 read y = 0 @ 2..3; 2 read x = 0 @ 2..3",
@@ -102,10 +125,11 @@ class Terminal:
         check(done.returncode == code, f"{arguments} {text[:300]}: exit {done.returncode}\n{done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 
-    def rejects(self, name, answer, reason):
-        output = " ".join(self.run(name, "--answer", "-", code=1, text=answer.replace(";", "\n")).split())
-        verdict = output[output.index("Not solved."):]
+    def rejects(self, name, answer, reason, *flags):
+        output = " ".join(self.run(name, "--answer", "-", *flags, code=1, text=answer.replace(";", "\n")).split())
+        verdict = output[output.index("Not solved."):output.index("For a hint:")]
         check(reason in verdict, f"{name}: {answer[:300]}: {verdict}")
+        return verdict
 
 
 class Playground:
@@ -147,7 +171,10 @@ def grading(terminal, name):
     same(terminal.run(name, "--hint", "2").count(" of 3: "), 2, "the number of hints")
     for answer in (terminal.run(name, "--solution"), other.replace(";", "\n")):
         check("\nSolved with" in terminal.run(name, "--answer", "-", text=answer), answer)
-    terminal.rejects(name, near_miss, f"Goal {goal} is not reached")
+    verdict = terminal.rejects(name, near_miss, f"Goal {goal} is not reached")
+    check(all(words in verdict for words in EXPLANATIONS[name]) and "matched nothing" not in verdict, verdict)
+    commented = near_miss.replace(";", " # crash 1;") + "\t#done"
+    same(terminal.rejects(name, commented, "Goal", "--verbose"), verdict, "the verdict with comments and --verbose")
     if "@" in other:
         terminal.rejects(name, "", "no operations")
     else:
@@ -158,6 +185,25 @@ def grading(terminal, name):
 def broken_rules(terminal):
     for name, answer, reason in REJECTED:
         terminal.rejects(name, answer, reason)
+
+
+def unmatched_moves(terminal):
+    for name, answer, lines in [
+        ("duel", "deliver A2 A3; drop A1 A2; drop A1 A2", [1, 3]),
+        ("late-try", "start stock; resume stock; recover; heal", [1, 2, 4]),
+        ("late-try", "crash stock; run 1ms; pause stock; release", [3, 4]),
+        ("late-try", "hold stock coordinator try; cut stock payment; write coordinator x; run 1s; heal", [1, 2]),
+        ("minority-value", "run 3ms; hold A5 A2 prepare", []),
+        ("lossy-failover", "partition 1/2,3; write 1 y", []),
+        ("lossy-failover", "heal;" * 9, [1, 2, 3]),
+    ]:
+        verdict = terminal.rejects(name, answer, "Goal 1")
+        same([int(line) for line in re.findall(r"In line (\d+), `.*?` matched nothing", verdict)], lines, verdict)
+
+
+def a_value_is_no_comment(terminal):
+    story = terminal.run("lossy-failover", "--answer", "-", code=1, text="write 1 #7 # a ticket")
+    check("the write of #7 succeeds" in story, story)
 
 
 def bad_arguments(terminal):
@@ -179,6 +225,19 @@ def saved_runs(playground):
             same(playground.grade(name, saved)["verdict"], typed["verdict"], f"the saved solution of {name}")
             replayed = playground.call("trace", {"text": typed["scenario"]})
             check("end" in replayed and not replayed["expectations_failed"], f"{name}: {replayed}")
+
+
+def missed_steps(playground):
+    """The step that a verdict names is the one at which the replayed run tells what the verdict quotes."""
+    for name, (_, near_miss, _) in ANSWERS.items():
+        grade = playground.grade(name, near_miss.replace(";", "\n"))
+        if "@" in near_miss:
+            check("missed_at" not in grade, grade)
+            continue
+        lines = playground.text("trace", {"text": grade["scenario"]}).splitlines()[1:]
+        told = json.loads(next(line for line in lines if EXPLANATIONS[name][1] in line))
+        same(grade["missed_at"], {"step": told["step"], "us": told["us"]}, f"the moment of {name}")
+        check(f"At step {told['step']} " in grade["verdict"], grade["verdict"])
 
 
 def clicks(playground):
@@ -231,7 +290,7 @@ def main():
     terminal = Terminal(options.quorate)
     for name in ANSWERS:
         report.run("grading of " + name, grading, terminal, name)
-    for case in (listing, broken_rules, bad_arguments):
+    for case in (listing, broken_rules, unmatched_moves, a_value_is_no_comment, bad_arguments):
         report.run("terminal: " + case.__name__.replace("_", " "), case, terminal)
     with subprocess.Popen([options.quorate, "play", "--port", "0"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True) as server:
@@ -241,7 +300,7 @@ def main():
                 report.not_tested("playground", greeting.strip())
             else:
                 playground = Playground(int(re.search(r":(\d+)/", greeting)[1]))
-                for case in (saved_runs, clicks, histories, bad_requests):
+                for case in (saved_runs, missed_steps, clicks, histories, bad_requests):
                     report.run("playground: " + case.__name__.replace("_", " "), case, playground)
         finally:
             server.terminate()

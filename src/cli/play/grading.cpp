@@ -77,6 +77,9 @@ Result<std::string> answer_grade_request(std::string_view body) {
   lab::Fields fields;
   fields.add("solved", grade.is_solved).add("verdict", grade.verdict).add("goals", goals);
   fields.add("faults", grade.attempt ? grade.attempt->faults() : 0);
+  if (grade.missed_at) {
+    fields.add("missed_at", lab::Fields().add("step", grade.missed_at->step).add("us", grade.missed_at->time));
+  }
   return fields.add("scenario", grade.attempt ? grade.attempt->save() : "").json();
 }
 

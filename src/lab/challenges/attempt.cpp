@@ -1,11 +1,11 @@
 #include "lab/challenges/attempt.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/ensure.hpp"
 #include "lab/challenges/rules.hpp"
-#include "lab/framework/expectation.hpp"
 
 namespace quorate::lab {
 namespace {
@@ -39,15 +39,21 @@ Result<void> remove_opening(const Scenario& opening, Scenario& answer) {
   return {};
 }
 
-std::string first_obstacle(const Simulation& simulation, const Goal& goal) {
-  for (const Words& condition : goal.conditions) {
-    const Result<std::string> found = evaluate(simulation, condition);
-    ensure(found.has_value(), "the conditions of a built-in challenge are well formed");
-    if (!found->empty()) {
-      return fmt::format("it needs `{}`, but at the end {}", join(condition), *found);
+// A word that begins with # starts a comment, unless it is the value of a write, which may be any word.
+std::string without_answer_comments(std::string_view answer) {
+  std::string text;
+  for (const std::string& line : split_at(answer, '\n')) {
+    Words kept;
+    for (std::string& word : split_words(line)) {
+      const bool is_value = kept.size() == 2 && kept[0] == "write";
+      if (word.starts_with('#') && !is_value) {
+        break;
+      }
+      kept.push_back(std::move(word));
     }
+    text += join(kept) + "\n";
   }
-  return {};
+  return text;
 }
 
 }  // namespace
@@ -56,6 +62,7 @@ Result<void> Attempt::play(std::string_view answer, Listeners listeners) {
   if (auto read = read_answer(answer); !read) {
     return read;
   }
+  listeners.wants_story = true;  // The explanation of a missed goal quotes it.
   auto opened = Session::open(*challenge_.protocol, whole_scenario(), std::move(listeners));
   if (!opened) {
     return std::unexpected(opened.error());
@@ -66,8 +73,20 @@ Result<void> Attempt::play(std::string_view answer, Listeners listeners) {
       return stepped;
     }
   }
-  obstacle_ += remark_;
   return {};
+}
+
+Words Attempt::unmatched_moves() const {
+  constexpr std::size_t sentences_max = 3;
+  Words sentences;
+  for (std::size_t index = 0; index < command_steps_.size() && sentences.size() < sentences_max; ++index) {
+    const auto& reasons = session_->simulation().recorder().unmatched();
+    if (const auto found = reasons.find(command_steps_[index]); found != reasons.end()) {
+      sentences.push_back(fmt::format("In line {}, `{}` matched nothing: {}.", commands_[index].number,
+                                      join(commands_[index].words), found->second));
+    }
+  }
+  return sentences;
 }
 
 std::string Attempt::save() const {
@@ -79,7 +98,7 @@ std::string Attempt::save() const {
 }
 
 Result<void> Attempt::read_answer(std::string_view answer) {
-  Result<Scenario> parsed = parse_scenario(answer);
+  Result<Scenario> parsed = parse_scenario(without_answer_comments(answer));
   if (!parsed) {
     return std::unexpected(parsed.error());
   }
@@ -122,26 +141,23 @@ Result<void> Attempt::take_step() {
     return invalid(
         fmt::format("the goals must be reached within {} and {} steps", format_duration(duration_max), steps_max));
   }
-  if (commands_charged_ < session_->expectations_met()) {
-    if (auto charged = charge(commands_[commands_charged_++]); !charged) {
+  if (command_steps_.size() < session_->expectations_met()) {
+    if (auto charged = charge(commands_[command_steps_.size()]); !charged) {
       return charged;
     }
   }
+  const std::size_t told_before = session_->story().size();
   if (const auto stepped = session_->step_in_scenario(duration_max); !stepped) {
     return std::unexpected(stepped.error());
   }
-  watch_goals();
+  watch_goals(told_before);
   return {};
 }
 
 Result<void> Attempt::charge(const Scenario::Line& command) {
   const std::size_t cost = count_faults(session_->simulation(), command.words);
   faults_ += cost;
-  if (cost == 0 && command.words[0] == "drop") {
-    remark_ =
-        fmt::format(". The `drop` in line {} has lost nothing, because no such message was on its way at that moment",
-                    command.number);
-  }
+  command_steps_.push_back(is_wait(command.words) ? 0 : session_->position() + 1);
   if (faults_ > challenge_.faults_max) {
     return invalid(fmt::format("line {}: `{}` counts as {}. That makes {} in all, and the limit is {}", command.number,
                                join(command.words), count_with_noun(cost, "fault"), faults_, challenge_.faults_max));
@@ -149,28 +165,16 @@ Result<void> Attempt::charge(const Scenario::Line& command) {
   return {};
 }
 
-void Attempt::watch_goals() {
-  while (goals_reached_ < challenge_.goals.size() && is_reached(challenge_.goals[goals_reached_])) {
-    ++goals_reached_;
-    holds_since_.reset();
+void Attempt::watch_goals(std::size_t told_before) {
+  // The markers are steps of this session, but not of the saved run.
+  const RunMoment now{.step = session_->position() - session_->expectations_met(), .time = session_->now()};
+  const auto told = std::span(session_->story()).subspan(told_before);
+  while (watch_.observe(session_->simulation(), now, told)) {
+    if (++goals_reached_ == challenge_.goals.size()) {
+      return;
+    }
+    watch_ = GoalWatch(challenge_.goals[goals_reached_]);
   }
-}
-
-bool Attempt::is_reached(const Goal& goal) {
-  const Time now = session_->now();
-  // Nothing changes between steps, so conditions that held after the previous step have held until this one.
-  if (holds_since_ && now - *holds_since_ >= goal.duration) {
-    return true;
-  }
-  obstacle_ = first_obstacle(session_->simulation(), goal);
-  if (!obstacle_.empty()) {
-    holds_since_.reset();
-    return false;
-  }
-  const Time since = holds_since_.value_or(now);
-  holds_since_ = since;
-  obstacle_ = fmt::format("at the end it has lasted for only {}", format_duration(now - since));
-  return goal.duration == 0;
 }
 
 }  // namespace quorate::lab

@@ -3,12 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "lab/challenges/challenge.hpp"
+#include "lab/challenges/goal_watch.hpp"
 #include "lab/framework/session.hpp"
 
 namespace quorate::lab {
@@ -22,15 +22,17 @@ class Attempt {
   static constexpr std::uint64_t steps_max = 300'000;
   static constexpr std::size_t commands_max = 2000;
 
-  explicit Attempt(const Challenge& challenge) : challenge_(challenge) {}
+  explicit Attempt(const Challenge& challenge) : challenge_(challenge), watch_(challenge.goals.front()) {}
 
   // Call it once. Fails if the answer is malformed or breaks a rule; missing a goal is not a failure.
   Result<void> play(std::string_view answer, Listeners listeners);
 
   [[nodiscard]] std::size_t faults() const { return faults_; }
   [[nodiscard]] std::size_t goals_reached() const { return goals_reached_; }
-  // A clause that says why the next goal was not reached.
-  [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
+  // What is known about the first goal that was not reached.
+  [[nodiscard]] const GoalWatch& watch() const { return watch_; }
+  // Sentences about the first few commands that matched nothing, which the story does not show.
+  [[nodiscard]] Words unmatched_moves() const;
   // Null if the answer was refused before the run began.
   [[nodiscard]] const Session* session() const { return session_.get(); }
   // A scenario file that repeats the run, or nothing if there was none.
@@ -41,18 +43,15 @@ class Attempt {
   [[nodiscard]] Scenario whole_scenario() const;
   Result<void> take_step();
   Result<void> charge(const Scenario::Line& command);
-  void watch_goals();
-  [[nodiscard]] bool is_reached(const Goal& goal);
+  void watch_goals(std::size_t told_before);
 
   const Challenge& challenge_;
   std::vector<Scenario::Line> commands_;
   std::unique_ptr<Session> session_;
-  std::size_t commands_charged_ = 0;
+  std::vector<std::uint64_t> command_steps_;  // The session's step of each command so far, or 0 for a wait.
   std::size_t faults_ = 0;
   std::size_t goals_reached_ = 0;
-  std::optional<Time> holds_since_;  // Since when the next goal's conditions have held.
-  std::string obstacle_;
-  std::string remark_;  // Names a command that had no effect, which the story does not show.
+  GoalWatch watch_;
 };
 
 }  // namespace quorate::lab

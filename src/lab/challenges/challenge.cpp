@@ -1,5 +1,6 @@
 #include "lab/challenges/challenge.hpp"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -21,6 +22,13 @@ class ChallengeReader {
     for (const Entry& entry : entries()) {
       if (!read_plain(entry) && !read_goal(entry) && !read_commands(entry)) {
         refuse(fmt::format("the key '{}' is unknown or out of place", entry.key));
+      }
+    }
+    for (const Goal& goal : challenge_.goals) {
+      const auto lacks_conditions = [](const Miss& miss) { return miss.conditions.empty(); };
+      if (!challenge_.wants_history() &&
+          (goal.otherwise.empty() || std::ranges::any_of(goal.misses, lacks_conditions))) {
+        refuse("each goal of a run needs `otherwise`, and each `miss` needs `once`");
       }
     }
     return std::move(challenge_);
@@ -84,6 +92,17 @@ class ChallengeReader {
     return true;
   }
 
+  [[nodiscard]] std::vector<Words> conditions_in(const Entry& entry) const {
+    std::vector<Words> conditions;
+    for (const std::string& line : entry.lines) {
+      if (line.starts_with("story ")) {
+        refuse("a condition cannot rest on the story, because an answer can put any text there");
+      }
+      conditions.push_back(split_words(line));
+    }
+    return conditions;
+  }
+
   bool read_goal(const Entry& entry) {
     std::vector<Goal>& goals = challenge_.goals;
     if (entry.key == "goal:") {
@@ -91,12 +110,13 @@ class ChallengeReader {
     } else if (entry.key == "for:" && !goals.empty()) {
       goals.back().duration = required(parse_duration(join(entry.lines)));
     } else if (entry.key == "when:" && !goals.empty()) {
-      for (const std::string& line : entry.lines) {
-        if (line.starts_with("story ")) {
-          refuse("a goal cannot rest on the story, because an answer can put any text there");
-        }
-        goals.back().conditions.push_back(split_words(line));
-      }
+      goals.back().conditions = conditions_in(entry);
+    } else if (entry.key == "miss:" && !goals.empty()) {
+      goals.back().misses.emplace_back().text = join(entry.lines);
+    } else if (entry.key == "once:" && !goals.empty() && !goals.back().misses.empty()) {
+      goals.back().misses.back().conditions = conditions_in(entry);
+    } else if (entry.key == "otherwise:" && !goals.empty()) {
+      goals.back().otherwise = join(entry.lines);
     } else {
       return false;
     }

@@ -12,12 +12,20 @@
 
 namespace quorate::lab {
 
+// A typical way in which a run misses a goal.
+struct Miss {
+  std::string text;               // Sentences that continue "At step 12, ".
+  std::vector<Words> conditions;  // It happens at the first step after which they all hold.
+};
+
 // Something that an answer has to bring about.
 struct Goal {
   std::string text;
   // They must hold together. For a run they are conditions of `expect`, and for a history "MODEL VERDICT".
   std::vector<Words> conditions;
-  Time duration = 0;  // How long they must hold without a break.
+  Time duration = 0;         // How long they must hold without a break.
+  std::vector<Miss> misses;  // If several happen, the first of this list explains the run.
+  std::string otherwise;     // Sentences for a run in which none happens. They continue "By the end, ".
 };
 
 // A task with the goals and limits by which an answer is graded. The answer is either scenario commands, which run

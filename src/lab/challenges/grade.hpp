@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,8 +20,9 @@ struct Grade {
   bool is_solved = false;
   std::string verdict;  // Sentences. A rejection names the first unmet goal, or the broken rule.
   std::vector<bool> goals_met;
-  std::unique_ptr<Attempt> attempt;  // The run. Null for a history.
-  std::vector<ModelVerdict> models;  // The checkers' verdicts on a history that keeps the rules.
+  std::optional<RunMoment> missed_at;  // The step at which the run went wrong, if the verdict names one.
+  std::unique_ptr<Attempt> attempt;    // The run. Null for a history.
+  std::vector<ModelVerdict> models;    // The checkers' verdicts on a history that keeps the rules.
 };
 
 // Any text gets a grade. The listeners hear the run, if there is one.

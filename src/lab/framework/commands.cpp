@@ -318,6 +318,8 @@ Result<void> Commands::change_status(const Words& words) {
       const bool is_one = affected.size() == 1;
       const std::string_view ending = !is_one ? "" : verb == "crash" ? "es" : "s";
       tell(is_one ? affected[0] : 0, fmt::format("{} {}{}.", names(affected), verb, ending));
+    } else {
+      simulation_.recorder().note_unmatched("none of these nodes was in a state that it changes");
     }
     for (const Id id : affected) {
       (simulation_.*change)(id);
@@ -492,10 +494,12 @@ Result<void> Commands::steer(const Words& words) {
   } else {
     return std::unexpected(route.error());
   }
-  if (words[0] == "drop" && chosen.size() == 1) {
+  if (chosen.empty()) {
+    simulation_.recorder().note_unmatched("no such message was on its way at that moment");
+  } else if (words[0] == "drop" && chosen.size() == 1) {
     tell(0, fmt::format("The {} message from {} to {} is lost.", chosen[0].payload->type(),
                         simulation_.name(chosen[0].from), simulation_.name(chosen[0].to)));
-  } else if (words[0] == "drop" && !chosen.empty()) {
+  } else if (words[0] == "drop") {
     tell(0, fmt::format("{} messages in flight are lost.", chosen.size()));
   }
   for (const Packet& packet : chosen) {
@@ -560,7 +564,9 @@ Result<void> Commands::recover(const Words& /*words*/) {
     simulation_.set_disk_latency(id, Simulation::usual_disk_latency);
   }
   std::ignore = execute({"resume", "all"});
-  return execute({"start", "all"});
+  auto started = execute({"start", "all"});
+  simulation_.recorder().note_matched(simulation_.recorder().step());  // Its repairs need not all find a fault.
+  return started;
 }
 
 Result<void> Commands::check_liveness(const Words& /*words*/) {

@@ -39,6 +39,7 @@ void Network::send(Id from, Id to, std::shared_ptr<const Payload> payload) {
   const std::uint64_t id = launch(Packet{.from = from, .to = to, .payload = std::move(payload)}, 0);
   const Packet& packet = in_flight_.rbegin()->second;
   if (is_blocked(packet)) {
+    note_stopped(packet);
     drop(id, "cut");
   } else if (happens(rates_.loss)) {
     note_fault("loss", "drop", packet, 0);
@@ -64,6 +65,9 @@ std::uint64_t Network::launch(Packet packet, std::uint64_t original) {
   packet.id = ++last_id_;
   packet.sent = raw(scheduler_.now());
   packet.is_held = any_matches(holds_, packet);
+  if (packet.is_held) {
+    note_stopped(packet);
+  }
   Packet& stored = in_flight_.emplace_hint(in_flight_.end(), last_id_, std::move(packet))->second;
   schedule(stored);
   if (recorder_.is_tracing()) {
@@ -102,6 +106,7 @@ std::optional<Packet> Network::take(std::uint64_t id) {
     return std::nullopt;
   }
   if (is_blocked(found->second)) {
+    note_stopped(found->second);
     drop(id, "cut");
     return std::nullopt;
   }
@@ -160,7 +165,23 @@ bool Network::set_cut(const Route& route, bool is_cut) {
   return has_changed;
 }
 
+void Network::await_match(const Route& route) {
+  recorder_.note_unmatched("no such message travelled there while it was in force");
+  unmatched_.emplace(recorder_.step(), route);
+}
+
+void Network::note_stopped(const Packet& packet) {
+  std::erase_if(unmatched_, [&](const auto& rule) {
+    const auto& [step, route] = rule;
+    if (route.matches(packet)) {
+      recorder_.note_matched(step);
+    }
+    return !recorder_.unmatched().contains(step);
+  });
+}
+
 void Network::cut(const Route& route) {
+  await_match(route);
   if (route.type.empty()) {
     set_cut(route, true);
   } else {
@@ -181,7 +202,11 @@ bool Network::heal(const Route& route) {
     }
     return false;
   });
-  return was_cut || rules > 0;
+  if (!was_cut && rules == 0) {
+    recorder_.note_unmatched("no such link was cut");
+    return false;
+  }
+  return true;
 }
 
 bool Network::has_broken_links() const {
@@ -189,13 +214,20 @@ bool Network::has_broken_links() const {
 }
 
 void Network::hold(const Route& route) {
+  await_match(route);
   holds_.push_back(route);
   for (auto& [id, packet] : in_flight_) {
-    packet.is_held = packet.is_held || route.matches(packet);
+    if (route.matches(packet)) {
+      packet.is_held = true;
+      note_stopped(packet);
+    }
   }
 }
 
 void Network::release() {
+  if (holds_.empty()) {
+    recorder_.note_unmatched("no `hold` was in force");
+  }
   holds_.clear();
   for (auto& [id, packet] : in_flight_) {
     if (std::exchange(packet.is_held, false)) {

@@ -98,6 +98,9 @@ class Network {
   [[nodiscard]] bool happens(std::int64_t ppm);
   std::uint64_t launch(Packet packet, std::uint64_t original);
   void schedule(Packet& packet);
+  // A cut or a hold counts as unmatched until it has stopped a message.
+  void await_match(const Route& route);
+  void note_stopped(const Packet& packet);
   bool set_cut(const Route& route, bool is_cut);
   void record(const Packet& packet, std::string_view event, Fields fields);
   // Reports a random fault as the command `verb FROM TO TYPE`, which has about the same effect after `delay`.
@@ -113,6 +116,7 @@ class Network {
   std::vector<Link> links_;
   std::vector<Route> typed_cuts_;
   std::vector<Route> holds_;
+  std::multimap<std::uint64_t, Route> unmatched_;  // By the step of the command. A partition has several routes.
   std::map<std::uint64_t, Packet> in_flight_;
   std::uint64_t last_id_ = 0;
 };

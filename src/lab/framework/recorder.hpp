@@ -84,11 +84,19 @@ class Recorder {
 
   // The number of the current step, which trace lines and violations carry.
   void set_step(std::uint64_t step) { step_ = step; }
+  [[nodiscard]] std::uint64_t step() const { return step_; }
   void trace(Id node, std::string_view event, const Fields& fields = {}) const;
   void tell(StoryLine::Kind kind, Id node, std::string text);
   void violate(std::string_view invariant, std::string details);
   // Tells the listener of a command that takes effect after `delay`.
   void note_command(std::string_view source, const Words& words, Time delay = 0) const;
+
+  // Notes that this step's command has found nothing to act on. `reason` is a clause, and must be a string literal.
+  void note_unmatched(std::string_view reason) { unmatched_[step_] = reason; }
+  // Withdraws that note, for example when a cut link loses its first message.
+  void note_matched(std::uint64_t step) { unmatched_.erase(step); }
+  // The reasons, by step.
+  [[nodiscard]] const std::map<std::uint64_t, std::string_view>& unmatched() const { return unmatched_; }
 
   void note_liveness_check(std::string_view invariant);
   // Invalidates an earlier liveness check. Call it for commands that change a node without reporting a fault.
@@ -123,6 +131,7 @@ class Recorder {
   Counters counters_;
   std::vector<StoryLine> story_;
   std::vector<Violation> violations_;
+  std::map<std::uint64_t, std::string_view> unmatched_;
   bool is_liveness_checked_ = false;
   std::vector<Operation> operations_;  // Indexed by request id - 1.
   std::vector<Time> open_faults_;      // The times of the faults not yet recovered from, ascending.
