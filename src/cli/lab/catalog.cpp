@@ -115,6 +115,11 @@ std::string explain_lab_protocol(const lab::Protocol& protocol) {
   for (const lab::Command& command : protocol.commands) {
     commands.push_back({command.name + " " + command.arguments, command.summary});
   }
+  std::vector<lab::Named> messages;
+  messages.reserve(protocol.legend.size());
+  for (const auto& [type, label, summary] : protocol.legend) {
+    messages.push_back({std::string(type), fmt::format("{}{}{}", label, label.empty() ? "" : ". ", summary)});
+  }
   const lab::Words faults = survived_faults(protocol.survives);
   std::string text = fmt::format("{}: {}\n", protocol.name, protocol.summary);
   text +=
@@ -123,6 +128,7 @@ std::string explain_lab_protocol(const lab::Protocol& protocol) {
   text += fmt::format("Message types: {}.\n", fmt::join(protocol.message_types, ", "));
   text += catalog_section("What it promises", catalog_items(protocol.promises));
   text += catalog_section("What it does not promise", catalog_items(protocol.limits));
+  text += catalog_section("Messages", messages);
   text += catalog_section("Invariants", protocol.invariants);
   text += catalog_section("Scenarios (--scenario NAME)", scenarios);
   text += catalog_section("Wrong variants (--variant NAME)", protocol.variants);

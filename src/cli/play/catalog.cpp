@@ -42,7 +42,11 @@ lab::Fields describe_protocol(const lab::Protocol& protocol) {
   const auto describe_command = [](const lab::Command& command) {
     return name_and_summary(command).add("arguments", command.arguments);
   };
+  const auto describe_message = [](const lab::LegendEntry& entry) {
+    return lab::Fields().add("type", entry.type).add("label", entry.label).add("summary", entry.summary);
+  };
   lab::Fields fields = name_and_summary(protocol);
+  fields.add("legend", describe_each(protocol.legend, describe_message));
   fields.add("promises", protocol.promises).add("limits", protocol.limits);
   fields.add("servers_min", protocol.servers_min).add("servers_max", std::min(protocol.servers_max, run_servers_max));
   fields.add("invariants", describe_each(protocol.invariants, name_and_summary<lab::Named>));

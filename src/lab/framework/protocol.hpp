@@ -122,6 +122,13 @@ struct Command {
   std::string summary;
 };
 
+// Explains a type of message to a reader who knows the protocol from its paper.
+struct LegendEntry {
+  std::string_view type;   // As scenarios and traces write it.
+  std::string_view label;  // The paper's name, which pictures show. Empty if they show the type.
+  std::string_view summary;
+};
+
 // The schedule of a run without a scenario. Faults and the workload run for `busy`. Then all faults are repaired, and
 // the cluster runs undisturbed for `quiet`.
 struct RandomRun {
@@ -141,6 +148,7 @@ struct Protocol {
   std::vector<Named> variants;
   std::vector<std::string_view> message_types;  // Every Payload::type(). A scenario that names another is refused.
   std::vector<std::string_view> counters;       // Every name that World::count() gets.
+  std::vector<LegendEntry> legend;              // Empty, or one entry for each of the message types.
   std::vector<Parameter> parameters;
   std::vector<Command> commands;
   Id servers = 3;

@@ -109,6 +109,22 @@ class Parliament final : public Cluster {
   bool has_reads_;
 };
 
+std::vector<LegendEntry> multi_paxos_legend() {
+  return {
+      {"prepare", "", "Phase 1a, the prepare request: asks the acceptors to refuse lower ballots."},
+      {"promise", "", "Phase 1b: gives that promise, and reports what the acceptor has accepted."},
+      {"accept", "", "Phase 2a, the accept request: proposes a value in a ballot."},
+      {"accepted", "", "Phase 2b: the acceptor has stored the proposal."},
+      {"refusal", "",
+       "Names the higher ballot that the acceptor has promised. The paper suggests it as an optimisation."},
+      {"question", "", "A learner asks what is chosen. The paper gives this message no name."},
+      {"chosen", "", "Tells a learner what is chosen. The paper gives this message no name."},
+      {"heartbeat", "", "Shows that the leader is alive. The paper leaves the election of a leader open."},
+      {"heartbeat-reply", "", "Answers a heartbeat. Only a leader with a lease or a quorum check would need it."},
+      {"commit", "", "Announces chosen instances at once. The paper has no such message."},
+  };
+}
+
 }  // namespace
 }  // namespace multi_paxos
 
@@ -127,6 +143,7 @@ Protocol multi_paxos_protocol() {
       "A write that fails at a change of leader may still be chosen.",
       "This implementation has a fixed membership and no leases; reads go through the log."};
   protocol.message_types = types_of(multi_paxos::Message{});
+  protocol.legend = multi_paxos::multi_paxos_legend();
   protocol.counters = {"phase-1", "phase-2", "no-ops"};
   protocol.invariants = Ledger::invariants();
   protocol.invariants.push_back(

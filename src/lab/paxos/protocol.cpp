@@ -112,6 +112,19 @@ Result<std::unique_ptr<Cluster>> create_synod(World& world, const Setup& setup) 
   return std::make_unique<Synod>(world, setup, options);
 }
 
+std::vector<LegendEntry> paxos_legend() {
+  return {
+      {"prepare", "", "Phase 1a, the prepare request: asks the acceptors to refuse lower ballots."},
+      {"promise", "", "Phase 1b: gives that promise, and reports what the acceptor has accepted."},
+      {"accept", "", "Phase 2a, the accept request: proposes a value in a ballot."},
+      {"accepted", "", "Phase 2b: the acceptor has stored the proposal."},
+      {"refusal", "",
+       "Names the higher ballot that the acceptor has promised. The paper suggests it as an optimisation."},
+      {"question", "", "A learner asks what is chosen. The paper gives this message no name."},
+      {"chosen", "", "Tells a learner what is chosen. The paper gives this message no name."},
+  };
+}
+
 }  // namespace
 }  // namespace basic_paxos
 
@@ -131,6 +144,7 @@ Protocol paxos_protocol() {
       "It chooses one value. Each further value needs an instance of its own, with both phases.",
       "It does not survive an acceptor that loses its disk or lies."};
   protocol.message_types = {basic_paxos::Packet::types.begin(), basic_paxos::Packet::types.end()};
+  protocol.legend = basic_paxos::paxos_legend();
   protocol.counters = {"phase-1", "phase-2"};
   protocol.invariants = basic_paxos::Checker::invariants();
   protocol.invariants.push_back({"termination", "After the faults have ended, every proposer learns a value."});

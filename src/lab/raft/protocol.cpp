@@ -279,6 +279,31 @@ Result<std::unique_ptr<Cluster>> create_raft_cluster(World& world, const Setup& 
   return std::make_unique<RaftCluster>(world, setup);
 }
 
+std::vector<LegendEntry> raft_legend() {
+  return {
+      {"vote", "RequestVote", "A candidate asks for a vote, and names the last entry of its log."},
+      {"vote-reply", "RequestVote reply", "Grants or refuses the vote."},
+      {"append", "AppendEntries",
+       "The leader sends entries, the index and term of the one before them, and its commit index."},
+      {"append-reply", "AppendEntries reply", "Says how far the logs agree, or where the leader should try next."},
+      {"heartbeat", "",
+       "Keeps followers from starting an election. The paper uses an empty AppendEntries; a separate message need not "
+       "wait behind large entries."},
+      {"heartbeat-reply", "", "Confirms that the sender still follows this leader."},
+      {"commit", "",
+       "An empty AppendEntries that announces a new commit index at once, and gets no reply. In the paper, that news "
+       "waits for the next AppendEntries."},
+      {"snapshot", "InstallSnapshot", "Carries a part of the snapshot to a follower that needs deleted entries."},
+      {"snapshot-reply", "InstallSnapshot reply", "Names the byte that the follower wants next."},
+      {"pre-vote", "PreVote", "A trial RequestVote that changes no term. The dissertation adds it."},
+      {"pre-vote-reply", "PreVote reply", "Says whether the server would grant its vote."},
+      {"timeout-now", "TimeoutNow", "The leader tells its successor to start an election. The dissertation adds it."},
+      {"read-index", "ReadIndex",
+       "A follower asks how far it must apply the log before it answers a read. The dissertation adds it."},
+      {"read-index-reply", "ReadIndex reply", "Names that index, once the leader is sure that it still leads."},
+  };
+}
+
 }  // namespace
 }  // namespace raft_lab
 
@@ -300,12 +325,14 @@ Protocol raft_protocol() {
       "It does not survive servers that lie, or disks that lose synced data.",
   };
   protocol.message_types = sim::raft_message_types();
+  protocol.legend = raft_lab::raft_legend();
   protocol.invariants = {
-      {"election-safety", "At most one leader is elected in a term."},
+      {"election-safety", "Election Safety: at most one leader is elected in a term."},
       {"one-vote-per-term", "A server votes for at most one candidate in a term."},
-      {"log-matching", "Logs that have an entry with the same index and term are identical up to that entry."},
-      {"leader-completeness", "A leader has every entry that was committed in an earlier term."},
-      {"state-machine-safety", "No two servers commit different entries at the same index."},
+      {"log-matching",
+       "Log Matching: logs that have an entry with the same index and term are identical up to that entry."},
+      {"leader-completeness", "Leader Completeness: a leader has every entry that was committed in an earlier term."},
+      {"state-machine-safety", "State Machine Safety: no two servers commit different entries at the same index."},
       {"durability", "An entry that a server has acknowledged survives its crash."},
   };
   std::ranges::copy(ReplyChecker::invariants(ReplyChecker::Reads::linearizable),

@@ -117,6 +117,32 @@ Result<std::unique_ptr<Cluster>> create_ensemble(World& world, const Setup& setu
   return std::make_unique<Ensemble>(world, setup);
 }
 
+std::vector<LegendEntry> zab_legend() {
+  return {
+      {"vote", "",
+       "A notification of ZooKeeper's FastLeaderElection, with the best candidate that the sender knows. The paper "
+       "leaves the election open."},
+      {"followerinfo", "", "CEPOCH in the paper: a follower reports the last epoch that it has accepted."},
+      {"newepoch", "", "NEWEPOCH in the paper: the leader proposes a later epoch."},
+      {"ackepoch", "", "ACK-E in the paper: the follower accepts that epoch, and says how recent its history is."},
+      {"trunc", "", "ZooKeeper's TRUNC deletes proposals that the leader lacks."},
+      {"diff", "", "ZooKeeper's DIFF carries proposals that the follower lacks."},
+      {"snap", "", "ZooKeeper's SNAP carries the whole state."},
+      {"newleader", "",
+       "NEWLEADER ends the synchronisation. In the paper it carries the whole history, in place of TRUNC, DIFF and "
+       "SNAP."},
+      {"acknewleader", "", "ACK-LD in the paper: the follower has stored the leader's history."},
+      {"uptodate", "", "COMMIT-LD in the paper: that history is committed."},
+      {"request", "", "Forwards a client's write to the leader. The paper has no such message."},
+      {"proposal", "", "PROPOSE in the paper: the leader sends a transaction."},
+      {"ack", "", "ACK in the paper: the follower has stored the transaction."},
+      {"commit", "", "COMMIT in the paper: a quorum has stored the transaction."},
+      {"inform", "", "A proposal and its commit in one, for observers, which the paper does not have."},
+      {"ping", "", "The heartbeat between the leader and a follower."},
+      {"close", "", "Stands for the end of a TCP connection."},
+  };
+}
+
 }  // namespace
 }  // namespace zab
 
@@ -135,6 +161,7 @@ Protocol zab_protocol() {
                      "Channels here do not retransmit as TCP does, so steady loss causes frequent resynchronisation.",
                      "This implementation has a fixed membership and no weights."};
   protocol.message_types = {zab::Packet::types.begin(), zab::Packet::types.end()};
+  protocol.legend = zab::zab_legend();
   protocol.invariants = zab::Checker::invariants();
   std::ranges::copy(ReplyChecker::invariants(ReplyChecker::Reads::ordered), std::back_inserter(protocol.invariants));
   protocol.invariants.push_back(
