@@ -79,6 +79,7 @@ def own_options_and_exit_codes(options):
     same(re.findall(r"\d+", texts["limit"].partition("Exit codes:")[2]), ["0", "1", "2"], "the exit codes of limit")
     check(re.search("standalone server.*cluster member.*--accept-loss.*Usage:", texts["repair"]), texts["repair"])
     check(len(run(options, "help", "ls").splitlines()) <= 30, texts["ls"])
+    check("docs/course/README.md" in run(options, "help"), "the list of commands does not point to the course")
 
 
 def suggestions(options):

@@ -79,6 +79,39 @@ describe("the challenges", () => {
     await screenshot(page, "challenges");
   });
 
+  test("a failed attempt jumps to the step that its verdict names", async () => {
+    const assertJumped = async (explanation) => {
+      assert.match(await verdict(), explanation);
+      assert.deepEqual(await texts(".clock .muted"), [/step \d+/.exec(await verdict())[0]]);
+    };
+    const move = async (command) => {
+      await page.getByLabel("Command").fill(command);
+      await click("Run");
+      await click("Check my moves");
+    };
+    await follow(page, "challenge=duel");
+    await submit("write A5 y  # the rival\ndrop A1 A4,A5");
+    await assertJumped(/x was chosen/);
+    await screenshot(page, "challenge-missed");
+    await click("Start again");
+    await move("write A5 y");
+    await assertJumped(/x was chosen/);
+    assert.deepEqual(await texts(".moves li"), ["write A5 y"]);
+    await follow(page, "challenge=late-try"); // Its ending has commands, which the learner's own run lacks.
+    await move("write coordinator order");
+    await assertJumped(/confirmed the order/);
+  });
+
+  test("the list points to the course, and messages have the paper's names and a legend", async () => {
+    assert.match(await page.locator(".course").innerText(), /docs\/course\/README\.md/);
+    await follow(page, "challenge=overwrite-an-entry");
+    await click("Messages");
+    assert.equal((await texts(".arrow .label")).at(-1), "AppendEntries term=1");
+    await click("Legend");
+    assert.match(await page.getByLabel("Types of messages").innerText(), /RequestVote vote.*\ncommit\s+An empty AppendEntries/s);
+    await screenshot(page, "legend");
+  });
+
   // All of them take longer, so they are left to the static playground's run.
   test("a challenge accepts its written solution, and offers the next", async () => {
     const names = await listed("li");

@@ -79,7 +79,7 @@ std::string HelpFormat::make_subcommands(const CLI::App* app, CLI::AppFormatMode
   }
   return text +
          "\nquorate help COMMAND shows the options of a command, and more examples.\nquorate help connection shows how "
-         "to name a cluster and log in.\n";
+         "to name a cluster and log in.\nTo learn how consensus works, take the course in docs/course/README.md.\n";
 }
 
 std::string HelpFormat::make_usage(const CLI::App* app, std::string name) const {

@@ -5,9 +5,10 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { Logs } from "./logs";
 import { Membership } from "./membership";
 import { hasRoles, Roles } from "./roles";
+import type { LegendEntry } from "./run";
 import { Sequence } from "./sequence";
 import { countWhile, type StoryLine, type Trace } from "./trace";
-import { type Pane as Name, termWord, viewOf } from "./views";
+import { termWord, viewOf } from "./views";
 import { Znodes } from "./znodes";
 
 const REASONS_MAX = 3;
@@ -33,7 +34,16 @@ function States({ trace, frame }: { trace: Trace; frame: number }): JSX.Element 
   );
 }
 
-const PANES = { Logs, Roles, Membership, Znodes, Messages: Sequence, State: States };
+function Legend({ legend = [] }: { legend?: LegendEntry[] }): JSX.Element {
+  return (
+    <dl class="message-legend" aria-label="Types of messages" tabIndex={0}>
+      {legend.map(({ type, label, summary }) => <div key={type}><dt>{label} <code>{type}</code></dt><dd>{summary}</dd></div>)}
+    </dl>
+  );
+}
+
+const PANES = { Logs, Roles, Membership, Znodes, Messages: Sequence, State: States, Legend };
+type Name = keyof typeof PANES;
 
 /** Whether the node that refused something is still as it was then. Once it has caught up, its reason is no longer true. */
 function stillStands(trace: Trace, refusal: StoryLine, frame: number): boolean {
@@ -56,15 +66,15 @@ function Reasons({ trace, frame }: { trace: Trace; frame: number }): JSX.Element
 }
 
 /** `wanted` is the view that a tour shows. The user can still choose another. */
-export function Details({ trace, frame, wanted }: { trace: Trace; frame: number; wanted?: { pane: Name } }): JSX.Element {
+export function Details({ trace, frame, legend, wanted }: { trace: Trace; frame: number; legend?: LegendEntry[]; wanted?: { pane: Name } }): JSX.Element {
   const [chosen, setChosen] = useState<Name>();
   useLayoutEffect(() => setChosen(wanted?.pane), [trace.protocol, wanted]);
   const usual = viewOf(trace).pane;
-  const names = [...new Set<Name>([usual, ...(trace.hasLogs ? ["Logs" as const] : []), ...(hasRoles(trace) ? ["Roles" as const] : []), "Messages", "State"])];
+  const names = [...new Set<Name>([usual, ...(trace.hasLogs ? ["Logs" as const] : []), ...(hasRoles(trace) ? ["Roles" as const] : []), "Messages", "State", ...(legend?.length ? ["Legend" as const] : [])])];
   const name = chosen && names.includes(chosen) ? chosen : usual;
   const Pane = PANES[name];
   // The same element is not rendered again, which spares the pane the frames of the animation.
-  const pane = useMemo(() => <Pane trace={trace} frame={frame} />, [Pane, trace, frame]);
+  const pane = useMemo(() => <Pane trace={trace} frame={frame} legend={legend} />, [Pane, trace, frame, legend]);
   return (
     <div class="details">
       <div class="tabs" role="group" aria-label="View">

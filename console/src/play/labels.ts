@@ -1,5 +1,6 @@
 // What a message is called on the stage and in the sequence diagram. Its tooltip has all of its fields.
 
+import type { LegendEntry } from "./run";
 import { type Line, shortened, text } from "./words";
 
 const VALUE_LENGTH_MAX = 12;
@@ -29,6 +30,11 @@ function paxosLabel(type: string, fields: Line): string {
 export function shortLabelOf(protocol: string, { type, label, isRefusal }: { type: string; label: string; isRefusal: boolean }): string {
   if (isRefusal && type.endsWith("-reply")) return "refused";
   return /paxos/.test(protocol) ? label.replace(/ \(none\)$| <.*/, "") : type;
+}
+
+/** Replaces the type with which a label begins by the paper's name for it. */
+export function withPaperName(label: string, legend: LegendEntry[] = []): string {
+  return label.replace(/^\S+/, (type) => legend.find((entry) => entry.type === type)?.label || type);
 }
 
 export function labelOf(protocol: string, type: string, fields: Line): string {

@@ -5,6 +5,7 @@ import { useLayoutEffect, useReducer, useState } from "preact/hooks";
 import { Header } from "../common/header";
 import { ChallengeList } from "./challenges/list";
 import { ChallengePage } from "./challenges/page";
+import { courseUrl } from "./course";
 import { Player } from "./player";
 import { type Page, Router } from "./router";
 import { Sandbox, SandboxMenus } from "./sandbox";
@@ -18,8 +19,6 @@ const SECTIONS: { label: string; link: string; pages: Page["name"][] }[] = [
   { label: "Challenges", link: "#challenges", pages: ["challenges", "challenge"] },
   { label: "Sandbox", link: "#sandbox", pages: ["sandbox"] },
 ];
-/** A site that holds both the playground and the course names the course's address in a meta tag. */
-const courseUrl = document.querySelector<HTMLMetaElement>('meta[name="course"]')?.content;
 
 function Sections({ page }: { page: Page }): JSX.Element {
   return (

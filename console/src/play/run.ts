@@ -36,7 +36,10 @@ export interface Extent { steps: number; commands: number; servers: number }
 /** A failing run, reduced to the scenario `text`, which violates the same invariant. */
 export interface Shrunk { text: string; invariant: string; before: Extent; after: Extent }
 export interface Named { name: string; summary: string }
+/** `label` is the paper's name for this type of message. It is empty if pictures show the type. */
+export interface LegendEntry { type: string; label: string; summary: string }
 export interface Protocol extends Named {
+  legend: LegendEntry[];
   promises: string[];
   limits: string[];
   servers_min: number;

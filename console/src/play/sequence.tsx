@@ -1,7 +1,9 @@
 // The latest messages as a sequence diagram, without the routine heartbeats.
 
 import type { JSX } from "preact";
+import { withPaperName } from "./labels";
 import { isRoutine } from "./pacing";
+import type { LegendEntry } from "./run";
 import { useSize } from "./size";
 import { messageTone } from "./stage";
 import { countWhile, type Trace } from "./trace";
@@ -11,7 +13,7 @@ const ROW_HEIGHT = 25;
 const LOOK_BACK = 4000; // Messages.
 const [LEFT, TOP] = [50, 24];
 
-export function Sequence({ trace, frame }: { trace: Trace; frame: number }): JSX.Element {
+export function Sequence({ trace, frame, legend }: { trace: Trace; frame: number; legend?: LegendEntry[] }): JSX.Element {
   const [element, { width, height }] = useSize();
   const sent = countWhile(trace.messages, (message) => message.frame <= frame);
   const recent = trace.messages.slice(Math.max(0, sent - LOOK_BACK), sent);
@@ -34,7 +36,7 @@ export function Sequence({ trace, frame }: { trace: Trace; frame: number }): JSX
         const [from, to] = [lane(message.from), lane(message.to)];
         const tip = isLost ? from + (to - from) * 0.8 : to;
         const back = tip - Math.sign(to - from) * 6;
-        const words = message.label;
+        const words = withPaperName(message.label, legend);
         const x = Math.max(LEFT + words.length * 3.1, Math.min(width - words.length * 3.1, (from + to) / 2));
         return (
           <g key={message.id} class={`arrow ${isLost ? "bad" : messageTone(message, trace)}`}>

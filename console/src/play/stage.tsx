@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { Client } from "./client";
-import { shortLabelOf } from "./labels";
+import { shortLabelOf, withPaperName } from "./labels";
 import { useInformed } from "./membership";
 import { isRoutine } from "./pacing";
 import type { Player, Selection } from "./player";
@@ -155,7 +155,7 @@ function MessageMark({ player, layout, message, isLabelled }: Props & { message:
     <g class={`message ${tone}`} transform={transform} {...selectable(player, { message: message.id }, label)}>
       <circle class="halo" r={13} />
       {dot}
-      {isLabelled && progress > 0.2 && progress < 0.8 && <text class="label" y={-size - 6}>{shortLabelOf(trace.protocol, message)}</text>}
+      {isLabelled && progress > 0.2 && progress < 0.8 && <text class="label" y={-size - 6}>{withPaperName(shortLabelOf(trace.protocol, message), player.protocol?.legend)}</text>}
     </g>
   );
 }

@@ -1,6 +1,7 @@
 // The first page: one picture and one button.
 
 import type { JSX } from "preact";
+import { CoursePointer } from "./course";
 import type { Player } from "./player";
 import { Stage } from "./stage";
 
@@ -13,6 +14,7 @@ export function Start({ player }: { player: Player }): JSX.Element {
         <div inert>{player.run && <Stage player={player} />}</div>
       </div>
       <button class="primary large" onClick={() => location.assign("#tour=raft")}>Start the tour</button>
+      <CoursePointer />
     </>
   );
 }

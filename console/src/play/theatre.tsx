@@ -14,7 +14,7 @@ export function Theatre({ player, stop, children }: { player: Player; stop?: Run
       <div class="screen">
         {children}
         <Stage player={player} />
-        <Details trace={player.trace} frame={player.cursor.frame} wanted={stop} />
+        <Details trace={player.trace} frame={player.cursor.frame} legend={player.protocol?.legend} wanted={stop} />
       </div>
       <Transport player={player} isTour={!!stop} />
     </section>

@@ -5,6 +5,7 @@ import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { Actions } from "./actions";
 import { outcomeOf } from "./caption";
 import { Timelines, Verdicts } from "./consistency/timelines";
+import { CoursePointer } from "./course";
 import { useKeys } from "./keys";
 import type { Player } from "./player";
 import type { Router } from "./router";
@@ -105,6 +106,7 @@ export function TourList({ player }: { player: Player }): JSX.Element {
     <>
       <h1>Tours</h1>
       <p class="lead">A tour explains one subject step by step, and asks you to predict what happens next. Begin with Raft.</p>
+      <CoursePointer />
       <ol class="cards tours">
         {TOURS.map(({ id, title, summary, chapters }) => (
           <li key={id} class="card">

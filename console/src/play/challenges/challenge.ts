@@ -22,8 +22,8 @@ export interface Challenge {
   /** The opening: the scenario that an answer continues. */
   start: string;
 }
-/** `scenario` is the run that was graded. It is empty for a history, and if nothing ran. */
-export interface Grade { solved: boolean; verdict: string; goals: { text: string; met: boolean }[]; faults: number; scenario: string }
+/** `scenario` is the run that was graded. It is empty for a history, and if nothing ran. `missed_at` is the step at which it went wrong. */
+export interface Grade { solved: boolean; verdict: string; goals: { text: string; met: boolean }[]; faults: number; scenario: string; missed_at?: Moment }
 
 export async function fetchChallenges(): Promise<Challenge[]> {
   return (JSON.parse(await call("challenges")) as { challenges: Challenge[] }).challenges;
@@ -39,6 +39,16 @@ export async function showAttempt(player: Player, challenge: Challenge, { text =
   await player.show({ text, actions, until: at?.us }, (trace, end) => ({ from: at ? trace.find(at.step, at.us) : end }));
   const written = text === challenge.start ? "" : `&${toLink({ text }).slice(1)}`;
   player.setPlace(`challenge=${challenge.name}${written}`, { firstStep: summary.end?.step ?? 0, usages: challenge.commands.map(({ usage }) => usage) });
+}
+
+/** Shows the step at which the learner's moves went wrong, if possible in their own run, where they can still be undone. */
+export async function showMiss(player: Player, challenge: Challenge, graded: string, at: Moment): Promise<void> {
+  await player.skipTo(at.us);
+  const cursor = player.trace.find(at.step, at.us);
+  const frame = player.trace.frames[cursor.frame];
+  // The graded run differs from the learner's if the challenge's ending has commands.
+  if (frame?.step === at.step && frame.us === at.us) player.seek(cursor);
+  else await showAttempt(player, challenge, { text: graded }, at);
 }
 
 /** The link's fragment may hold an attempt, so that a reload loses no move. */

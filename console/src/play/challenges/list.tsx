@@ -1,6 +1,7 @@
 // The list of the challenges, with those that the learner has solved.
 
 import type { JSX } from "preact";
+import { CoursePointer } from "../course";
 import type { Challenge } from "./challenge";
 import { progressOf } from "./progress";
 
@@ -10,6 +11,7 @@ export function ChallengeList({ challenges }: { challenges: Challenge[] }): JSX.
     <>
       <h1>Challenges</h1>
       <p class="lead">Break a protocol yourself, and the lab grades the result. You have solved {solved.length} of {challenges.length} in this browser.</p>
+      <CoursePointer />
       <ol class="cards">
         {challenges.map((challenge, index) => (
           <li key={challenge.name} class={solved.includes(challenge) ? "card whole solved" : "card whole"}>

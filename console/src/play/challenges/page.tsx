@@ -12,7 +12,7 @@ import { Story } from "../side";
 import { Theatre } from "../theatre";
 import { formatTime } from "../words";
 import { Brief, Prose, Verdict } from "./brief";
-import { ANSWER_LENGTH_MAX, type Challenge, fetchGrade, type Grade, showAttempt } from "./challenge";
+import { ANSWER_LENGTH_MAX, type Challenge, fetchGrade, type Grade, showAttempt, showMiss } from "./challenge";
 import { type Progress, progressOf, saveProgress } from "./progress";
 
 const TYPING_PAUSE_MS = 400;
@@ -103,7 +103,9 @@ export function ChallengePage({ player, challenge, next }: Props & { next?: Chal
     const result = await fetchGrade(challenge, written ?? (await player.toScenario()));
     if (result.solved) save({ isSolved: true });
     if (result.scenario && written?.trim()) {
-      await showAttempt(player, challenge, { text: result.scenario });
+      await showAttempt(player, challenge, { text: result.scenario }, result.missed_at);
+    } else if (result.missed_at) {
+      await showMiss(player, challenge, result.scenario, result.missed_at);
     } else if (result.scenario && result.solved) {
       // The lab lets time pass after the last move, so the goal may have been reached later than the moment on the screen.
       await player.skipTo((await fetchTrace({ text: result.scenario })).summary.us);
