@@ -213,7 +213,7 @@ def main():
     report.run("the phrases that the library replaces exist", replaced_phrases_exist)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-") as name:
         folder = pathlib.Path(name)
-        targets = ["counter", "store_test", "global_member", "scarce", "shared_rsm", "shared_client"]
+        targets = ["counter", "store_test", "segments_test", "global_member", "scarce", "shared_rsm", "shared_client"]
         build(pathlib.Path(options.quorate).resolve().parent, folder, targets, MORE_TARGETS)
         report.run("global members end cleanly, and ThreadSanitizer finds nothing", global_members_end_cleanly, folder)
         report.run("open fails without descriptors, threads or memory", open_fails_without_resources, folder)
@@ -222,6 +222,7 @@ def main():
         report.run("the server refuses the directory", server_refuses_the_directory, folder, options.quorate)
         report.run("a directory of 0.3.0 opens", sample_opens, folder)
         report.run("the store holds in the simulator", lambda: run(folder / "store_test", options.seeds).strip())
+        report.run("the store of segments holds in the simulator", lambda: run(folder / "segments_test", 2).strip())
     report.finish()
 
 

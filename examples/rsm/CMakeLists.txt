@@ -1,4 +1,4 @@
-# The programs of docs/library.md, built against an installed Quorate:
+# The programs of docs/library.md and docs/course/snapshots.md, built against an installed Quorate:
 #   cmake -S examples/rsm -B build/rsm-examples -DCMAKE_PREFIX_PATH=PREFIX && cmake --build build/rsm-examples
 cmake_minimum_required(VERSION 3.25)
 project(quorate_rsm_examples LANGUAGES CXX)
@@ -10,6 +10,12 @@ target_link_libraries(counter PRIVATE Quorate::rsm)
 
 add_executable(store_test store_test.cpp)
 target_link_libraries(store_test PRIVATE Quorate::rsm_simulate)
+
+add_executable(segments segments.cpp)
+target_link_libraries(segments PRIVATE Quorate::rsm)
+
+add_executable(segments_test segments_test.cpp)
+target_link_libraries(segments_test PRIVATE Quorate::rsm_simulate)
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ROCKSDB IMPORTED_TARGET rocksdb)  # Debian: librocksdb-dev
