@@ -48,6 +48,26 @@ def subjects_have_lessons():
     return f"{len(claims)} claims"
 
 
+def sources_and_errors():
+    linked = set()
+    for name in LESSONS:
+        further = manual.section((COURSE / name).read_text(), "Go further")
+        check("\n- Source: " in further, f"{name} names no source")
+        linked.update(re.findall(r"common-errors\.md#([\w-]+)", further))
+    page = (servers.ROOT / "docs/lab/common-errors.md").read_text()
+    entries = re.findall(r'^\| (?:<a id="(.*?)"></a>)?(?:OQ|N)-\d', page, re.MULTILINE)
+    same(linked, set(entries), "the common errors that lessons link to")
+    return f"{len(entries)} errors"
+
+
+def legends(lab):
+    for protocol in ("raft", "paxos", "multi-paxos", "zab"):
+        text = lab.run("explain", protocol).stdout
+        types = re.search(r"Message types: (.*)\.", text)[1].split(", ")
+        legend = text.split("\nMessages\n")[1].split("\n\n")[0]
+        same(sorted(re.findall(r"^  (\S+)", legend, re.MULTILINE)), sorted(types), f"the legend of {protocol}")
+
+
 def chapter_counts():
     """Counts the chapters that a tour lists one by one. console/test/site.js opens each link in a browser."""
     source = (servers.ROOT / "console/src/play/tours.ts").read_text()
@@ -108,15 +128,18 @@ def main():
     report = cases.Report(options.only)
     report.run("syllabus", syllabus)
     report.run("subjects have lessons", subjects_have_lessons)
-    ports = {port: servers.free_port(3) for port in (2181, 8080, 3181, 3888, 9080, 8100)}
+    report.run("sources and common errors", sources_and_errors)
+    ports = {port: servers.free_port(3) for port in (2181, 8080, 3181, 3888, 9080, 8100, 7101)}
     ports.update({2181 + at: ports[2181] + at for at in range(3)})
     with Programs(hosts="") as programs:
         home = programs.folder()  # It stands for the reader's clone.
         report.run("playground links", playground_links, Lab(str(binary), home))
+        report.run("legends", legends, Lab(str(binary), home))
         start_cluster(options, programs, home, ports)
         for folder in ("examples", "include"):
             (home / folder).symlink_to(servers.ROOT / folder)
-        (home / "build/release/libquorate-client.a").symlink_to(binary.with_name("libquorate-client.a"))
+        for library in ("libquorate-client.a", "libquorate-rsm.a"):
+            (home / "build/release" / library).symlink_to(binary.with_name(library))
         for name in ["README.md", *LESSONS]:
             report.run(name, follow, name, home, ports)
     report.finish()

@@ -152,9 +152,11 @@ def a_dropped_result(_):
 
 def cache(stage):
     """SCALE-03"""
-    summary = stage.example("cache").ends_with(0, 60).lines()[0]
+    summary, *loads = stage.example("cache").ends_with(0, 60).lines()
     hits, _, _, _, requests = summary.split()[:5]
     check(int(hits) >= 9900 and int(requests) <= 202, summary)
+    together, spread = ([int(count) for count in line.split()[-5:]] for line in loads[:2])
+    check(together[0] == 100 and max(spread) < 100 <= sum(spread), f"jitter does not spread the reloads: {loads}")
     return summary
 
 

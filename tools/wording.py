@@ -65,9 +65,10 @@ def check_terms(text: str) -> Iterator[Finding]:
 
 
 def anchors(page: pathlib.Path) -> set[str]:
-    """Returns the anchors that GitHub derives from a page's headings."""
-    found: set[str] = set()
-    for heading in HEADING.findall(blank(page.read_text(encoding="utf-8"), FENCED_CODE)):
+    """Returns the anchors that GitHub derives from a page's headings, and those that the page sets itself."""
+    text = blank(page.read_text(encoding="utf-8"), FENCED_CODE)
+    found: set[str] = set(re.findall(r'<a id="([\w-]+)">', text))
+    for heading in HEADING.findall(text):
         anchor = name = re.sub(r"[^\w\- ]", "", heading.strip().lower()).replace(" ", "-")
         repeats = 0
         while anchor in found:
