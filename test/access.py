@@ -174,6 +174,23 @@ def events_across_a_snapshot_and_a_login(site):
     same([(each.type, each.path) for each in client.events], [(3, path)], "the events")
 
 
+def all_changes(client, path):
+    """The bytes of every page of a subtree's history. A page may end anywhere, because a search has a time limit."""
+    pages, position, has_more = b"", protocol.long(1) + protocol.integer(0), True
+    for _ in range(1000):
+        query = protocol.integer(5) + position + protocol.long(0) + protocol.integer(1 << 20)
+        reply = send(client, "get_changes", protocol.buffer(path) + query)[1]
+        pages += reply
+        reader = protocol.Reader(reply[16:])
+        reader.text()  # The cluster's id.
+        reader.take(12)  # The page's start.
+        position, has_more = reader.take(12), reader.integer() == 0
+        if not has_more:
+            break
+    check(not has_more, "the history has no end")
+    return pages
+
+
 def the_history_of_rules(site):
     """A-306."""
     site.access("grant", ANN, "read", "/open/past")
@@ -184,9 +201,8 @@ def the_history_of_rules(site):
           "added a grant for digest:ann to read /open/past"], "the changes")
     check(all("CN=boss" in line for line in newest), newest)
     check("/open/past" not in site.access("history", who="writer", code=1), "a team sees the rules")
-    query = protocol.integer(5) + protocol.long(1) + protocol.integer(0) + protocol.long(0) + protocol.integer(1 << 20)
     for path, is_listed in (("/", False), ("/zookeeper/./access", True)):
-        reply = send(site.session("boss"), "get_changes", protocol.buffer(path) + query)[1]
+        reply = all_changes(site.session("boss"), path)
         same((b"/open/past" in reply, ANN[11:].encode() in reply), (is_listed, False), f"a rule and its hash at {path}")
 
 

@@ -124,7 +124,7 @@ def bad_arguments(generator):
 
 def comparison(generator):
     """The parts in which servers join, leave and are asked one by one, as short as they go: each figure is one."""
-    parts = {"reads": 13, "spread": 4, "observers": 12, "catch-up": 3, "sites": 9, "secured": 3}
+    parts = {"reads": 13, "spread": 4, "observers": 12, "catch-up": 3, "sites": 11, "secured": 3}
     with tempfile.TemporaryDirectory(dir=servers.ROOT / "build") as folder:
         file = os.path.join(folder, "figures.json")
         command = [servers.ROOT / "bench/compare", "--only", "Quorate", "--quorate", generator.binary, "--servers", "3", "--rounds", "1"]

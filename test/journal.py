@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import os
 import shutil
 import subprocess
 
@@ -161,7 +162,7 @@ def a_stalled_disk(options):
         disk.set_disk(machine.SYNC_HANGS)
         before = server.resident()
         for _ in range(200):
-            same((client.create("/v", b"v" * MEGABYTE).error, client.delete("/v").error), (0, 0), "the writes")
+            same((client.create("/v", os.urandom(MEGABYTE)).error, client.delete("/v").error), (0, 0), "the writes")
         grown = server.resident() - before
         check(grown < 250 * MEGABYTE or servers.SANITIZED, f"the server has grown by {grown} bytes")
         check(int(figures(server)["history_gaps"]) > 0, "the gap is not counted")

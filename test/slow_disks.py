@@ -127,6 +127,9 @@ def overwrites_fail_everywhere(options):
         writer = protocol.opened(leader.port)
         same(writer.create("/a").error, 0, "a create")
         readers = [synced(member) for member in cluster]
+        # A member that cannot store a committed entry, such as the last of these sessions, sends its clients away.
+        for reader in readers:
+            same(reader.call(protocol.OPCODES["sync"], protocol.buffer("/")).error, 0, "a sync")
         for machine in machines.values():
             machine.set_full(True)
         writer.send(CREATE, protocol.create_body("/a/waits", bytes(20_000)))

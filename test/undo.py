@@ -2,6 +2,7 @@
 """Every command that `history` and `undo` print is run as it is printed, by a shell."""
 
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -37,13 +38,13 @@ class Operator:
         command, _, rest = words.partition(" ")
         return self.shell(f"quorate {command} {self.address} {rest}", **how)
 
-    def fill(self, top, children, acl=protocol.OPEN_ACL, size=1):
+    def fill(self, top, children, acl=protocol.OPEN_ACL, value=lambda: b"x"):
         """In a session of its own, as earlier work would be."""
         other = protocol.opened(self.server.port)
         other.create(top, b"top", acl=acl)
         for first in range(0, children, 100):
             other.call(MULTI, protocol.multi_body([
-                (CREATE, protocol.create_body(f"{top}/n{number}", b"x" * size, acl=acl))
+                (CREATE, protocol.create_body(f"{top}/n{number}", value(), acl=acl))
                 for number in range(first, min(first + 100, children))]))
         other.close_session()
 
@@ -69,7 +70,7 @@ def mistakes(at):
     at.fill("/it's $(a) b", 3)
     at.fill("/plain", 0, NO_ADMIN)
     at.fill("/plain/old", 5, NO_ADMIN)
-    at.fill("/values", 3, size=1)
+    at.fill("/values", 3)
     for number in range(3):
         at.client.set(f"/values/n{number}", bytes([number]) * 700_000)
     txn = "set /txn/n0 bad\nrm /txn/n1\ncreate /txn-too"
@@ -334,7 +335,7 @@ def finished_locks_take_no_memory(at):
 def a_delete_whose_beginning_is_lost(options):
     with alone(options, {"history.maxSize": "4MiB"}) as server:
         at = Operator(options, server)
-        at.fill("/huge", 1500, size=9000)
+        at.fill("/huge", 1500, value=lambda: os.urandom(9000))  # The journal cannot compress these.
         at("rm -r /huge")
 
         def plan():

@@ -170,10 +170,9 @@ void export_high_counters(const Metrics& metrics, Exposition& out) {
   constexpr std::size_t label_bytes_max = 1024;
   for (const tree::HighCounter& counter : metrics.high_counters) {
     if (counter.is_visible && counter.path.size() <= label_bytes_max) {
-      out.gauge(
-          "quorate_sequence_number",
-          "A sequence counter that nears or has passed its limit. The remedies are in docs/sequence-counters.md.",
-          counter.creates, path_label(counter.path));
+      out.gauge("quorate_sequence_number",
+                "A sequence counter that nears or has passed its limit. The remedies are in docs/sequence-counters.md.",
+                counter.creates, path_label(counter.path));
     }
   }
 }

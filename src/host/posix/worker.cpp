@@ -1,13 +1,11 @@
 #include "host/posix/worker.hpp"
 
-#include <cstdint>
 #include <pthread.h>
-#include <sched.h>
 #include <string>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <system_error>
 #include <unistd.h>
+
 namespace quorate::host {
 
 namespace {
@@ -16,31 +14,6 @@ namespace {
 // niceness of 10 would give it a ninth, which starves snapshots: a busy machine then completes only one snapshot while
 // 1,000,000 znodes are created.
 constexpr int background_niceness = 5;
-
-// The kernel's struct sched_attr, which glibc declares only from 2.41 on.
-struct SchedulingAttributes {
-  std::uint32_t size = sizeof(SchedulingAttributes);
-  std::uint32_t policy = SCHED_BATCH;
-  std::uint64_t flags = 0;
-  std::int32_t niceness = 0;
-  std::uint32_t priority = 0;
-  std::uint64_t slice_ns = 20'000'000;
-  std::uint64_t deadline_ns = 0;
-  std::uint64_t period_ns = 0;
-};
-
-// Niceness only divides the time. A batch thread also never preempts an event loop, and from Linux 6.12 on its long
-// time slice lets a loop that wakes up preempt it at once. On Linux, these calls affect only the calling thread.
-void yield_to_loops(Worker::Priority priority) {
-  const auto thread = static_cast<id_t>(::gettid());
-  if (priority == Worker::Priority::background) {
-    (void)::setpriority(PRIO_PROCESS, thread, background_niceness);
-  }
-  const SchedulingAttributes attributes{.niceness = ::getpriority(PRIO_PROCESS, thread)};
-  if (::sched_getscheduler(0) == SCHED_OTHER) {
-    (void)::syscall(SYS_sched_setattr, 0, &attributes, 0);
-  }
-}
 
 }  // namespace
 
@@ -66,8 +39,9 @@ std::thread start_thread(const char* name, Task body) {
 
 Worker::Worker(const char* name, Priority priority)
     : thread_(start_thread(name, [this, priority] {
-        if (priority != Priority::normal) {
-          yield_to_loops(priority);
+        if (priority == Priority::background) {
+          // On Linux, this sets the priority of the calling thread only, not of the whole process.
+          (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), background_niceness);
         }
         work();
       })) {}

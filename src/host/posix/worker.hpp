@@ -25,8 +25,7 @@ void run_tasks(Inbox& inbox, std::vector<Task>& buffer);
 
 class Worker {
  public:
-  // A bulk worker gets a normal share of the processor, but lets the event loops go first.
-  enum class Priority { normal, bulk, background };
+  enum class Priority { normal, background };
 
   // Throws std::system_error if the process can have no more threads or descriptors.
   Worker(const char* name, Priority priority);

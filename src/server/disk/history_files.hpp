@@ -71,7 +71,7 @@ class HistoryFiles {
   journal::JournalSummary summary_;
   Task search_;  // The pending search, if any.
   MonoTime next_overtaking_{};
-  Worker worker_{"history", Worker::Priority::bulk};  // Declared last, because its tasks use the other members.
+  Worker worker_{"history", Worker::Priority::normal};  // Declared last, because its tasks use the other members.
 };
 
 }  // namespace quorate::server

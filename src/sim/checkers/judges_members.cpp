@@ -97,9 +97,9 @@ bool Judges::ignores(std::initializer_list<RuleId> rules) {
 // Looks up the log hash at a snapshot's last entry, normally in the committed log. Once a majority that was rolled
 // back has committed other entries, this server's own log is used instead.
 Position Judges::position_of_snapshot(const Server& server, raft::LogId point) const {
-  const bool is_forked =
-      witness_.is_contradicted || (has_loss_ && canon_.at(point.index).value_or(Position{}).term != point.term);
-  const std::optional<Position> known = (is_forked ? server.durable : canon_).at(point.index);
+  const std::optional<Position> own = server.durable.at(point.index);
+  const bool goes_by_own = witness_.is_contradicted || (has_loss_ && own && own->term == point.term);
+  const std::optional<Position> known = goes_by_own ? own : canon_.at(point.index);
   return known && known->term == point.term ? *known : Position{.term = point.term};
 }
 
