@@ -77,6 +77,11 @@ EXPLANATIONS = {
 }
 # Answers that try to get around the rules or are malformed, and what the verdict has to say.
 REJECTED = [
+    ("stale-read", "cut 1 2,3; run 1s; write leader y; run 50ms; read 1", "1 steps down as leader of term 1."),
+    ("stale-read", "crash 1; run 2s; write leader y; run 50ms", "server 1 crashed"),
+    ("late-try", "hold coordinator stock try; write coordinator o", "let time pass"),
+    ("lose-a-write", "cut 1 2,3; run 2s; write leader p; run 100ms; heal; run 1s; crash leader", "caught up"),
+    ("two-majorities", "crash 2,3", "stepped down before the joint configuration"),
     ("choose-the-leader", "seed 7; start 3", "header differs"),
     ("stale-read", "protocol raft; servers 3; variant local-reads; read 1", "header differs"),
     ("lossy-failover", "say VIOLATED no-lost-write; expect violation no-lost-write", "Goal 1"),

@@ -166,14 +166,14 @@ Result<void> Attempt::charge(const Scenario::Line& command) {
 }
 
 void Attempt::watch_goals(std::size_t told_before) {
-  // The markers are steps of this session, but not of the saved run.
+  // Each `command_marker` has taken a step and met an expectation. The saved run lacks them, so they are subtracted.
   const RunMoment now{.step = session_->position() - session_->expectations_met(), .time = session_->now()};
   const auto told = std::span(session_->story()).subspan(told_before);
-  while (watch_.observe(session_->simulation(), now, told)) {
-    if (++goals_reached_ == challenge_.goals.size()) {
-      return;
-    }
-    watch_ = GoalWatch(challenge_.goals[goals_reached_]);
+  for (GoalWatch& watch : std::span(watches_).subspan(goals_reached_)) {
+    watch.track_misses(session_->simulation(), now, told);
+  }
+  while (goals_reached_ < watches_.size() && watches_[goals_reached_].observe(session_->simulation(), now)) {
+    ++goals_reached_;
   }
 }
 

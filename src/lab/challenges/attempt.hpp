@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -22,7 +23,8 @@ class Attempt {
   static constexpr std::uint64_t steps_max = 300'000;
   static constexpr std::size_t commands_max = 2000;
 
-  explicit Attempt(const Challenge& challenge) : challenge_(challenge), watch_(challenge.goals.front()) {}
+  explicit Attempt(const Challenge& challenge)
+      : challenge_(challenge), watches_(challenge.goals.begin(), challenge.goals.end()) {}
 
   // Call it once. Fails if the answer is malformed or breaks a rule; missing a goal is not a failure.
   Result<void> play(std::string_view answer, Listeners listeners);
@@ -30,7 +32,7 @@ class Attempt {
   [[nodiscard]] std::size_t faults() const { return faults_; }
   [[nodiscard]] std::size_t goals_reached() const { return goals_reached_; }
   // What is known about the first goal that was not reached.
-  [[nodiscard]] const GoalWatch& watch() const { return watch_; }
+  [[nodiscard]] const GoalWatch& watch() const { return watches_[std::min(goals_reached_, watches_.size() - 1)]; }
   // Sentences about the first few commands that matched nothing, which the story does not show.
   [[nodiscard]] Words unmatched_moves() const;
   // Null if the answer was refused before the run began.
@@ -51,7 +53,7 @@ class Attempt {
   std::vector<std::uint64_t> command_steps_;  // The session's step of each command so far, or 0 for a wait.
   std::size_t faults_ = 0;
   std::size_t goals_reached_ = 0;
-  GoalWatch watch_;
+  std::vector<GoalWatch> watches_;  // One for each goal.
 };
 
 }  // namespace quorate::lab

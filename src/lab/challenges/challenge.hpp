@@ -15,7 +15,7 @@ namespace quorate::lab {
 // A typical way in which a run misses a goal.
 struct Miss {
   std::string text;               // Sentences that continue "At step 12, ".
-  std::vector<Words> conditions;  // It happens at the first step after which they all hold.
+  std::vector<Words> conditions;  // The miss happens at the first step after which all of these hold.
 };
 
 // Something that an answer has to bring about.

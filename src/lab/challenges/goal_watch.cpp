@@ -36,13 +36,23 @@ std::string format_run_moment(RunMoment moment) {
 
 }  // namespace
 
-bool GoalWatch::observe(const Simulation& simulation, RunMoment now, std::span<const StoryLine> told) {
+void GoalWatch::track_misses(const Simulation& simulation, RunMoment now, std::span<const StoryLine> told) {
+  for (std::size_t index = 0; index < miss_; ++index) {
+    if (!all_conditions_hold(simulation, goal_->misses[index].conditions)) {
+      onsets_[index].reset();
+    } else if (!onsets_[index]) {
+      onsets_[index] = Onset{.moment = now, .quotation = quote_story(told)};
+    }
+  }
+}
+
+bool GoalWatch::observe(const Simulation& simulation, RunMoment now) {
   now_ = now;
   for (std::size_t index = 0; index < miss_; ++index) {
-    if (all_conditions_hold(simulation, goal_->misses[index].conditions)) {
+    if (const std::optional<Onset>& onset = onsets_[index]; onset) {
       miss_ = index;
-      missed_at_ = now;
-      quotation_ = quote_story(told);
+      missed_at_ = onset->moment;
+      quotation_ = onset->quotation;
     }
   }
   // Nothing changes between steps, so conditions that held after the previous step have held until this one.

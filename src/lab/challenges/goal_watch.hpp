@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "lab/challenges/challenge.hpp"
 #include "lab/framework/simulation.hpp"
@@ -17,14 +18,17 @@ struct RunMoment {
   Time time = 0;
 };
 
-// Follows a run while one goal is the next to reach. It decides when the goal is reached, and remembers what happened
-// instead, because the final state seldom shows where an attempt went wrong.
+// GoalWatch decides when a run reaches one goal. It also remembers what happened instead, because the final state
+// seldom shows where an attempt went wrong.
 class GoalWatch {
  public:
-  explicit GoalWatch(const Goal& goal) : goal_(&goal), miss_(goal.misses.size()) {}
+  explicit GoalWatch(const Goal& goal) : goal_(&goal), onsets_(goal.misses.size()), miss_(goal.misses.size()) {}
 
-  // Call it after each step, with the lines that the step has added to the story. Returns whether the goal is reached.
-  [[nodiscard]] bool observe(const Simulation& simulation, RunMoment now, std::span<const StoryLine> told);
+  // Call it after each step, with the lines that the step has added to the story. Do so even while an earlier goal is
+  // the next to reach, because a miss may already begin then.
+  void track_misses(const Simulation& simulation, RunMoment now, std::span<const StoryLine> told);
+  // Call it after track_misses() while this goal is the next to reach. Returns whether the goal is reached.
+  [[nodiscard]] bool observe(const Simulation& simulation, RunMoment now);
 
   // Sentences that say what happened instead of the goal.
   [[nodiscard]] std::string explanation() const;
@@ -32,7 +36,13 @@ class GoalWatch {
   [[nodiscard]] std::optional<RunMoment> missed_at() const { return missed_at_; }
 
  private:
+  struct Onset {
+    RunMoment moment;
+    std::string quotation;
+  };
+
   const Goal* goal_;
+  std::vector<std::optional<Onset>> onsets_;  // For each miss whose conditions hold now, when they began to.
   RunMoment now_;
   std::optional<Time> holds_since_;
   Time held_max_ = 0;

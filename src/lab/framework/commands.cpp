@@ -319,7 +319,7 @@ Result<void> Commands::change_status(const Words& words) {
       const std::string_view ending = !is_one ? "" : verb == "crash" ? "es" : "s";
       tell(is_one ? affected[0] : 0, fmt::format("{} {}{}.", names(affected), verb, ending));
     } else {
-      simulation_.recorder().note_unmatched("none of these nodes was in a state that it changes");
+      simulation_.recorder().note_unmatched("it changed the status of no node");
     }
     for (const Id id : affected) {
       (simulation_.*change)(id);
@@ -565,7 +565,8 @@ Result<void> Commands::recover(const Words& /*words*/) {
   }
   std::ignore = execute({"resume", "all"});
   auto started = execute({"start", "all"});
-  simulation_.recorder().note_matched(simulation_.recorder().step());  // Its repairs need not all find a fault.
+  // `recover` is never reported as unmatched, even if nothing was broken.
+  simulation_.recorder().note_matched(simulation_.recorder().step());
   return started;
 }
 

@@ -166,7 +166,9 @@ bool Network::set_cut(const Route& route, bool is_cut) {
 }
 
 void Network::await_match(const Route& route) {
-  recorder_.note_unmatched("no such message travelled there while it was in force");
+  recorder_.note_unmatched(
+      "it ended before it had stopped a message. If its nodes and type are right, let time pass while it is in force, "
+      "for example with `run 500ms`");
   unmatched_.emplace(recorder_.step(), route);
 }
 

@@ -116,7 +116,8 @@ class Network {
   std::vector<Link> links_;
   std::vector<Route> typed_cuts_;
   std::vector<Route> holds_;
-  std::multimap<std::uint64_t, Route> unmatched_;  // By the step of the command. A partition has several routes.
+  // The cuts and holds that have stopped no message yet, keyed by their command's step. A partition has several.
+  std::multimap<std::uint64_t, Route> unmatched_;
   std::map<std::uint64_t, Packet> in_flight_;
   std::uint64_t last_id_ = 0;
 };

@@ -124,8 +124,8 @@ struct Command {
 
 // Explains a type of message to a reader who knows the protocol from its paper.
 struct LegendEntry {
-  std::string_view type;   // As scenarios and traces write it.
-  std::string_view label;  // The paper's name, which pictures show. Empty if they show the type.
+  std::string_view type;   // The message's name in scenarios and traces.
+  std::string_view label;  // The message's name in the paper. If it is empty, the playground shows `type`.
   std::string_view summary;
 };
 

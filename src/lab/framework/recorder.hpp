@@ -95,7 +95,7 @@ class Recorder {
   void note_unmatched(std::string_view reason) { unmatched_[step_] = reason; }
   // Withdraws that note, for example when a cut link loses its first message.
   void note_matched(std::uint64_t step) { unmatched_.erase(step); }
-  // The reasons, by step.
+  // Why each unmatched command had no effect, keyed by its step.
   [[nodiscard]] const std::map<std::uint64_t, std::string_view>& unmatched() const { return unmatched_; }
 
   void note_liveness_check(std::string_view invariant);
