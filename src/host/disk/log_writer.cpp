@@ -15,8 +15,8 @@ namespace {
 // How many seconds the disk must have had space before that is logged. A nearly full disk can change between full and
 // not full several times a second.
 constexpr int ticks_until_told = 10;
-// On a slower disk the change of threads costs little, and the loop has to see the writes that arrive meanwhile
-//
+// The loop flushes by itself only while flushes usually take less than this. During a longer flush, it has to see the
+// writes that arrive, and the cost of switching threads hardly matters.
 constexpr std::int64_t usual_inline_us_max = 1000;
 
 }  // namespace

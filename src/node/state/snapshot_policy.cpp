@@ -47,17 +47,20 @@ SnapshotNeed SnapshotPolicy::need(std::uint64_t disk_bytes, MonoTime now) const 
   const auto share = [this](std::uint64_t whole) { return whole * state_share_ / whole_share; };
   const std::uint64_t entries_max =
       std::max(entries_threshold_, config_.snapshot_entries_grow ? share(size.entries_worth_snapshot) : 0);
-  const std::uint64_t bytes_max = std::min(bytes_threshold_, share(std::max(small_log_bytes, size.bytes)));
-  const std::uint64_t disk_bytes_max = std::min(bytes_threshold_, share(std::max(small_bytes_on_disk, size.bytes / 3)));
-  const auto has_reached = [&](std::uint64_t times) {
-    return entries_ / times >= entries_max || bytes_ / times >= bytes_max ||
-           (!is_in_progress_ && disk_bytes / times >= disk_bytes_max);
+  // The thresholds in bytes are a random part of their limits, and a snapshot may wait only for the rest.
+  const auto by_bytes = [&](std::uint64_t bytes, std::uint64_t limit) {
+    if (bytes >= std::min(config_.snapshot_log_bytes, limit)) {
+      return SnapshotNeed::urgent;
+    }
+    return bytes >= std::min(bytes_threshold_, share(limit)) ? SnapshotNeed::due : SnapshotNeed::none;
   };
   // The other half of the log's memory is for the entries that arrive during the snapshot.
-  if (bytes_ >= log_bytes_max() / 2 || has_reached(2)) {
+  if (bytes_ >= log_bytes_max() / 2 || entries_ / 2 >= entries_max) {
     return SnapshotNeed::urgent;
   }
-  return has_reached(1) ? SnapshotNeed::due : SnapshotNeed::none;
+  return std::max({entries_ >= entries_max ? SnapshotNeed::due : SnapshotNeed::none,
+                   by_bytes(bytes_, std::max(small_log_bytes, size.bytes)),
+                   by_bytes(is_in_progress_ ? 0 : disk_bytes, std::max(small_bytes_on_disk, size.bytes / 3))});
 }
 
 void SnapshotPolicy::on_begun() {
@@ -76,7 +79,7 @@ void SnapshotPolicy::on_durable() {
 void SnapshotPolicy::on_failed(MonoTime now) {
   is_in_progress_ = false;
   has_failed_ = true;
-  entries_ = UINT64_MAX / 2;  // Above every threshold, so the snapshot stays due.
+  entries_ = UINT64_MAX / 2;  // Above every threshold, so the retry waits for no peer.
   not_before_ = after_ms(now, snapshot_retry_ms);
 }
 

@@ -29,9 +29,9 @@ class SnapshotPolicy {
     ++entries_;
     bytes_ += sizeof(raft::Entry) + entry.command.size();
   }
-  // A snapshot is urgent at twice a threshold, or when the log has half of its memory. `disk_bytes` is what the entries
-  // applied since the newest snapshot occupy on disk. A small write that is flushed alone occupies a whole block, and a
-  // restart has to read all those blocks.
+  // A snapshot is urgent after twice the entries that make it due, at a full limit in bytes, or when the log uses half
+  // of its memory limit. `disk_bytes` is what the entries applied since the newest snapshot occupy on disk. A small
+  // write that is flushed alone occupies a whole block, and a restart has to read all those blocks.
   [[nodiscard]] SnapshotNeed need(std::uint64_t disk_bytes, MonoTime now) const;
   // Returns whether a snapshot is needed even without counting the disk.
   [[nodiscard]] bool is_due(MonoTime now) const { return need(0, now) != SnapshotNeed::none; }

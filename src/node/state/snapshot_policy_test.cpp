@@ -50,12 +50,12 @@ TEST(SnapshotPolicy, the_bytes_on_disk_are_bounded_although_the_entries_are_smal
   StateSize size{.bytes = 1700 * mebibyte};
   const SnapshotPolicy policy(config, [&size] { return size; }, Prng(1));
   EXPECT_EQ(policy.need(383 * mebibyte, MonoTime{}), SnapshotNeed::none);
-  EXPECT_NE(policy.need(768 * mebibyte, MonoTime{}), SnapshotNeed::none);
+  EXPECT_EQ(policy.need(768 * mebibyte, MonoTime{}), SnapshotNeed::urgent);
   size.bytes *= 10;
   EXPECT_EQ(policy.need(768 * mebibyte, MonoTime{}), SnapshotNeed::none);
   config.snapshot_log_bytes = 4 * mebibyte;
-  EXPECT_NE(
-      SnapshotPolicy(config, [&size] { return size; }, Prng(1)).need(4 * mebibyte, MonoTime{}), SnapshotNeed::none);
+  EXPECT_EQ(
+      SnapshotPolicy(config, [&size] { return size; }, Prng(1)).need(4 * mebibyte, MonoTime{}), SnapshotNeed::urgent);
 }
 
 TEST(SnapshotPolicy, a_log_that_exceeds_memory_counts_until_a_snapshot_is_durable) {

@@ -16,11 +16,11 @@ class SnapshotTurns {
   // No snapshot waits longer than this, because the peer that it waits for may hang.
   static constexpr std::int64_t wait_ms_max = 60'000;
 
-  // Returns whether `self` is a voter, and another voter is writing a snapshot or is waiting with a lower id.
+  // Returns whether `self` is a voter, and another voter is writing a snapshot or has a lower id and is waiting.
   [[nodiscard]] static bool is_peer_ahead(const raft::Configuration& configuration, NodeId self,
                                           const std::function<formats::SnapshotPhase(NodeId)>& phase_of);
 
-  // Call this in each turn. Returns whether this server's snapshot should begin now.
+  // Call this in each loop iteration. Returns whether this server's snapshot should begin now.
   [[nodiscard]] bool may_begin(SnapshotNeed need, bool is_behind_peer, MonoTime now);
 
  private:

@@ -6,7 +6,8 @@
 namespace quorate::node {
 namespace {
 
-// A batch that is uncommitted for longer waits for a link or a slow member, and the next one should overlap with it.
+// A batch that is still uncommitted after this many flushes is waiting for a slow link or member. The next batch should
+// then overlap with it.
 constexpr std::int64_t flushes_in_flight_max = 3;
 constexpr std::int64_t flushes_held_max = flushes_in_flight_max + 1;
 

@@ -12,10 +12,10 @@ namespace quorate::node {
 
 // BatchGatherer decides whether a leader holds its waiting writes back, so that more of them share a flush.
 //
-// Writers that each wait for their reply fall into two groups, of which one always arrives during the other's flush and
-// so waits for two. To merge the groups, the leader keeps one batch in flight. After its commit, the leader waits for a
-// fraction of a flush, or until as many writes are back as were lately pending at once. GatherTrials decides whether
-// it does so at all. Only proposals are held, and never a heartbeat, a vote or a read.
+// Writers that each wait for their reply fall into two groups. Each group arrives during the other's flush, and so
+// waits for two flushes. To merge the groups, the leader keeps one batch in flight. After its commit, the leader waits
+// until the writers are back, but only for a fraction of a flush. It estimates their number from the last rounds.
+// GatherTrials decides whether it gathers at all. Only proposals are held, and never a heartbeat, a vote or a read.
 class BatchGatherer {
  public:
   // No write is held for longer than four flushes, or than this.

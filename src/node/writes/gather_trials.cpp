@@ -9,7 +9,7 @@ namespace {
 // The first rounds of a period are not measured, because the writers still have the rhythm of the previous one.
 constexpr int settling_rounds = 3;
 constexpr int period_rounds = 15;
-// A trial that runs the slower way then costs about 3 % of the throughput.
+// With trials this rare, trying the slower way costs about 3 % of the throughput.
 constexpr int periods_between_trials_max = 32;
 constexpr double clear_gain = 1.1;
 

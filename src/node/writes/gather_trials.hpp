@@ -10,8 +10,8 @@ namespace quorate::node {
 // GatherTrials learns whether it pays for a leader to gather its batches, by trying both ways.
 //
 // It measures periods of a few commits. Now and then one period, the trial, runs the other way, and is compared with
-// the period before it. Gathering begins only if it commits clearly more writes and makes each wait clearly less. So it
-// loses wherever clients do not wait for their replies. Trials become rarer while they confirm the present choice.
+// the period before it. Gathering begins only if it clearly raises the throughput and clearly lowers the latency. So it
+// stays off for clients that do not wait for their replies. Trials become rarer while they confirm the choice.
 class GatherTrials {
  public:
   // Accounts for the time since the previous call. `pending` writes are now waiting or uncommitted, and `committed`
@@ -25,7 +25,7 @@ class GatherTrials {
  private:
   struct Period {
     double duration_us = 0;
-    double waited_us = 0;  // The sum over all writes.
+    double waited_us = 0;  // The time that all writes together have waited.
     double committed = 0;
     std::size_t pending_max = 0;
   };
@@ -37,8 +37,8 @@ class GatherTrials {
   std::size_t pending_ = 0;
   Period current_;
   Period before_trial_;
-  int rounds_ = 0;   // Those of the current period.
-  int periods_ = 0;  // Those since the last trial.
+  int rounds_ = 0;   // The rounds that have ended in the current period.
+  int periods_ = 0;  // The periods that have ended since the last trial.
   int periods_between_trials_ = 1;
   bool does_pay_ = false;
   bool is_trial_ = false;

@@ -64,7 +64,7 @@ constexpr std::array storage_rows = std::to_array<Setting>({
     {"fsync.warningthresholdms", "", Kind::lenient_integer, "1000", 1, int_max, "ms", Effect::active,
      "Log a warning when a flush takes longer than this.", true},
     {"snapCount", "", Kind::lenient_integer, "100000", -int_max, int_max, "entries", Effect::active,
-     "A snapshot is taken after a random number of log entries between half this value and this value. Values below 2 count as 2. If it is not set, the default grows with the tree. It becomes the larger of two numbers: one entry for each 32 bytes of paths and data (at most 500,000), and half the number of znodes."},
+     "A snapshot is taken after a random number of log entries between half this value and this value. Values below 2 count as 2. If it is not set, the default grows with the tree. It becomes the larger of two numbers: one entry for each 32 bytes of paths and data (at most 500,000), and half the number of znodes. Voters take turns, so a snapshot may wait for up to a minute, or for as many entries again."},
     {"snapSizeLimitInKb", "", Kind::lenient_integer, "4194304", -int_max, INT64_MAX / 1024, "KiB", Effect::active,
      "A snapshot is taken when the log since the last one has this size on disk; 0 or less: no limit. Two more rules trigger a snapshot. The first is that this log exceeds both 768 MiB and a third of the tree. The second is that its entries exceed 256 MiB and also one of these: the tree's size, half of the remaining memory, or half of the remaining disk space."},
     {"treeMemoryLimitInMb", "", Kind::integer, "-1", -1, INT64_MAX >> 20, "MiB", Effect::active,
