@@ -18,12 +18,19 @@ class Transport::Socket final : public host::Connection {
   }
   ~Socket() override {
     const bool was_refused = tcp_->answer() && tcp_->answer()->verdict != formats::Verdict::welcome;
-    if (side_ == TcpConnection::acceptor && last_read_ && tcp_->is_healthy() && !was_refused) {
+    if (side_ == TcpConnection::acceptor && last_read_ && tcp_->hello() && !was_refused) {
       const std::uint64_t step = transport_.around_.scheduler.steps();
       if (std::exchange(transport_.closed_step_, step) != step) {
         transport_.closed_.clear();
       }
-      transport_.closed_.push_back(*tcp_->hello());
+      // A connection that had to give way to another incarnation was not replaced by one of its own process.
+      const formats::PeerIdentity& sender = tcp_->hello()->sender;
+      std::erase_if(transport_.closed_, [&sender](const formats::Hello& closed) {
+        return closed.sender.server == sender.server && closed.sender.incarnation != sender.incarnation;
+      });
+      if (tcp_->is_healthy()) {
+        transport_.closed_.push_back(*tcp_->hello());
+      }
     }
     std::erase(transport_.sockets_, this);
     tcp_->close(side_);

@@ -59,6 +59,25 @@ TEST(StorageDoubt, outlives_every_start_that_is_cut_short) {  // R-122, F-206
   EXPECT_GT(at, 10U);
 }
 
+TEST(StorageIdentity, two_interrupted_starts_never_tear_both_slots) {
+  const auto starts = [](Disk& disk) {
+    auto directory = storage::DataDirectory::inspect(wire::content_format, disk, test_paths);
+    return directory && directory->begin_start(0);
+  };
+  const Forgetful forgetful;
+  constexpr std::uint64_t operations = 12;
+  for (std::uint64_t both = 0; both < operations * operations; ++both) {
+    Disk disk = forgetful.disk;
+    for (const std::uint64_t at : {both / operations, both % operations}) {
+      disk.restart();
+      disk.crash_at(at + 1, /*takes_effect=*/true);
+      ASSERT_TRUE(starts(disk) || at + 1 < operations) << "a start has more operations than are tried";
+    }
+    disk.lose_power([] { return Disk::Fate::mangled; });
+    ASSERT_TRUE(starts(disk)) << both;
+  }
+}
+
 // Whoever is started with a backup of its own has forgotten all that it promised since.
 TEST(StorageDoubt, begins_with_a_copy_that_was_put_back) {  // F-706
   Disk disk;

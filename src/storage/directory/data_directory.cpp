@@ -306,6 +306,7 @@ Result<void> DataDirectory::load() {
   if (!file) {
     return std::unexpected(file.error());
   }
+  (*file)->forget_contents();  // After a failed sync, the page cache may have a slot that the disk lacks (F-306).
   std::optional<IdentitySlot> newest;
   std::size_t valid = 0;
   std::string read_error;
@@ -361,6 +362,11 @@ std::uint64_t DataDirectory::birth() const {
 Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t clock) {
   if (auto cleaned = remove_leftovers(); !cleaned) {
     return cleaned;
+  }
+  // The last process may have ended before the newest slot was on disk. The other slot may then be the only intact one,
+  // and must not be overwritten yet.
+  if (auto synced = identity_file_ != nullptr && !is_new_ ? identity_file_->sync_data() : Result<void>(); !synced) {
+    return synced;
   }
   // No start counter may be used twice, so the counter skips all values that may have been used:
   // - A lost slot may have been the newer one, with a counter that is higher by one.
