@@ -120,6 +120,17 @@ TEST(BatchGatherer, it_follows_a_change_of_the_load) {
   EXPECT_LT(leader.run({.writers = 8}), 1.4 * GatheringLeader::flush_us);
 }
 
+// Both loads have about as many writes pending, so only the pause between them shows that the clients have changed.
+TEST(BatchGatherer, it_soon_tries_again_after_a_pause) {
+  for (const std::int64_t first_ms : {2000, 2300, 2600}) {
+    GatheringLeader leader(true);
+    leader.run({.arrivals_a_second = 1000}, first_ms);
+    leader.run({}, 300);
+    leader.run({.writers = 8}, 600);
+    EXPECT_LT(leader.run({.writers = 8}, 500), 1.4 * GatheringLeader::flush_us) << first_ms;
+  }
+}
+
 TEST(BatchGatherer, writes_are_released_although_nothing_commits) {
   GatheringLeader leader(true);
   leader.run({.writers = 4}, 1000);

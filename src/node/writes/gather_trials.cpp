@@ -11,13 +11,25 @@ constexpr int settling_rounds = 3;
 constexpr int period_rounds = 15;
 // With trials this rare, trying the slower way costs about 3 % of the throughput.
 constexpr int periods_between_trials_max = 32;
+// Each trial that confirms the choice makes trials this many times rarer.
+constexpr int trial_backoff = 6;
 constexpr double clear_gain = 1.1;
+// If no write has been pending for this long, the next ones may come from other clients.
+constexpr double pause_us = 250'000;
 
 }  // namespace
 
 void GatherTrials::advance(MonoTime now, std::size_t pending, std::size_t committed) {
+  if (pending_ == 0 && pending == 0 && committed == 0) {
+    return;  // The idle time is accounted for when it ends, so that its whole length is known.
+  }
   const auto passed_us = static_cast<double>(elapsed_us(std::exchange(now_, now), now));
-  current_.duration_us += passed_us;
+  if (pending_ == 0 && passed_us >= pause_us) {
+    // The pause does not count as time, or the way that happened to be in use would lose its trial.
+    periods_between_trials_ = std::min(periods_between_trials_, trial_backoff);
+  } else {
+    current_.duration_us += passed_us;
+  }
   current_.waited_us += passed_us * static_cast<double>(std::exchange(pending_, pending));
   current_.committed += static_cast<double>(committed);
   current_.pending_max = std::max(current_.pending_max, pending);
@@ -42,7 +54,8 @@ bool GatherTrials::is_better(const Period& one, const Period& other) const {
 void GatherTrials::end_period() {
   if (is_trial_) {
     const bool pays = gathers() ? is_better(current_, before_trial_) : is_better(before_trial_, current_);
-    periods_between_trials_ = pays == does_pay_ ? std::min(6 * periods_between_trials_, periods_between_trials_max) : 1;
+    periods_between_trials_ =
+        pays == does_pay_ ? std::min(trial_backoff * periods_between_trials_, periods_between_trials_max) : 1;
     does_pay_ = pays;
     is_trial_ = false;
     periods_ = 0;
