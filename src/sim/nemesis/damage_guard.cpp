@@ -175,6 +175,19 @@ bool DamageGuard::has_majority() const {
   });
 }
 
+bool DamageGuard::note_lost_votes() {
+  bool has_found = false;
+  for (const auto& server : servers_) {
+    if (Wear& wear = server->wear(); !server->is_serving() && wear.faults.is_damaged && !wear.is_lost) {
+      Disk disk = server->disk().durable_copy();
+      const Forecast start = forecast(*server, disk);
+      wear.is_lost = start.has_lost_slot && !start.keeps_identity;
+      has_found = has_found || wear.is_lost;
+    }
+  }
+  return has_found;
+}
+
 // No disk may be lost during a membership change, because the new majority might depend on that disk.
 bool DamageGuard::may_lose(const Server& server) const {
   const std::vector<const raft::Configuration*> open = configurations();

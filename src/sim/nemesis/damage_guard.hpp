@@ -31,6 +31,9 @@ class DamageGuard {
   // Returns whether every entry that may be committed has a good copy on some voter other than `without`.
   [[nodiscard]] bool has_copies(const Server* without = nullptr) const;
   [[nodiscard]] bool has_majority() const;
+  // A power failure may tear a slot of the identity file after the log was damaged. The server then cannot know its
+  // last vote. This marks the disks of such servers as lost, and returns whether it has found a new one.
+  bool note_lost_votes();
   // Returns whether the cluster is right to wait for an operator. That is the case if too many voters may have
   // lost entries that even the longest remaining log lacks. Each voter's own estimate of its loss is checked against
   // its disk. Call this when all servers that can start are running.

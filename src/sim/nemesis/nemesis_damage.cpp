@@ -95,6 +95,10 @@ void Nemesis::watch_repairs() {
     led_ = now;
   } else if (elapsed_us(led_, now) > patience_timeouts * around_.knobs.timing.election_us && guard_.needs_operator()) {
     awaits_operator_ = true;
+    if (guard_.note_lost_votes() && !guard_.has_copies()) {
+      ruin_ = Ruin::entry_lost;  // Only a server that may no longer run as a member has the entry.
+      return;
+    }
     // Every committed entry still has an intact copy, so by now some server must have collected them all.
     const raft::LogId committed = around_.judges.committed_id(around_.judges.committed());
     const auto has_all = [committed](const auto& each) {
