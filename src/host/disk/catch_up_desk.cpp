@@ -128,10 +128,17 @@ void CatchUpDesk::write_snapshot(raft::SnapshotWrite&& part) {
     return;  // Ignore chunks that were already in flight when an earlier chunk of this snapshot failed.
   }
   refusal_.reset();  // The core has started a new transfer.
-  is_receiving_ = true;
   environment_.run_on(DiskThread::catch_up, [this, part = std::move(part)] {
     Result<std::uint64_t> stored = receiver_.write(part);
-    environment_.run_on_loop([this, id = part.id, stored = std::move(stored)] { wrote(id, stored); });
+    environment_.run_on_loop([this, id = part.id, is_first = part.offset == 0, stored = std::move(stored)] {
+      const bool was_receiving = std::exchange(is_receiving_, stored.has_value());
+      // A failed chunk discards its transfer, so the chunks queued behind it have nothing to follow. Their errors must
+      // not refuse the next transfer, which may have begun by now if the disk is slow.
+      const bool is_left_over = !stored && stored.error().code == ErrorCode::invalid && !is_first && !was_receiving;
+      if (!is_left_over) {
+        wrote(id, stored);
+      }
+    });
   });
 }
 
@@ -139,7 +146,7 @@ void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>&
   if (stored) {
     parts_.node.mutable_core().snapshot_stored(id, *stored);
   } else if (stored.error().code == ErrorCode::invalid || storage::is_environmental(stored.error())) {
-    // After one chunk fails, the chunks queued behind it fail too. Refuse the snapshot only once.
+    // A transfer that is already being refused keeps its delay.
     if (!refusal_ || refusal_->id != id) {
       put_off(id, stored.error(), false);
     }
