@@ -147,7 +147,7 @@ def costs(generator):
     with tempfile.TemporaryDirectory(dir=servers.ROOT / "build") as folder:
         file, chart = os.path.join(folder, "figures.json"), os.path.join(folder, "chart.svg")
         common = ["--only", "Quorate", "--quorate", generator.binary, "--servers", "1", "--rounds", "1"]
-        common += ["--seconds", "0.1", "--warmup", "0.1", "--folder", folder, "--json", file]
+        common += ["--seconds", "0.1", "--warmup", "0.1", "--folder", os.path.relpath(folder), "--json", file]
 
         def figures(program, *arguments):
             command = [servers.ROOT / "bench" / program, *common, *arguments]
