@@ -11,12 +11,13 @@
 #include "base/bytes.hpp"
 #include "base/result.hpp"
 #include "raft/common/configuration.hpp"
+#include "raft/common/configuration_limits.hpp"
 
 namespace quorate::formats {
 
 inline constexpr std::size_t configuration_members_max = 255;
-inline constexpr std::size_t member_address_bytes_max = 1024;
-inline constexpr std::size_t removed_members_max = 4096;
+inline constexpr std::size_t member_address_bytes_max = raft::address_bytes_max;
+inline constexpr std::size_t removed_members_max = raft::tombstones_max;
 inline constexpr std::size_t configuration_bytes_max = 512U << 10;
 
 // Describes an invariant of raft::Configuration that `configuration` violates, or returns an empty string if it is

@@ -6,6 +6,7 @@
 
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
+#include "raft/common/configuration_limits.hpp"
 #include "raft/common/quorum.hpp"
 
 namespace quorate::raft {
@@ -42,28 +43,41 @@ bool same_incarnation(const Member& member, const RemovedMember& removed) {
 // tombstones for one id, a new tombstone replaces the one with the lowest incarnation, which need not be the oldest.
 constexpr std::ptrdiff_t tombstones_a_server = 16;
 
-void bury(std::vector<RemovedMember>& removed, const RemovedMember& tombstone) {
-  ensure(std::ranges::find(removed, tombstone) == removed.end(), "a data directory gets only one tombstone (R-413)");
-  if (std::ranges::count(removed, tombstone.id, &RemovedMember::id) >= tombstones_a_server) {
-    removed.erase(std::ranges::find(removed, tombstone.id, &RemovedMember::id));
+// Makes space for the tombstone of `member` among the earlier ones. `reserved` counts this one, and the others that the
+// same change adds. Tombstones have no age, so in a full list the member's random incarnation picks the one that goes.
+// Any fixed order would always drop some servers' tombstones first.
+void make_space(std::vector<RemovedMember>& earlier, const Member& member, std::size_t reserved) {
+  if (std::ranges::count(earlier, member.id, &RemovedMember::id) >= tombstones_a_server) {
+    earlier.erase(std::ranges::find(earlier, member.id, &RemovedMember::id));
   }
-  removed.push_back(tombstone);
+  if (earlier.size() + reserved > tombstones_max) {
+    const std::uint64_t place = (member.incarnation_high ^ member.incarnation_low) % earlier.size();
+    earlier.erase(earlier.begin() + static_cast<std::ptrdiff_t>(place));
+  }
 }
 
-// Returns the tombstones of `current`, and new ones for the data directories that `members` no longer has.
+// Returns the tombstones of `current`, and new ones for the data directories that `members` no longer has. A joint
+// configuration already has space for its leaving voters, because a leader of 0.6.0 may end it, and does not prune.
 std::vector<RemovedMember> removed_after(const Configuration& current, const std::vector<Member>& members) {
   std::vector<RemovedMember> removed = current.removed;
+  std::vector<RemovedMember> added;
+  std::size_t reserved = 0;
   for (const Member& member : current.members) {
     const RemovedMember tombstone{
         .id = member.id, .incarnation_high = member.incarnation_high, .incarnation_low = member.incarnation_low};
-    const bool stays =
-        std::ranges::any_of(members, [&tombstone](const Member& other) { return same_incarnation(other, tombstone); });
-    if (!stays && !is_awaited(member)) {
-      bury(removed, tombstone);
+    const auto next =
+        std::ranges::find_if(members, [&tombstone](const Member& other) { return same_incarnation(other, tombstone); });
+    if (is_awaited(member) || (next != members.end() && next->role != MemberRole::leaving)) {
+      continue;
+    }
+    ensure(std::ranges::find(removed, tombstone) == removed.end(), "a data directory gets only one tombstone (R-413)");
+    make_space(removed, member, ++reserved);
+    if (next == members.end()) {
+      added.push_back(tombstone);
     }
   }
+  removed.insert(removed.end(), added.begin(), added.end());
   std::ranges::sort(removed);
-  ensure(removed.size() >= current.removed.size(), "the number of tombstones never decreases (R-413)");
   return removed;
 }
 
@@ -217,6 +231,9 @@ Result<void> check_target(const Configuration& current, const std::vector<Member
     const std::string name = "server " + std::to_string(raw(member->id));
     if (member->id == NodeId{} || (member->role != MemberRole::voter && member->role != MemberRole::learner)) {
       return refuse(name + " cannot be a member in this form");
+    }
+    if (member->address.size() > address_bytes_max) {
+      return refuse("the line of " + name + " is longer than " + std::to_string(address_bytes_max) + " bytes");
     }
     if (std::any_of(std::next(member), target.end(), [&](const Member& other) { return other.id == member->id; })) {
       return refuse(name + " is named twice");

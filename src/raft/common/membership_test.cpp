@@ -1,9 +1,12 @@
 #include "raft/common/membership.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <gtest/gtest.h>
+#include <string>
 #include <vector>
 
+#include "raft/common/configuration_limits.hpp"
 #include "raft/common/quorum.hpp"
 
 namespace quorate::raft {
@@ -78,6 +81,52 @@ TEST(Membership, a_server_that_is_replaced_for_ever_does_not_fill_up_the_configu
     now = first_step(now, next);
   }
   EXPECT_LE(now.removed.size(), 16U);
+}
+
+Configuration with_all_tombstones(Configuration configuration) {
+  for (std::uint64_t id = 1000; configuration.removed.size() < tombstones_max; ++id) {
+    configuration.removed.push_back({.id = NodeId{id}, .incarnation_high = 1, .incarnation_low = id});
+  }
+  return configuration;
+}
+
+bool has_tombstone(const Configuration& configuration, unsigned id) {
+  return std::ranges::count(configuration.removed, NodeId{id}, &RemovedMember::id) > 0;
+}
+
+TEST(Membership, a_removal_beyond_the_limit_replaces_an_earlier_tombstone) {
+  Configuration now = first_step(with_all_tombstones(configuration_of(0b111)), configuration_of(0b011).members);
+  for (unsigned id = 9000; id < 9020; ++id) {
+    now.members.push_back(member(id, MemberRole::learner, id));
+    now = first_step(now, configuration_of(0b011).members);
+    EXPECT_EQ(now.removed.size(), tombstones_max);
+    EXPECT_TRUE(std::ranges::is_sorted(now.removed));
+    EXPECT_TRUE(has_tombstone(now, id));
+  }
+  EXPECT_TRUE(has_tombstone(now, 3)) << "a low id does not go first";
+}
+
+TEST(Membership, a_joint_configuration_has_space_for_the_tombstones_of_its_leaving_voters) {
+  Configuration before = with_all_tombstones(configuration_of(0b11111));
+  before.members.push_back(member(6, MemberRole::learner));
+  const Configuration joint = first_step(before, configuration_of(0b00111).members);
+  EXPECT_EQ(joint.removed.size(), tombstones_max - 2);
+  // A leader of 0.6.0 leaves no space.
+  for (const Configuration& each :
+       {joint, with_all_tombstones({.members = joint.members, .outgoing = joint.outgoing})}) {
+    const Configuration after = after_joint(each);
+    EXPECT_EQ(after.removed.size(), tombstones_max);
+    EXPECT_TRUE(has_tombstone(after, 4) && has_tombstone(after, 5));
+  }
+}
+
+TEST(Membership, an_address_that_cannot_be_stored_is_refused) {
+  const Configuration current = configuration_of(0b111);
+  std::vector<Member> target = current.members;
+  target.back().address = std::string(address_bytes_max, 'a');
+  EXPECT_TRUE(check_target(current, target).has_value());
+  target.back().address += 'a';
+  EXPECT_FALSE(check_target(current, target).has_value());
 }
 
 TEST(Membership, removed_incarnations_leave_tombstones) {
