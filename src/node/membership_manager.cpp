@@ -98,8 +98,8 @@ PeerList MembershipManager::update_peers() {
   PeerList list = peers_of(current(), served, settings_.listed, settings_.self.id);
   // Ban an incarnation only once its removal is committed. Until then, the next leader may overwrite the removal.
   std::erase_if(list.removed, [this](const paxos::Seat& seat) {
-    return std::ranges::count(committed().removed,
-                              raft::RemovedMember{seat.id, seat.incarnation.high, seat.incarnation.low}) == 0;
+    return !std::ranges::binary_search(committed().removed,
+                                       raft::RemovedMember{seat.id, seat.incarnation.high, seat.incarnation.low});
   });
   std::vector<formats::ServerLine> wanted = node_.changes().wanted_members();
   for (const auto& [id, address] : departed_) {
