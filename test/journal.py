@@ -347,6 +347,27 @@ def members_lift_an_exclusion(options):
         stays_gone(replaced.start(), "on a new member")
 
 
+def a_crash_after_an_election(options):
+    """All servers die before the journal has the writes of the new term, which their logs have."""
+    with running(three(options)) as cluster:
+        leader = cluster.leader()
+        survivors = cluster.followers(leader)
+        start = max(settle(member) for member in survivors)
+        sizes = {file: file.stat().st_size for member in survivors for file in member.data.glob("history/*.journal")}
+        leader.kill()
+        cluster.leader(besides=[leader])
+        leak(survivors[0])
+        for member in survivors:
+            member.kill()
+            for file in member.data.glob("history/*.journal"):
+                os.truncate(file, sizes.get(file, 0))
+        survivors[0].launch()
+        survivors[1].start()
+        for member in survivors:
+            synced(member)
+            same(len(changes(root(member), "/config", start)), 2, f"the changes on server {member.number}")
+
+
 def on_an_observer_alone(options):
     cluster = three(options, {"history.enabled": "false"}, observers=(3,))
     cluster.members[3].settings.update({"history.enabled": "true", "history.maxAge": "7d"})
@@ -424,6 +445,7 @@ def main():
                {"history.enabled": "false"})
     report.run("a replay after an exclusion", replay_after_stricter_settings, options, {"history.exclude": "/config"})
     report.run("members lift an exclusion", members_lift_an_exclusion, options)
+    report.run("a crash after an election", a_crash_after_an_election, options)
     report.run("a history on an observer alone", on_an_observer_alone, options)
     report.run("hidden ACLs", hidden_acls, options)
     report.run("authors", authors, options)

@@ -31,7 +31,7 @@ ReplayGuard::ReplayGuard(const Start& start)
     tighten_replay_rules(rules, start.earlier->rules);
     rules.floor = is_own ? rules.floor : 0;  // A zxid from another data directory may mean a different entry.
   }
-  if (!is_own || start.earlier->start + 1 != stored_.start) {
+  if (!is_own || !start.earlier->are_current(stored_.incarnation, start.last_run)) {
     tighten_replay_rules(rules, {.is_off = !start.last_exclusions,
                                  .excluded = start.last_exclusions.value_or(std::vector<std::string>())});
   }

@@ -21,8 +21,14 @@ struct ReplayRules {
 // The rules that a server stores on disk for its next start.
 struct StoredReplayRules {
   std::uint64_t incarnation = 0;  // The incarnation of the data directory.
-  std::uint64_t start = 0;        // The sequence number of the server start that wrote the rules.
+  std::uint64_t start = 0;        // The start counter of the server start that wrote the rules.
   ReplayRules rules{};
+
+  // Whether the start with the counter `last_run`, or a later start of the same directory, has stored these rules.
+  // Counters are not consecutive: they follow the clock in a cluster, and a start may end before it opens the log.
+  [[nodiscard]] bool are_current(std::uint64_t own_incarnation, std::uint64_t last_run) const {
+    return incarnation == own_incarnation && start >= last_run;
+  }
 
   friend bool operator==(const StoredReplayRules&, const StoredReplayRules&) = default;
 };
@@ -35,6 +41,7 @@ class ReplayGuard {
   struct Start {
     StoredReplayRules present;                 // The current run's incarnation, start number and configured rules.
     std::optional<StoredReplayRules> earlier;  // The rules found on disk.
+    std::uint64_t last_run = 0;                // The start counter of the latest start that has opened the log.
     std::int64_t log_end = 0;
     // A fallback for when the previous run stored no rules, as with version 0.2.0: the excluded subtrees that are
     // listed in the journal's last block. Set only if the journal reaches about as far as the log, which shows that the

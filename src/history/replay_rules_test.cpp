@@ -15,7 +15,11 @@ StoredReplayRules rules_of_start(std::uint64_t start, ReplayRules rules = {}) {
 
 TEST(ReplayGuard, a_restart_with_the_same_settings_records_everything) {
   const ReplayRules settings{.excluded = {"/vault"}};
-  ReplayGuard guard({.present = rules_of_start(2, settings), .earlier = rules_of_start(1, settings), .log_end = 9});
+  // In a cluster, start counters follow the clock.
+  ReplayGuard guard({.present = rules_of_start(90'000, settings),
+                     .earlier = rules_of_start(1000, settings),
+                     .last_run = 1000,
+                     .log_end = 9});
   EXPECT_EQ(guard.rules(), settings);
   guard.catch_up(10);
   EXPECT_EQ(guard.rules(), settings);
@@ -33,7 +37,7 @@ TEST(ReplayGuard, stricter_settings_hold_until_a_start_has_caught_up) {
 
 TEST(ReplayGuard, a_start_that_left_no_rules_is_trusted_only_with_evidence) {
   EXPECT_TRUE(ReplayGuard({.present = rules_of_start(1), .earlier = {}}).rules().is_off);
-  EXPECT_TRUE(ReplayGuard({.present = rules_of_start(3), .earlier = rules_of_start(1)}).rules().is_off);
+  EXPECT_TRUE(ReplayGuard({.present = rules_of_start(3), .earlier = rules_of_start(1), .last_run = 2}).rules().is_off);
   const std::vector<std::string> vault{"/vault"};
   EXPECT_EQ(ReplayGuard({.present = rules_of_start(5), .earlier = {}, .last_exclusions = vault}).rules(),
             ReplayRules{.excluded = vault});

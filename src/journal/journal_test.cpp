@@ -286,6 +286,19 @@ TEST_F(StorageJournal, damaged_replay_rules_forbid_everything) {
   EXPECT_TRUE(journal::read_replay_rules(disk, "/history").value().rules.is_off);
 }
 
+TEST_F(StorageJournal, replay_rules_outlast_interrupted_starts_but_not_a_run_that_stored_none) {  // H-313
+  const auto renew = [this](std::uint64_t start, std::uint64_t last_run, const history::ReplayRules& settings) {
+    journal::renew_replay_rules(disk, "/history", {.incarnation = 7, .start = start, .rules = settings}, last_run);
+    return journal::read_replay_rules(disk, "/history").value();
+  };
+  ASSERT_TRUE(disk.make_directory("/history") &&
+              journal::write_replay_rules(disk, "/history", {.incarnation = 7, .start = 100, .rules = {.floor = 9}}));
+  EXPECT_TRUE(renew(200, 100, {}).are_current(7, 200));
+  EXPECT_EQ(renew(300, 100, {}).rules, history::ReplayRules{.floor = 9}) << "start 200 did not open the log";
+  EXPECT_EQ(renew(400, 300, {.excluded = {"/a"}}).rules, (history::ReplayRules{.floor = 9, .excluded = {"/a"}}));
+  EXPECT_FALSE(renew(600, 500, {}).are_current(7, 600)) << "the settings of start 500 are unknown";
+}
+
 TEST_F(StorageJournal, a_full_disk_leaves_a_gap) {
   open();
   ASSERT_TRUE(append(1, 3));

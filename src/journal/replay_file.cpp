@@ -67,4 +67,13 @@ Result<void> write_replay_rules(storage::Disk& disk, const std::string& director
   return {};
 }
 
+void renew_replay_rules(storage::Disk& disk, const std::string& directory, const history::StoredReplayRules& present,
+                        std::uint64_t last_run) {
+  const std::optional<history::StoredReplayRules> earlier = read_replay_rules(disk, directory);
+  if (earlier && earlier->are_current(present.incarnation, last_run)) {
+    const history::ReplayGuard guard({.present = present, .earlier = earlier, .last_run = last_run});
+    (void)write_replay_rules(disk, directory, guard.stored());
+  }
+}
+
 }  // namespace quorate::journal

@@ -2,6 +2,7 @@
 
 // The file in which a server leaves the replay rules for its next start (H-313, docs/internals/formats/journal.md).
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -17,5 +18,10 @@ namespace quorate::journal {
 // On success the file is durable. The directory must exist.
 Result<void> write_replay_rules(storage::Disk& disk, const std::string& directory,
                                 const history::StoredReplayRules& stored);
+// Call this before a start opens the log. If the stored rules are current, it stores them again in the name of this
+// start, tightened by the `present` settings. So they stay current wherever the start is interrupted. After a failure
+// they count as outdated, which is safe.
+void renew_replay_rules(storage::Disk& disk, const std::string& directory, const history::StoredReplayRules& present,
+                        std::uint64_t last_run);
 
 }  // namespace quorate::journal

@@ -303,6 +303,9 @@ Started<void> StartDriver::open_log(storage::Plan plan) {
     plan.is_in_doubt = plan.is_in_doubt || *has_grown;
   }
   const std::vector<storage::Notice> notices = storage::explain_action(*directory_, inspection_, plan);
+  if (options_.before_log) {
+    options_.before_log(*directory_, inspection_.recovery.starts);
+  }
   Result<std::unique_ptr<storage::Wal>> wal = storage::open_log(*directory_, plan, inspection_, options_.wal);
   if (!wal) {
     return failed(wal.error());

@@ -2,6 +2,8 @@
 
 // The options of a start, and the interface through which it reaches the clock, the application and the other servers.
 
+#include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -33,6 +35,9 @@ struct StartOptions {
   // `end`.
   std::string config_file = {};
   formats::JournalReach (*read_journal)(const storage::DataDirectory& directory, const formats::DataEnd& end) = nullptr;
+  // If set, it is called just before the log is opened. `last_run` is the start counter of the latest start that has
+  // opened the log, so the application can tell whether that start has kept its files up to date.
+  std::function<void(const storage::DataDirectory& directory, std::uint64_t last_run)> before_log = nullptr;
 };
 
 // What becomes of a directory under another server number.

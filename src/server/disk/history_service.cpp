@@ -76,13 +76,18 @@ bool was_recorded_to_the_end(const replica::Replica& replica, const wire::Journa
   return log.term_at(recorded) == last.term && raw(last.time) - raw(log.at(next(recorded)).time) <= unwritten_ms_max;
 }
 
+history::StoredReplayRules present_replay_rules(const HistoryConfig& config, const storage::DataDirectory& directory) {
+  return {.incarnation = directory.identity().incarnation_high,
+          .start = directory.identity().starts,
+          .rules = {.is_off = !config.is_enabled, .excluded = config.excluded}};
+}
+
 history::ReplayGuard::Start describe_history_start(const HistoryConfig& config, storage::DataDirectory& directory,
                                                    const replica::Replica& replica, const HistoryFiles* files) {
   history::ReplayGuard::Start start{
-      .present = {.incarnation = directory.identity().incarnation_high,
-                  .start = directory.identity().starts,
-                  .rules = {.is_off = !config.is_enabled, .excluded = config.excluded}},
+      .present = present_replay_rules(config, directory),
       .earlier = journal::read_replay_rules(directory.disk(), history_directory_of(directory)),
+      .last_run = directory.identity().starts,
       .log_end = raw(replica.zxid_of(replica.core().log().last().index))};
   if (files != nullptr && files->recovered() && was_recorded_to_the_end(replica, *files->recovered())) {
     start.last_exclusions = files->recovered_exclusions();
@@ -91,6 +96,12 @@ history::ReplayGuard::Start describe_history_start(const HistoryConfig& config, 
 }
 
 }  // namespace
+
+void HistoryService::prepare_start(const HistoryConfig& config, const storage::DataDirectory& directory,
+                                   std::uint64_t last_run) {
+  journal::renew_replay_rules(directory.disk(), history_directory_of(directory),
+                              present_replay_rules(config, directory), last_run);
+}
 
 HistoryService::HistoryService(const Config& config, storage::DataDirectory& directory, replica::Replica& replica,
                                Inbox& inbox)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <fmt/format.h>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <sys/mman.h>
@@ -22,6 +23,7 @@
 #include "recovery/point_in_time.hpp"
 #include "replica/survivor.hpp"
 #include "server/config/loop_config.hpp"
+#include "server/disk/history_service.hpp"
 #include "server/peers/peer_options.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"
@@ -113,7 +115,8 @@ host::StartOptions start_options(const Config& config) {
           .logger = {log_at},
           .needs_snapshot = is_import_origin,
           .config_file = config.file,
-          .read_journal = recovery::read_journal_reach};
+          .read_journal = recovery::read_journal_reach,
+          .before_log = std::bind_front(&HistoryService::prepare_start, config.history)};
 }
 
 StartFailure with_exit_code(host::StartFailure failure) {
