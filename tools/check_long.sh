@@ -184,6 +184,7 @@ beside_release() {  # commit binary
     56c3a0b0*) tests=("damage --older" "keeper_move --only mixed --older") ;;
     adb6bc74*) tests=("damage --older" "directories --older" "quorums --only upgrade --older" "counters --only older --older") ;;
     13a666b0*) tests=("way_back --only there --older") ;;
+    33b19181*) tests=("damage --older") ;;
     *) echo "no test of a mixed cluster is listed for $1" && [ -n "${QUORATE_BEFORE:-}" ] || status=1 ;;
   esac
   for test in "${tests[@]}"; do
