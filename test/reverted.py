@@ -126,6 +126,28 @@ def a_moved_directory(options):
         check(not (moved.data / "trust-copy").exists(), "the file stays")
 
 
+def move(server):
+    server.stop()
+    put(server, shutil.copytree(server.data, server.home / "moved"))
+    shutil.rmtree(server.home / "moved")
+
+
+def moved_directories(options):
+    """F-706. One, two and all three directories are moved at once. Nobody helps, and nobody resyncs."""
+    with guarded_cluster(options) as cluster:
+        same(synced(cluster.leader()).create("/owner", b"first").error, 0, "the write")
+        for count in (1, 2, 3):
+            leader = cluster.leader()
+            moved = [*cluster.followers(leader), leader][:count]
+            for server in moved:
+                move(server)
+            for server in moved:
+                server.launch()
+                waiting.until(lambda server=server: server.four_letter_word("srvr", quiet=True), 30, "it answers")
+            all_have_the_write(cluster)
+        check(not any((server.data / "damaged").exists() for server in cluster), "a server has set its data aside")
+
+
 def a_host_without_its_lines(options):
     with guarded_cluster(options) as cluster:
         first, _, third = cluster
@@ -142,5 +164,5 @@ def a_host_without_its_lines(options):
 
 if __name__ == "__main__":
     CASES = (a_survivor_that_answers, a_survivor_without_weight, a_late_survivor, a_moved_directory,
-             a_host_without_its_lines)
+             moved_directories, a_host_without_its_lines)
     run_together(servers.arguments(__doc__).parse_args(), [(each.__name__.replace("_", " "), each) for each in CASES])

@@ -71,7 +71,7 @@ RECOVERY_RULES = re.compile(r"R-43[0-5]")
 DAMAGE_OPTIONS = ["--profile", "rot"]
 # These mutants need a situation that only some runs of one profile have.
 PROFILES = {"peer_counts_a_non_member": "scenes", "sole_voter_ignores_another_cluster": "disks",
-            "doubt_gets_a_read_index": "rot"}
+            "doubt_gets_a_read_index": "rot", "vote_waits_for_absent_new_voters": "members"}
 # A mutant whose tests take so many times the processor time that they take without it, and so many seconds at least, does
 # not end. Processor time: a machine that is busy with something else kills nobody.
 TIMES_SOUND = 20

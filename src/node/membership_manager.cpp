@@ -176,7 +176,8 @@ void MembershipManager::alternate_addresses(MonoTime now) {
 }
 
 RestartCheck::Incumbent MembershipManager::incumbent_of(NodeId id) {
-  return held_.incumbent(node_.core(), id, has_had_leader_, [this](NodeId other) { return is_connected(other); });
+  const auto is_sound = [this](NodeId other) { return is_connected(other) && !node_.gate().may_be_in_doubt(other); };
+  return held_.incumbent(node_.core(), id, has_had_leader_, is_sound);
 }
 
 // ---- The feature level.

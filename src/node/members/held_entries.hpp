@@ -20,16 +20,19 @@ class HeldEntries {
   // Returns the highest committed index that the member `id`, with its incarnation in `configuration`, is known to have
   // held. Returns 0 if none is known.
   [[nodiscard]] Index of(const raft::Configuration& configuration, NodeId id) const;
-  // Calls note(), and describes the member `id` for RestartCheck. Only the fields `held` and `is_dispensable` are set.
+  // Calls note(), and describes the member `id` for RestartCheck. Only the fields about the log and the quorum
+  // are set. `is_sound` says whether another voter is connected and not in doubt.
   [[nodiscard]] RestartCheck::Incumbent incumbent(const raft::Core& core, NodeId id, bool has_had_leader,
-                                                  const std::function<bool(NodeId)>& is_connected);
+                                                  const std::function<bool(NodeId)>& is_sound);
 
  private:
   struct Held {
     std::uint64_t incarnation_high = 0;
     Index index{};
+    Index acknowledged{};
   };
-  void raise(const raft::Configuration& configuration, NodeId id, Index index);
+  [[nodiscard]] Held find(const raft::Configuration& configuration, NodeId id) const;
+  void raise(const raft::Configuration& configuration, NodeId id, Index index, Index acknowledged);
 
   std::map<NodeId, Held> held_;
 };

@@ -1,6 +1,7 @@
 #include "node/members/restart_check.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace quorate::node {
 
@@ -22,11 +23,14 @@ formats::Verdict RestartCheck::judge(std::uint64_t start, const formats::Origin&
     return formats::Verdict::welcome;  // Another connection of a process that was admitted.
   }
   const bool are_addresses_known = origin.address != 0 && incumbent.address != 0;
-  // A volume snapshot is not marked as a copy. It is recognized by having a new address and fewer entries than the
-  // member once had. At the old address, missing entries prove nothing, because a crash can cause them too.
-  const bool is_old_snapshot = are_addresses_known && origin.address != incumbent.address && !origin.has_had_leader &&
-                               origin.last_index < incumbent.held;
-  if ((origin.is_copy || is_old_snapshot) && incumbent.is_dispensable) {
+  // Each of three signs has a harmless cause: the files were moved to another disk, the volume was moved to another
+  // host, or a crash has torn the last write. So it takes two of them to refuse a directory.
+  const bool is_elsewhere = are_addresses_known && origin.address != incumbent.address;
+  // A leader that is killed may not have flushed its last committed entries, so at home only acknowledgements count.
+  const bool lacks_entries =
+      !origin.has_had_leader && origin.last_index < (is_elsewhere ? incumbent.held : incumbent.acknowledged);
+  if (std::ranges::count(std::array{origin.is_copy, is_elsewhere, lacks_entries}, true) >= 2 &&
+      incumbent.is_dispensable) {
     return formats::Verdict::copy;
   }
   if (!incumbent.heard) {

@@ -14,8 +14,8 @@ namespace quorate::node {
 // Decides, for one member, whether a process with a higher start counter may replace the known process.
 //
 // Invariant: a process that answers on its links is never displaced. A copy lacks the votes and acknowledgements that
-// the member has given since the copy was made. So a detected copy is admitted as that member only if the cluster has
-// no quorum otherwise.
+// the member has given since the copy was made. So a directory that is evidently not the member's current one is
+// admitted as that member only if the cluster has no quorum otherwise.
 class RestartCheck {
  public:
   // The member as this server knows it.
@@ -24,7 +24,9 @@ class RestartCheck {
     std::uint64_t address = 0;           // The Origin::address of that process.
     std::optional<MonoTime> heard = {};  // When that process was last heard, if a link to it is still up.
     Index held{};                        // The highest committed index that the member's log is known to have held.
-    bool is_dispensable = false;         // The cluster has had a leader, and a quorum is connected without this member.
+    Index acknowledged{};                // The part of `held` that the member has reported as flushed.
+    // The cluster has had a leader, and the other connected voters that are not in doubt form a quorum.
+    bool is_dispensable = false;
   };
 
   // Checks a greeting with this `start` and `origin`. Returns `welcome`, `copy` or `contested`. After `contested`, the

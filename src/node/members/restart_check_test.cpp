@@ -18,7 +18,8 @@ MonoTime at_ms(std::int64_t milliseconds) {
 
 struct Member {
   RestartCheck check;
-  RestartCheck::Incumbent known{.start = 7, .address = 1, .held = Index{50}, .is_dispensable = true};
+  RestartCheck::Incumbent known{
+      .start = 7, .address = 1, .held = Index{50}, .acknowledged = Index{40}, .is_dispensable = true};
 
   Verdict greeted(const formats::Origin& origin, std::int64_t ms = 0, std::uint64_t start = 8) {
     return check.judge(start, origin, known, 1000, at_ms(ms));
@@ -63,12 +64,23 @@ TEST(RestartCheck, does_not_take_late_input_of_a_dead_process_for_proof_of_life)
   EXPECT_EQ(member.greeted(at_home, 5300), Verdict::welcome);
 }
 
+TEST(RestartCheck, admits_a_directory_that_was_moved_to_another_disk) {
+  formats::Origin moved = at_home;
+  moved.is_copy = true;
+  EXPECT_EQ(Member().greeted(moved), Verdict::welcome);
+  moved.last_index = Index{40};
+  EXPECT_EQ(Member().greeted(moved), Verdict::welcome) << "a leader that was killed before its own flush";
+}
+
 TEST(RestartCheck, refuses_a_detected_copy_if_there_is_a_majority_without_it) {
-  formats::Origin file_copy = at_home;
-  file_copy.is_copy = true;
+  formats::Origin old_copy = at_home;
+  old_copy.is_copy = true;
+  old_copy.last_index = Index{39};
+  formats::Origin clone = elsewhere;
+  clone.is_copy = true;
   formats::Origin old_snapshot = elsewhere;
   old_snapshot.last_index = Index{49};
-  for (const formats::Origin& origin : {file_copy, old_snapshot}) {
+  for (const formats::Origin& origin : {old_copy, clone, old_snapshot}) {
     Member member;
     EXPECT_EQ(member.greeted(origin), Verdict::copy);
     member.known.is_dispensable = false;
@@ -78,7 +90,7 @@ TEST(RestartCheck, refuses_a_detected_copy_if_there_is_a_majority_without_it) {
 
 TEST(RestartCheck, lets_a_crash_explain_a_shorter_log_at_the_same_address) {
   formats::Origin torn = at_home;
-  torn.last_index = Index{49};
+  torn.last_index = Index{39};
   EXPECT_EQ(Member().greeted(torn), Verdict::welcome);
 }
 

@@ -60,7 +60,10 @@ std::optional<std::string> HistoryGate::tick(MonoTime now, bool has_caught_up) {
   started_ = started_.value_or(now);
   std::erase_if(peers_,
                 [this](const auto& each) { return !each.second.is_connected && !is_recent(each.second.last_message); });
-  core_.set_promise(static_cast<std::int64_t>(promise_us_));
+  update_promise();
+  if (std::exchange(was_in_doubt_, core_.is_in_doubt()) && !core_.is_in_doubt()) {
+    owe_standings();
+  }
   is_fresh_ = is_fresh_ && core_.role() != raft::Role::leader && (!has_caught_up || core_.is_in_doubt());
   call_roll(passed_us);
   for (const auto& [id, peer] : peers_) {
@@ -103,10 +106,32 @@ bool HistoryGate::announce(formats::SnapshotPhase phase) {
   if (std::exchange(snapshot_, phase) == phase) {
     return false;
   }
+  owe_standings();
+  return !peers_.empty();
+}
+
+void HistoryGate::owe_standings() {
   for (auto& [id, peer] : peers_) {
     peer.is_owed_standing = peer.is_owed_standing || peer.is_connected;
   }
-  return !peers_.empty();
+}
+
+// A peer that has gone may have confirmed a lease just before. So its timeout counts until any such lease has ended.
+void HistoryGate::update_promise() {
+  for (const auto& [id, peer] : peers_) {
+    if (peer.standing) {
+      promises_[peer.standing->election_us] = now_;
+    }
+  }
+  std::erase_if(promises_, [this](const auto& each) { return elapsed_us(each.second, now_) > 2 * promise_us_max; });
+  const std::uint64_t shortest_us = promises_.empty() ? UINT64_MAX : promises_.begin()->first;
+  core_.set_promise(static_cast<std::int64_t>(std::min<std::uint64_t>(shortest_us, promise_us_max)));
+}
+
+bool HistoryGate::may_be_in_doubt(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() ||
+         (found->second.standing ? found->second.standing->is_in_doubt : found->second.has_standings);
 }
 
 formats::SnapshotPhase HistoryGate::snapshot_phase(NodeId peer) const {
@@ -135,14 +160,13 @@ void HistoryGate::on_standing(NodeId from, formats::Standing standing) {
   if (peer.standing && peer.standing->sequence >= standing.sequence) {
     return;
   }
-  promise_us_ = std::min(promise_us_, standing.election_us);
-  core_.set_promise(static_cast<std::int64_t>(promise_us_));
   peer.has_forked = have_forked(own_standing(), standing);
   peer.leads_fork_since =
       peer.has_forked && standing.leads ? std::optional(peer.leads_fork_since.value_or(now_)) : std::nullopt;
   standing.is_in_doubt = standing.is_in_doubt || peer.is_guest;  // A guest cannot vouch for a voter.
   peer.standing = std::move(standing);
   peer.heard = now_;
+  update_promise();
   call_roll(0);
 }
 

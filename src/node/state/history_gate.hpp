@@ -39,6 +39,8 @@ class HistoryGate {
   // Sets what this server's standings say of its snapshot. Returns whether that makes new standings due.
   bool announce(formats::SnapshotPhase phase);
   [[nodiscard]] formats::SnapshotPhase snapshot_phase(NodeId peer) const;
+  // Returns whether the peer has said that it is in doubt, or its first standing is still to come.
+  [[nodiscard]] bool may_be_in_doubt(NodeId peer) const;
 
   // ---- For the node.
 
@@ -75,6 +77,8 @@ class HistoryGate {
   [[nodiscard]] raft::LogId committed() const;
   [[nodiscard]] formats::Standing own_standing() const;
   [[nodiscard]] bool would_erase_commit(const formats::Standing& candidate, const raft::VoteRequest& request) const;
+  void owe_standings();
+  void update_promise();
   void update_lineage();
   void call_roll(std::int64_t passed_us);
 
@@ -89,7 +93,9 @@ class HistoryGate {
   MonoTime now_{};
   Term announced_{};  // The newest term in which this server has sent its standing as the leader.
   std::uint64_t sequence_ = 0;
-  std::uint64_t promise_us_ = promise_us_max;
+  bool was_in_doubt_ = false;
+  // Each election timeout that a peer has reported lately, and when a peer was last known to have it.
+  std::map<std::uint64_t, MonoTime> promises_;
 };
 
 }  // namespace quorate::node

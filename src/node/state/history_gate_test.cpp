@@ -147,6 +147,40 @@ TEST_F(Gate, a_voter_that_answers_is_not_outvoted) {  // R-142
   EXPECT_EQ(core->role(), raft::Role::candidate);
 }
 
+TEST_F(Gate, a_longer_log_that_cannot_win_goes_first_for_a_limited_time) {
+  answers = {{2, same}, {3, same}};
+  answers[3].last = at(1, 3);
+  answers[3].voters.push_back({.voters = {NodeId{3}, NodeId{4}, NodeId{5}}});
+  run(80);
+  EXPECT_EQ(core->vote_floor(), at(1, 3));
+  run(20);
+  EXPECT_EQ(core->vote_floor(), at(1, 2)) << "servers 4 and 5 are away, but the other two can drop that configuration";
+}
+
+TEST_F(Gate, a_voter_that_comes_and_goes_does_not_renew_its_wait) {
+  formats::Standing ahead = same;
+  ahead.last = at(1, 3);
+  ahead.voters = {{.voters = {NodeId{1}, NodeId{2}, NodeId{4}}}};
+  for (int visit = 0; visit < 4; ++visit) {
+    answers = {{2, same}, {4, ahead}};
+    run(10);
+    answers.erase(4);
+    run(25);
+  }
+  answers[4] = ahead;
+  run(1);
+  EXPECT_EQ(core->vote_floor(), at(1, 2));
+}
+
+TEST_F(Gate, a_peer_counts_as_in_doubt_until_it_says_otherwise) {  // F-706
+  EXPECT_TRUE(gate->may_be_in_doubt(NodeId{2}));
+  answers = {{2, same}, {3, same}};
+  answers[3].is_in_doubt = true;
+  run(1);
+  EXPECT_FALSE(gate->may_be_in_doubt(NodeId{2}));
+  EXPECT_TRUE(gate->may_be_in_doubt(NodeId{3}));
+}
+
 TEST_F(Gate, a_copy_waits_for_every_voter_that_may_know_more) {
   disk.may_lack_last = disk.is_copy = true;
   start();
@@ -192,6 +226,23 @@ TEST_F(Gate, a_lease_ends_with_the_shortest_timeout) {  // R-145
   ASSERT_TRUE(core->step(NodeId{2}, raft::HeartbeatReply{.term = core->term(), .round = 1}));
   EXPECT_TRUE(core->holds_lease(after_ms(now, 100)));
   EXPECT_FALSE(core->holds_lease(after_ms(now, 300)));
+
+  const auto holds_long_lease_after = [&](int tenths) {
+    for (int step = 0; step < tenths; ++step) {
+      run(1);
+      core->take_output(output);
+      for (const auto& [to, message] : output.send) {
+        if (const auto* const beat = std::get_if<raft::Heartbeat>(&message)) {
+          (void)core->step(to, raft::HeartbeatReply{.term = beat->term, .round = beat->round});
+        }
+      }
+    }
+    EXPECT_TRUE(core->holds_lease(now));
+    return core->holds_lease(after_ms(now, 500));
+  };
+  answers[2] = same;  // The mistyped timeout is corrected.
+  EXPECT_FALSE(holds_long_lease_after(5)) << "the former process may have confirmed this lease";
+  EXPECT_TRUE(holds_long_lease_after(20));
 }
 
 }  // namespace

@@ -23,6 +23,19 @@ const std::vector<QuorumSystem>& newest_voters(const RollCall::Answers& answers)
   return std::ranges::max_element(answers, {}, rank)->second->voters;
 }
 
+// Returns whether the connected servers are a quorum of the voters that any of them knows. The newest configuration
+// need not be the one that elects, because an election may still drop it.
+bool has_any_quorum(const RollCall::Answers& answers) {
+  const auto is_connected_quorum = [&answers](const QuorumSystem& set) {
+    std::vector<NodeId> connected = set.voters;
+    std::erase_if(connected, [&answers](NodeId id) { return !answers.contains(id); });
+    return set.is_quorum(connected);
+  };
+  return std::ranges::any_of(answers, [&](const auto& each) {
+    return each.second != nullptr && std::ranges::all_of(each.second->voters, is_connected_quorum);
+  });
+}
+
 // Returns the voters that may hold a committed entry which no answer shows, if a copy has to wait for them.
 std::vector<NodeId> find_awaited(const RollCall::Answers& answers, const std::set<NodeId>& voters) {
   std::vector<NodeId> awaited;
@@ -59,14 +72,10 @@ NodeId find_holder(const RollCall::Answers& answers, raft::LogId floor) {
 RollCall::Verdict RollCall::judge(const Answers& answers, bool is_copy, std::int64_t passed_us) {
   age_us_ += passed_us;
   std::set<NodeId> voters;
-  bool has_quorum = true;
   for (const QuorumSystem& set : newest_voters(answers)) {
     voters.insert(set.voters.begin(), set.voters.end());
-    std::vector<NodeId> connected = set.voters;
-    std::erase_if(connected, [&answers](NodeId id) { return !answers.contains(id); });
-    has_quorum = has_quorum && set.is_quorum(connected);
   }
-  std::erase_if(voters_, [&voters](const auto& each) { return !voters.contains(each.first); });
+  const bool has_quorum = has_any_quorum(answers);
   Verdict verdict{.awaited = is_copy ? find_awaited(answers, voters) : std::vector<NodeId>()};
   for (const NodeId id : voters) {
     verdict.floor = std::max(verdict.floor, bound_of(id, answers, has_quorum, passed_us));

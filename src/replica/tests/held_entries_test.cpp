@@ -25,6 +25,11 @@ TEST(HeldEntries, remembers_what_an_incarnation_has_held) {  // F-706
   EXPECT_EQ(at_follower.of(configuration, NodeId{leader}), committed);
   EXPECT_EQ(at_follower.of(configuration, NodeId{6 - leader - follower}), Index{});
 
+  const auto all = [](NodeId /*id*/) { return true; };
+  EXPECT_EQ(at_leader.incumbent(leading, NodeId{follower}, true, all).acknowledged, committed);
+  const auto of_leader = at_follower.incumbent(cluster.replica(follower).core(), NodeId{leader}, true, all);
+  EXPECT_EQ(of_leader.acknowledged, Index{}) << "a leader commits without its own flush";
+
   ++configuration.members[follower - 1].incarnation_high;
   EXPECT_EQ(at_leader.of(configuration, NodeId{follower}), Index{}) << "a new incarnation has held nothing";
 }

@@ -56,7 +56,9 @@ bool CloneGreeter::hears_original() const {
 bool CloneGreeter::is_original_dispensable() const {
   const host::PeerPort& port = member_->peers().port();
   return port.has_had_leader() && member_->core().electorate().has_quorum([&](NodeId id) {
-    return id != original_->id() && (id == member_->id() || port.is_connected(id));
+    return id != original_->id() &&
+           (id == member_->id() ? !member_->core().is_in_doubt()
+                                : port.is_connected(id) && !member_->node().gate().may_be_in_doubt(id));
   });
 }
 

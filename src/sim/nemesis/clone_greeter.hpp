@@ -16,8 +16,9 @@ namespace quorate::sim {
 // server's data directory, and repeatedly sends a hello to one member's peer port. It does so only while the member is
 // receiving messages from the original server. Otherwise the member could not tell a clone from a restart.
 //
-// The member must never admit the clone. It must refuse at once if the hello has `is_copy` set and a majority is
-// reachable without the original. Otherwise it must refuse after the original has kept answering for a while.
+// The member must never admit the clone. It must refuse at once if the hello has `is_copy` set and a majority that
+// is not in doubt is reachable without the original. Otherwise it must refuse after the original has kept answering for
+// a while.
 class CloneGreeter {
  public:
   enum class Kind : std::uint8_t {
