@@ -35,6 +35,7 @@ constexpr std::array phrases{
     Phrase{"spared", "has no target for the fault"},
     Phrase{"over", "recovers from"},
     Phrase{"amid", "is hit by a fault during"},
+    Phrase{"lasting", "is outside the healed quorum, and"},
     Phrase{"copy", "is started with a copy"},
     Phrase{"heal", "everything is healed"},
     Phrase{"store", "has on its disk"},
@@ -99,7 +100,7 @@ std::string what_happened(const json& line) {
   const auto* const phrase = std::ranges::find(phrases, event, &Phrase::event);
   std::string words(phrase == phrases.end() ? std::string_view(event) : phrase->words);
   if (line.contains("words")) {
-    constexpr std::array sentences{"gone", "snapshot", "spared", "over", "amid", "copy"};
+    constexpr std::array sentences{"gone", "snapshot", "spared", "over", "amid", "lasting", "copy"};
     words += std::ranges::find(sentences, event) != sentences.end() ? " " : ": ";
     words += text(line, "words");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <span>
@@ -13,6 +14,7 @@
 #include "sim/checkers/majority.hpp"
 #include "sim/cluster/goals.hpp"
 #include "sim/cluster/place.hpp"
+#include "sim/liveness/liveness_trial.hpp"
 #include "sim/nemesis/nemesis.hpp"
 
 namespace quorate::sim {
@@ -72,19 +74,29 @@ World::World(const Plan& plan, const MakeWorkload& make_workload, Trace::Sink si
     servers_.back()->meet(servers_);
   }
   nemesis_ = std::make_unique<Nemesis>(around_, servers_, *workload_, fork(plan.seed, 3));
+  liveness_ = std::make_unique<LivenessTrial>(around_, servers_, *nemesis_, *workload_, fork(plan.seed, 407),
+                                              std::bind_front(&World::step, this));
 }
 
 World::~World() {
   network_.shut_down();
 }
 
-void World::run_until(MonoTime end) {
-  while (!judges_.violation() && scheduler_.steps() < steps_max_ && scheduler_.step(end)) {
-    if (trace_.is_on()) {
-      for (const auto& server : servers_) {
-        states_.observe(*server, scheduler_.now());
-      }
+// Runs the next event, unless it is after `end`. Returns whether it did.
+bool World::step(MonoTime end) {
+  if (judges_.violation() || scheduler_.steps() >= steps_max_ || !scheduler_.step(end)) {
+    return false;
+  }
+  if (trace_.is_on()) {
+    for (const auto& server : servers_) {
+      states_.observe(*server, scheduler_.now());
     }
+  }
+  return true;
+}
+
+void World::run_until(MonoTime end) {
+  while (step(end)) {
   }
 }
 
@@ -125,6 +137,10 @@ Report World::run() {
   if (plan_.profile == "episodes") {
     judge_episode();
   }
+  leaders_before_healing_ = judges_.leaders();
+  if (!judges_.violation() && plan_.knobs.heals_quorum_first) {
+    liveness_->run();
+  }
   if (!judges_.violation()) {
     heal();
   }
@@ -159,9 +175,7 @@ void World::judge_episode() {
 // (I-401, I-402).
 void World::heal() {
   trace_.event(NodeId{}, "heal");
-  leaders_before_healing_ = judges_.leaders();
   nemesis_->heal();
-  judges_.excuses("I-401", unless("faulty-minority", plan_.knobs.outcasts != 0));
   // The deadline allows fifty elections of up to 2 * election_us each (I-401). It is extended below by the remaining
   // pause of each server, and by the time that the leader may wait for a joining server that has lost its disk.
   std::int64_t deadline_us = 100 * plan_.knobs.timing.election_us + 10'000'000;
@@ -230,8 +244,7 @@ std::uint64_t World::joiners() const {
 
 // I-401: a healthy quorum must elect a leader, and must do so quickly in nearly all runs.
 void World::watch_leadership() {
-  const Server* leading = nemesis_->leader();
-  const bool is_led = leading != nullptr && !plan_.knobs.is_outcast(leading->id());
+  const bool is_led = nemesis_->leader() != nullptr;
   const bool is_required = judges_.checks("I-401", unless("delayed-messages", scheduler_.now() <= healed_),
                                           unless("no-sound-quorum", !is_led && !may_elect()));
   if (is_led || !is_required) {
@@ -250,8 +263,8 @@ void World::watch_leadership() {
   }
 }
 
-bool World::is_sound(const Server& server) const {
-  return server.is_serving() && !server.is_paused() && !server.waits_for_disk() && !plan_.knobs.is_outcast(server.id());
+bool World::is_sound(const Server& server) {
+  return server.is_serving() && !server.is_paused() && !server.waits_for_disk();
 }
 
 // Returns whether the healthy servers can elect a leader. Servers may disagree on the configuration, so the healthy
@@ -354,22 +367,12 @@ std::string World::why_not_converged() const {
   if (leading == nullptr) {
     return "there is no leader";
   }
-  if (plan_.knobs.is_outcast(leading->id())) {
-    return "the leader is a server that stays faulty";
-  }
   const raft::Core& leader = leading->core();
   if (const std::string waits = workload_->what_waits(); !waits.empty()) {
     return waits;
   }
   for (const raft::Member& member : leader.configuration().members) {
     const Server& server = *servers_[raw(member.id) - 1];
-    if (plan_.knobs.is_outcast(member.id)) {
-      // If this faulty server has a higher term, it will depose the leader when its messages get through (K-29).
-      if (!server.is_serving() || server.core().term() > leader.term()) {
-        return "a server that stays faulty may have a higher term than the leader";
-      }
-      continue;
-    }
     if (!server.is_serving()) {
       return fmt::format("server {} is down", raw(member.id));
     }
@@ -395,20 +398,16 @@ std::string World::why_not_converged() const {
   return {};
 }
 
-// Returns the members, except for those that stay faulty after healing.
 std::vector<NodeId> World::company() const {
   std::vector<NodeId> members;
   for (const raft::Member& member : nemesis_->leader()->core().configuration().members) {
-    if (!plan_.knobs.is_outcast(member.id)) {
-      members.push_back(member.id);
-    }
+    members.push_back(member.id);
   }
   return members;
 }
 
 // I-402: after healing, a write at the leader and a read at every member must be answered promptly.
 void World::judge_answers() {
-  judges_.excuses("I-402", unless("faulty-minority", plan_.knobs.outcasts != 0));
   workload_->ask_all(nemesis_->leader()->id(), company());
   run_for(plan_.knobs.answer_max_us() + workload_->answer_lag_us());
   const std::vector<std::string> open = workload_->unanswered();
@@ -444,7 +443,6 @@ void World::judge_quiet() {
   const Server& leader = *nemesis_->leader();
   const Term term = leader.core().term();
   const Index last = leader.core().log().last().index;
-  judges_.excuses("I-405", unless("faulty-minority", plan_.knobs.outcasts != 0));
   judges_.expect_quiet(company());
   run_for(quiet_us);
   judges_.expect_quiet({});
@@ -513,6 +511,7 @@ Report World::report() {
                 .goals = {},
                 .checks = judges_.counts()};
   workload_->add_to(report);
+  liveness_->add_to(report);
   const auto count = [&report](const char* goal, std::uint64_t times) { report.goals[goal] += times; };
   std::uint64_t raised_levels = 0;
   for (const auto& server : servers_) {

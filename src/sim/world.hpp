@@ -1,7 +1,8 @@
 #pragma once
 
 // World executes one simulated run, with its servers, clients, faults and invariant checkers. The first phase injects
-// faults and checks safety. The second phase heals the faults and also checks liveness (F-003, RAFT-39).
+// faults and checks safety. The second phase heals the faults and also checks liveness (F-003, RAFT-39). In half of
+// the runs, a LivenessTrial comes between them.
 
 #include <cstdint>
 #include <functional>
@@ -22,6 +23,7 @@
 
 namespace quorate::sim {
 
+class LivenessTrial;
 class Nemesis;
 
 class World {
@@ -36,6 +38,7 @@ class World {
   Report run();
 
  private:
+  bool step(MonoTime end);
   void run_until(MonoTime end);
   void run_for(std::int64_t microseconds) { run_until(after_us(scheduler_.now(), microseconds)); }
   template <class Condition>
@@ -43,7 +46,7 @@ class World {
   void heal();
   [[nodiscard]] std::uint64_t joiners() const;
   void watch_leadership();
-  [[nodiscard]] bool is_sound(const Server& server) const;
+  [[nodiscard]] static bool is_sound(const Server& server);
   [[nodiscard]] bool may_elect() const;
   void watch_catch_up();
   void judge_episode();
@@ -70,6 +73,7 @@ class World {
   std::unique_ptr<Workload> workload_;
   std::vector<std::unique_ptr<Server>> servers_;
   std::unique_ptr<Nemesis> nemesis_;
+  std::unique_ptr<LivenessTrial> liveness_;
   std::uint64_t steps_max_ = UINT64_MAX;
 
   // The position of a lagging member, and the time of its last progress (I-404).

@@ -251,19 +251,6 @@ TEST(World, leadership_leaves_a_server_that_gets_no_time) {
   EXPECT_GT(leaders(1), 1U);
 }
 
-// F-003: a minority that is cut off, stopped and killed for ever does not keep the others from being well.
-TEST(World, a_majority_does_without_a_hostile_minority) {
-  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-    Plan plan = make_plan(seed, PlanOptions{.profile = "crashes", .servers = 5, .seconds = 10});
-    plan.knobs.outcasts = 0b10010;
-    const Report report = run(plan);
-    EXPECT_FALSE(report.violation) << seed << ": " << report.violation->invariant << " " << report.violation->words;
-  }
-  Plan plan = make_plan(1, PlanOptions{.profile = "calm", .servers = 5, .seconds = 10});
-  plan.knobs.outcasts = 0b11010;  // That is no minority.
-  EXPECT_TRUE(run(plan).violation);
-}
-
 // RAFT-13, F-102: an election timeout is to be well above what a message takes, and then nobody campaigns.
 TEST(World, delays_below_half_an_election_timeout_depose_nobody) {
   const auto leaders = [](std::int64_t delay_us) {

@@ -89,7 +89,12 @@ class SwitchRun {
       run_until(simulation_.now() + seconds(1), [] { return false; });
     }
     heal();
-    run_until(simulation_.now() + seconds(400), [this] { return is_complete(); });  // Snapshots back off for 300 s.
+    const Time deadline = simulation_.now() + seconds(400);  // Snapshots back off for 300 s.
+    if (random_.chance(1, 2)) {
+      run_until(deadline, [this] { return cluster().has_taken_over(); });
+      go_on_with_a_quorum();
+    }
+    run_until(deadline, [this] { return is_complete(); });
     if (cluster().checks("M-604") && !is_complete()) {
       simulation_.violate("M-604", "after healing, the switch does not finish: " + obstacles());
     }
@@ -323,16 +328,21 @@ class SwitchRun {
     simulation_.after(0, [this, victim, voter] { crash_victim(victim, voter); });
   }
 
-  void isolate(Id node, Time length) {
-    if (node == 0) {
-      return;
-    }
-    tell(node, "fault", fmt::format("cut off for {} ms", length / ms(1)));
+  Route all_from(Id node) {
     Route route{.from = std::vector<bool>(stage().size() + 1),
                 .to = std::vector<bool>(stage().size() + 1, true),
                 .is_both_ways = true,
                 .type = {}};
     route.from[node] = true;
+    return route;
+  }
+
+  void isolate(Id node, Time length) {
+    if (node == 0) {
+      return;
+    }
+    tell(node, "fault", fmt::format("cut off for {} ms", length / ms(1)));
+    const Route route = all_from(node);
     simulation_.network().cut(route);
     simulation_.after(length, [this, route] { simulation_.network().heal(route); });
   }
@@ -365,6 +375,47 @@ class SwitchRun {
       simulation_.set_disk_latency(node, Simulation::usual_disk_latency);
     }
     quorate_writes_ = 0;
+  }
+
+  // I-407: a switch needs all of Quorate's servers. From the take-over on, a quorum must do, while each of the others
+  // is cut off in one direction or in both.
+  void go_on_with_a_quorum() {
+    if (!cluster().has_taken_over()) {
+      return;
+    }
+    const Id servers = stage().servers;
+    const Id first = pick(servers);
+    std::vector<Id> core;
+    std::vector<Route> cuts;
+    for (Id rank = 0; rank < servers; ++rank) {
+      const Id number = 1 + (first + rank) % servers;
+      if (rank <= servers / 2) {
+        core.push_back(number);
+        continue;
+      }
+      Route& route = cuts.emplace_back(all_from(stage().server(number)));
+      route.is_both_ways = random_.chance(1, 3);
+      if (random_.chance(1, 2)) {
+        std::swap(route.from, route.to);
+      }
+      simulation_.network().cut(route);
+    }
+    run_until(simulation_.now() + seconds(1), [] { return false; });  // The earlier faults end meanwhile.
+    std::ranges::for_each(core, [this](Id number) { await_write(number); });
+    std::ranges::for_each(cuts, [this](const Route& route) { simulation_.network().heal(route); });
+  }
+
+  void await_write(Id number) {
+    bool is_submitted = false;
+    const auto is_applied = [&] {
+      QuorateNode* const server = cluster().server(number);
+      is_submitted = server != nullptr && (is_submitted || server->try_write());
+      return is_submitted && server->replica().node().writes().unapplied() == 0;
+    };
+    run_until(simulation_.now() + seconds(15), is_applied);
+    if (cluster().checks("I-407") && !is_applied()) {
+      simulation_.violate("I-407", fmt::format("a quorum is healthy, but its server {} takes no write", number));
+    }
   }
 
   bool is_complete() {

@@ -48,7 +48,7 @@ void MachineServer::configure(host::PeerOptions& options) {
 // A pending feature level and unnoticed damage both count as unfinished work, because they would cause activity when
 // the cluster must be idle at the end of a run.
 std::string MachineServer::unfinished_membership_work() const {
-  if (machine_->awaits_feature_level() && around().knobs.outcasts == 0) {
+  if (machine_->awaits_feature_level()) {
     return fmt::format("member {} waits for the feature level of attachments", raw(id()));
   }
   const Index newest = storage().newest_snapshot();

@@ -36,14 +36,13 @@ void MachineWorkload::call_later() {
   around_.scheduler.after(prng_.between(1, pause_us_max), [this] { call(); });
 }
 
-// Servers that stay faulty get no calls, because their writes could arrive when the cluster must be idle (I-405).
 void MachineWorkload::call() {
   if (is_stopped_) {
     return;
   }
   MachineServer& server = *servers_[prng_.below(servers_.size())];
   const bool is_attractive = server.takes_calls() && (server.takes_clients() || prng_.chance(1, 20));
-  if (!is_attractive || around_.judges.spares("calls-at-faulty-server", around_.knobs.is_outcast(server.id()))) {
+  if (!is_attractive) {
     call_later();
     return;
   }
@@ -85,6 +84,16 @@ void MachineWorkload::read(MachineServer& server, Then then) {
     then(state.has_value());
   };
   server.submit({.kind = Call::Kind::read, .on_read = std::move(on_read)}, call_timeout_us);
+}
+
+void MachineWorkload::try_write(NodeId at, std::function<void()> on_success) {
+  if (MachineServer& server = *servers_[raw(at) - 1]; server.takes_calls()) {
+    write(server, [on_success = std::move(on_success)](bool has_succeeded) {
+      if (has_succeeded) {
+        on_success();
+      }
+    });
+  }
 }
 
 void MachineWorkload::ask_all(NodeId leader, const std::vector<NodeId>& members) {

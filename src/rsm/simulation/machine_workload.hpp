@@ -3,6 +3,7 @@
 // The clients of a simulated run: each makes one call at a time, at any member, with the user's commands.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -30,6 +31,7 @@ class MachineWorkload final : public sim::Workload {
   void begin() override;
   void stop() override { is_stopped_ = true; }
   [[nodiscard]] std::string what_waits() const override { return open_calls_ > 0 ? "clients wait" : ""; }
+  void try_write(NodeId at, std::function<void()> on_success) override;
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override {
     return {last_calls_.begin(), last_calls_.end()};

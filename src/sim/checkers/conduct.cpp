@@ -38,11 +38,12 @@ void Conduct::violate(const raft::Core& core, const char* rule, std::string_view
 
 // ---- The lifetime of a process.
 
-void Conduct::begins(const raft::Core& core, bool may_lack_last) {
+void Conduct::begins(const raft::Core& core, bool may_lack_last, bool may_have_lost) {
   life_ = Life{.first_term = core.term(),
                .needed = judges_->committed(),
                .may_lack_last = may_lack_last,
-               .is_in_doubt = may_lack_last && core.is_in_doubt()};
+               .is_in_doubt = may_lack_last && core.is_in_doubt(),
+               .may_have_lost = may_have_lost || life_.may_have_lost};
   leader_ = LeaderConduct(*judges_);
   if (ended_in_doubt_ && judges_->checks("R-123", judges_->unless_rolled_back(), judges_->unless_loss_accepted()) &&
       !life_.is_in_doubt && core.role() != raft::Role::leader) {
@@ -53,6 +54,8 @@ void Conduct::begins(const raft::Core& core, bool may_lack_last) {
 void Conduct::ticks(const raft::Core& core, MonoTime now) {
   life_.began = life_.began.value_or(now);
   life_.tick = now;
+  // A server can give up the right to refuse votes, but only the world can grant it.
+  life_.may_have_lost = life_.may_have_lost && core.is_in_doubt();
   leader_.ticks(core, now);
 }
 
@@ -166,8 +169,7 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
   // yet. So it must grant its vote if the candidate's log is up to date.
   const bool is_owed =
       !request.is_pre && before_.term < request.term && now.term == request.term && request.last >= core.log().last();
-  if (is_owed &&
-      judges_->checks("R-206", unless("voter-in-doubt", before_.is_in_doubt || request.last < core.vote_floor())) &&
+  if (is_owed && judges_->checks("R-206", unless("voter-in-doubt", life_.may_have_lost || !life_.has_served)) &&
       !is_given) {
     violate(core, "R-206", fmt::format("refuses server {} its vote without a reason", raw(from_)));
   }

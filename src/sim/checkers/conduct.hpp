@@ -26,7 +26,10 @@ class Conduct {
   // ---- The lifetime of a process.
   // Call this when the process starts. `may_lack_last` is true if the log's last record may have been lost.
   // Other log damage does not set that flag.
-  void begins(const raft::Core& core, bool may_lack_last);
+  // `may_have_lost` is what the simulated world knows: the disk may lack something that was written to it.
+  void begins(const raft::Core& core, bool may_lack_last, bool may_have_lost);
+  // Call this at each tick at which the server takes clients, which shows that it has caught up with a leader.
+  void serves() { life_.has_served = true; }
   void ends(const raft::Core& core) { ended_in_doubt_ = life_.may_lack_last && core.is_in_doubt(); }
   void ticks(const raft::Core& core, MonoTime now);  // Call it right before the core's tick().
 
@@ -74,6 +77,8 @@ class Conduct {
     std::set<std::pair<NodeId, std::uint64_t>> askers = {};
     bool may_lack_last = false;
     bool is_in_doubt = false;
+    bool may_have_lost = false;
+    bool has_served = false;
     Heard heard = {};
     bool is_ordered = false;  // The leader has told this server to campaign at once.
     std::optional<Debt> debt = {};

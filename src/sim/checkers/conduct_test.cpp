@@ -20,7 +20,8 @@ struct ObservedCore {
   static constexpr MonoTime now{1};
 
   explicit ObservedCore(NodeId voter) : core(make(voter)) {
-    conduct.begins(core, false);
+    conduct.begins(core, false, false);
+    conduct.serves();
     end_turn();
   }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <iterator>
 #include <optional>
+#include <ranges>
 
 #include "raft/describe.hpp"
 #include "sim/checkers/judges.hpp"
@@ -83,6 +84,18 @@ std::vector<const raft::Configuration*> Judges::open_configurations(const raft::
     }
   }
   return open;
+}
+
+const raft::Configuration& Judges::stored_configuration(NodeId server, const raft::Configuration& founding) {
+  const LogModel& log = durable_log(server);
+  for (const auto& [id, configuration] : std::views::reverse(configurations_)) {
+    // The entries that a snapshot has replaced are the committed ones.
+    const std::optional<Position> held = log.at(id.index) ? log.at(id.index) : canon_.at(id.index);
+    if (id.index <= log.last() && held && held->term == id.term) {
+      return configuration;
+    }
+  }
+  return founding;
 }
 
 bool Judges::ignores(std::initializer_list<RuleId> rules) {

@@ -71,6 +71,9 @@ void MemberChecker::before_tick(MonoTime now) {
   if (std::exchange(last_tick_, now) != now) {
     subject_.conduct.ticks(core_, now);
   }
+  if (subject_.node.is_serving()) {
+    subject_.conduct.serves();
+  }
 }
 
 void MemberChecker::after_flush(raft::PersistToken token) {

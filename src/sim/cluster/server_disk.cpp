@@ -365,6 +365,7 @@ void Server::begin_process(host::OpenedData data) {
   (void)around_.judges.recovered(id_, log, wear_.faults.is_damaged);
   counters_.cuts += log.loss ? 1U : 0U;
   wear_.reach = log.loss ? wear_.reach : raft::LogId{};
+  const bool may_have_lost = !wear_.was_stopped_cleanly || wear_.is_in_doubt || wear_.faults.is_damaged;
   wear_.was_stopped_cleanly = wear_.has_wrong_digest = wear_.is_lost = false;
   wear_.marked.fill(Index{raw(log.snapshot.index) + log.entries.size()});
   const bool may_lack_last = log.may_lack_last;
@@ -381,7 +382,7 @@ void Server::begin_process(host::OpenedData data) {
   host::DiskEnvironment& environment = *this;
   process_->storage.emplace(options, std::move(data.directory), std::move(data.wal), data.findings, *process_->node,
                             environment);
-  conduct_.begins(core(), may_lack_last);
+  conduct_.begins(core(), may_lack_last, may_have_lost);
   begin_member(data.cluster);
 }
 

@@ -36,6 +36,9 @@ class Workload {
   // disk meanwhile, because the new configuration might need that server for a majority (F-004).
   [[nodiscard]] virtual bool changes_members() const { return false; }
 
+  // Lets a new client make one attempt at a write through this server, which may be down (I-407).
+  virtual void try_write(NodeId at, std::function<void()> on_success) = 0;
+
   // After healing, ask_all() sends a read to each member and a write to the leader (I-402). unanswered() then lists the
   // calls that have no reply yet.
   virtual void ask_all(NodeId leader, const std::vector<NodeId>& members) = 0;

@@ -130,6 +130,10 @@ std::string HistoryWorkload::what_waits() const {
   return chronicle_.has_passing_znodes() ? "a container or a TTL znode has not been cleaned up" : "";
 }
 
+void HistoryWorkload::try_write(NodeId at, std::function<void()> on_success) {
+  probes_.push_back(std::make_unique<WriteProbe>(*servers_[raw(at) - 1], std::move(on_success)));
+}
+
 void HistoryWorkload::ask_all(NodeId /*leader*/, const std::vector<NodeId>& members) {
   for (const NodeId id : members) {
     visitors_.push_back(std::make_unique<Visitor>(stage_.around.scheduler, *servers_[raw(id) - 1]));

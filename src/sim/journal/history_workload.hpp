@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "sim/journal/history_roles.hpp"
 #include "sim/journal/journal_host.hpp"
 #include "sim/zookeeper/visitor.hpp"
+#include "sim/zookeeper/write_probe.hpp"
 
 namespace quorate::sim {
 
@@ -26,6 +28,7 @@ class HistoryWorkload final : public Workload {
   void stop() override;
   [[nodiscard]] std::string what_waits() const override;
   [[nodiscard]] bool changes_members() const override { return chronicle_.members().is_changing(); }
+  void try_write(NodeId at, std::function<void()> on_success) override;
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override { return unanswered_of(visitors_); }
   [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * stage_.around.knobs.loop_lag_us; }
@@ -48,6 +51,7 @@ class HistoryWorkload final : public Workload {
   std::vector<std::unique_ptr<JournalHost>> hosts_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
+  std::vector<std::unique_ptr<WriteProbe>> probes_;
   bool is_closing_ = false;
 };
 

@@ -27,8 +27,19 @@ class Nemesis {
           Prng prng);
 
   void begin(const std::vector<Fault>& faults);
-  // Ends all faults of machines and links. Only the servers in Knobs::outcasts stay faulty.
+  // Ends all faults of machines and links.
   void heal();
+  // Until the next heal(), operators only restart stopped servers, and not those in `off`. The servers may have no
+  // leader for reasons that the caller knows, so that is not taken for damage beyond repair.
+  void stand_back(const MachineSet& off) { left_off_ = off; }
+  // Kills a server's process, or cuts its machine's power. It is restarted after `for_us`.
+  void take_down(Server& server, bool power, std::int64_t for_us) { down(server, power, for_us); }
+  // Asks the leader for a change of the members or their groups, drawn from `seed`. Returns whether it has accepted.
+  bool change_quorums(std::uint64_t seed);
+  // Returns whether this machine has a server of the cluster that operators keep running.
+  [[nodiscard]] bool is_in_service(const Server& server) const {
+    return !supervisor_.is_switched_off(server.id()) && !is_occupied(server);
+  }
 
   // Stops the operator from wiping removed servers, so that the membership stays as it is.
   void rest() { is_at_rest_ = true; }
@@ -85,7 +96,6 @@ class Nemesis {
   bool cut_for(const Fault& fault, const std::function<bool(NodeId from, NodeId to)>& is_cut);
   void thin_out(NodeId id, std::int64_t for_us);
   void flap(Server& server, std::int64_t every_us, MonoTime end);
-  void harass(Server& server);
   void storm(Server& server, std::int64_t every_us, MonoTime end);
   void starve(Server& server, std::int64_t pause_max_us, MonoTime end);
   void strobe(Server& server, std::int64_t jump_ms, MonoTime end);
@@ -126,6 +136,7 @@ class Nemesis {
   MachineSet relocated_;  // The machines that an operator has asked to move to their second host.
   bool is_healed_ = false;
   bool is_at_rest_ = false;
+  std::optional<MachineSet> left_off_;  // It is set while the operators stand back.
   enum class Ruin : std::uint8_t { none, borne, entry_lost, majority_lost };
   Ruin ruin_ = Ruin::none;
   MonoTime led_{};  // The start of the leaderless period that watch_repairs() measures.

@@ -82,6 +82,15 @@ bool Nemesis::request_change(Server& leading, std::vector<raft::Member> target, 
          leading.change_members(wanted.members, relocated_, wanted.groups).has_value();
 }
 
+bool Nemesis::change_quorums(std::uint64_t seed) {
+  Server* from = who_changes_members();
+  if (from == nullptr || !is_settled(from->core())) {
+    return false;
+  }
+  const bool has_spares = around_.knobs.spares > 0;
+  return request_change(*from, has_spares ? draw_exchange(*from, seed) : from->core().configuration().members, seed);
+}
+
 bool Nemesis::strike_amid_change(const Fault& fault) {
   Server* from = who_changes_members();
   if (from == nullptr) {

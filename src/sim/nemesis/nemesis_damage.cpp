@@ -91,7 +91,7 @@ void Nemesis::watch_repairs() {
   constexpr std::int64_t patience_timeouts = 15;
   const MonoTime now = around_.scheduler.now();
   const bool is_paused = std::ranges::any_of(servers_, [](const auto& server) { return server->is_paused(); });
-  if (!is_healed_ || is_paused || leader() != nullptr || ruin_ > Ruin::borne) {
+  if (!is_healed_ || left_off_ || is_paused || leader() != nullptr || ruin_ > Ruin::borne) {
     led_ = now;
   } else if (elapsed_us(led_, now) > patience_timeouts * around_.knobs.timing.election_us && guard_.needs_operator()) {
     awaits_operator_ = true;

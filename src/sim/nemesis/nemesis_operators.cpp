@@ -251,7 +251,7 @@ void Nemesis::supervise() {
   }
   watch_repairs();
   for (const auto& server : servers_) {
-    if (supervisor_.is_switched_off(server->id()) || is_occupied(*server)) {
+    if (!is_in_service(*server) || (left_off_ && left_off_->contains(server->id()))) {
       continue;
     }
     if (server->needs_operator() && servers_.size() > 1 && !has_relapsed_) {
@@ -276,7 +276,8 @@ bool Nemesis::was_removed(const raft::Configuration& now, const Server& server) 
 // Wipes the disks of removed servers. The members then admit an empty server without an operator's help.
 void Nemesis::clear_removed() {
   const Server* from = leader();
-  if (is_at_rest_ || around_.knobs.scenario == Scenario::files || from == nullptr || !is_settled(from->core())) {
+  if (is_at_rest_ || left_off_ || around_.knobs.scenario == Scenario::files || from == nullptr ||
+      !is_settled(from->core())) {
     return;
   }
   const raft::Configuration& now = from->core().configuration();
@@ -296,37 +297,9 @@ void Nemesis::clear_removed() {
   }
 }
 
-// F-003: keeps pausing, killing or cutting off a server even after healing, with short breaks between the faults.
-void Nemesis::harass(Server& server) {
-  if (around_.judges.is_retired()) {
-    return;
-  }
-  const std::int64_t election = around_.knobs.timing.election_us;
-  const std::int64_t for_us = prng_.between(election / 2, 4 * election);
-  const std::uint64_t blow = prng_.below(5);
-  const auto cut = [this, for_us](NodeId from, NodeId to) {
-    around_.network.cut(from, to);
-    around_.scheduler.after(for_us, [this, from, to] { around_.network.mend(from, to); });
-  };
-  if (blow == 0 && server.is_up()) {
-    server.pause(for_us);
-  } else if (blow == 1) {
-    down(server, prng_.chance(1, 2), for_us);
-  } else {
-    for (const auto& other : servers_) {
-      if (other.get() != &server && blow != 2) {
-        cut(server.id(), other->id());
-      }
-      if (other.get() != &server && blow != 3) {
-        cut(other->id(), server.id());
-      }
-    }
-  }
-  around_.scheduler.after(for_us + prng_.between(0, election / 2), [this, &server] { harass(server); });
-}
-
 void Nemesis::heal() {
   is_healed_ = true;
+  left_off_.reset();
   passing_.end();
   twins_.clear();
   other_cluster_.reset();
@@ -341,11 +314,6 @@ void Nemesis::heal() {
       end_hang(*server);
     }
     down_until_[raw(server->id()) - 1] = MonoTime{};
-  }
-  for (const auto& server : servers_) {
-    if (around_.knobs.is_outcast(server->id())) {
-      harass(*server);
-    }
   }
 }
 

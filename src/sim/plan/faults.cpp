@@ -254,7 +254,7 @@ unsigned draw_learners(std::uint64_t seed) {
   return prng.chance(1, 4) ? 1 + static_cast<unsigned>(prng.below(2)) : 0;
 }
 
-// Draws the clients and further settings of a `swarm` run, with a separate random generator (F-002, F-003).
+// Draws the clients and further settings of a `swarm` run, with a separate random generator (F-002).
 void draw_company(std::uint64_t seed, Plan& plan) {
   Prng prng(seed * 2);
   Knobs& knobs = plan.knobs;
@@ -270,14 +270,6 @@ void draw_company(std::uint64_t seed, Plan& plan) {
   // some runs turn off pre-vote, check-quorum or stickiness at random. Runs with membership changes never do,
   // because removed servers could then disrupt the cluster forever (K-29).
   knobs.mixes_switches = !knobs.has_leases && prng.chance(1, 4);
-  const bool is_replaced = std::ranges::any_of(
-      plan.faults, [](const Fault& fault) { return fault.kind >= Kind::rot && fault.kind <= Kind::wipe; });
-  const bool may_be_missed = knobs.servers >= 3 && !knobs.mixes_switches && !is_replaced;
-  if (plan.program == ProgramKind::registers && may_be_missed && prng.chance(1, 2)) {
-    for (std::uint64_t left = 1 + prng.below((knobs.servers - 1) / 2); left > 0; --left) {
-      knobs.outcasts |= std::uint32_t{1} << prng.below(knobs.servers);  // A server may be drawn twice.
-    }
-  }
 }
 
 void draw_leases(Prng& prng, Plan& plan) {
@@ -401,6 +393,8 @@ void draw_cluster(Prng& prng, Plan& plan) {
   draw_passing_faults(plan);
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
+  // More than half, because calm runs have none, and damage leaves some of the others without a sound quorum.
+  knobs.heals_quorum_first = !knobs.is_calm && Prng(plan.seed * 2 + 407'000'000'001).chance(3, 5);
   if (plan.profile == "members" || plan.seed % 3 == 0) {
     knobs.snapshot_part_bytes = 40;  // Tiny chunks make transfers slow enough for newer snapshots to interrupt them.
   }

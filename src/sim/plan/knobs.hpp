@@ -27,9 +27,8 @@ struct Knobs {
   unsigned servers = 3;   // Voters at the start.
   unsigned learners = 0;  // Non-voting members at the start.
   unsigned spares = 0;    // Extra machines with empty disks, which membership changes may add.
-  // F-003: a bit mask of the servers that stay faulty after healing, where bit 0 is server 1. They keep being cut off,
-  // killed and paused, and the remaining majority has to work without them.
-  std::uint32_t outcasts = 0;
+  // F-003: healing first restores only a quorum, which has to take writes while the other servers stay faulty (I-407).
+  bool heals_quorum_first = false;
   // F-504: a removed server keeps running until an operator wipes its disk. The operator checks five times a second,
   // and each time wipes it with a probability of 1 / `removed_looks`.
   std::uint64_t removed_looks = 10;
@@ -111,7 +110,6 @@ struct Knobs {
   // Returns the peer protocol version of a process. `start` differs between servers, and from one start to the next.
   [[nodiscard]] std::uint16_t protocol_version(std::uint64_t start, std::uint32_t feature_level) const;
   [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }
-  [[nodiscard]] bool is_outcast(NodeId id) const { return ((outcasts >> (raw(id) - 1)) & 1U) != 0; }
   // Returns how long a healthy cluster may take to answer: ten round trips and flushes, plus a heartbeat interval
   // (I-402).
   [[nodiscard]] std::int64_t answer_max_us() const {

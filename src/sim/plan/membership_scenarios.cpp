@@ -79,7 +79,7 @@ void draw_bootstrap(Plan& plan) {
   constexpr std::array<std::string_view, 4> without{"calm", "episodes", "scenes", "leases"};
   Prng prng(plan.seed * 2 + 29'000'000'001);
   Knobs& knobs = plan.knobs;
-  if (knobs.scenario != Scenario::none || knobs.spares + knobs.learners + knobs.outcasts > 0 || knobs.servers < 2 ||
+  if (knobs.scenario != Scenario::none || knobs.spares + knobs.learners > 0 || knobs.servers < 2 ||
       raw(knobs.first_term) != 0 || std::ranges::count(without, plan.profile) > 0 || !prng.chance(1, 4)) {
     return;
   }

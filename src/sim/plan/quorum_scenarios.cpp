@@ -52,7 +52,7 @@ QuorumGroups draw_groups(const std::vector<NodeId>& voters, Prng& prng) {
 }
 
 void draw_quorum_scenario(Plan& plan, bool may_have_groups) {
-  // These profiles, and the servers that stay faulty, count on a majority to carry on.
+  // These profiles count on a majority to carry on.
   constexpr std::array<std::string_view, 4> without{"calm", "episodes", "scenes", "ruin"};
   Prng prng(plan.seed * 2 + 41'000'000'001);
   Knobs& knobs = plan.knobs;
@@ -61,7 +61,7 @@ void draw_quorum_scenario(Plan& plan, bool may_have_groups) {
   if (knobs.has_slow_links && knobs.servers > 3 && plan.profile == "rot") {
     draw_lone_acknowledgement(prng, plan);
   }
-  if (!may_have_groups || std::ranges::count(without, plan.profile) > 0 || knobs.outcasts != 0 || knobs.servers < 2 ||
+  if (!may_have_groups || std::ranges::count(without, plan.profile) > 0 || knobs.servers < 2 ||
       knobs.scenario == Scenario::upgrade || !prng.chance(1, 3)) {
     return;
   }

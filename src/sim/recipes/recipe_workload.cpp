@@ -203,6 +203,10 @@ std::string RecipeWorkload::what_waits() const {
   return chronicle_.has_passing_znodes() ? "an empty container is still there" : "";
 }
 
+void RecipeWorkload::try_write(NodeId at, std::function<void()> on_success) {
+  probes_.push_back(std::make_unique<WriteProbe>(*servers_[raw(at) - 1], std::move(on_success)));
+}
+
 void RecipeWorkload::ask_all(NodeId /*leader*/, const std::vector<NodeId>& members) {
   for (const NodeId id : members) {
     visitors_.push_back(std::make_unique<Visitor>(around_.scheduler, *servers_[raw(id) - 1]));

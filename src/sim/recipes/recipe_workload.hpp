@@ -7,6 +7,7 @@
 // deleted. Closing the sessions earlier would mask a lost wake-up or a leaked znode. Then the clients close.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "sim/cluster/workload.hpp"
 #include "sim/recipes/roles.hpp"
 #include "sim/zookeeper/visitor.hpp"
+#include "sim/zookeeper/write_probe.hpp"
 
 namespace quorate::sim {
 
@@ -28,6 +30,7 @@ class RecipeWorkload final : public Workload {
   void stop() override;
   [[nodiscard]] std::string what_waits() const override;
   [[nodiscard]] bool changes_members() const override { return chronicle_.members().is_changing(); }
+  void try_write(NodeId at, std::function<void()> on_success) override;
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override;
   [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * around_.knobs.loop_lag_us; }
@@ -54,6 +57,7 @@ class RecipeWorkload final : public Workload {
   std::vector<ReplicaServer*> servers_;
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
+  std::vector<std::unique_ptr<WriteProbe>> probes_;
   std::int64_t fault_gap_us_ = 0;  // The longest time between two faults of one client.
   bool is_closing_ = false;
 };

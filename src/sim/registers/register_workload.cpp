@@ -74,6 +74,19 @@ Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> 
   };
 }
 
+// The mark is odd, so a follower forwards the write. Like the one of ask_all(), it changes nothing.
+void RegisterWorkload::try_write(NodeId at, std::function<void()> on_success) {
+  if (RegisterServer& server = *servers_[raw(at) - 1]; server.is_serving()) {
+    const std::uint64_t mark = last_call_mark + 2 * probes_++ + 1;
+    server.write(RegisterWrite{.mark = mark, .key = 0, .is_compare_and_set = true, .expected = -1, .value = 0},
+                 [on_success = std::move(on_success)](const Answer& answer) {
+                   if (answer.kind == Answer::Kind::done) {
+                     on_success();
+                   }
+                 });
+  }
+}
+
 // Sends a read to every member and a write to the leader. The write is a compare-and-set that never matches. It changes
 // nothing, so it need not be recorded in the histories.
 void RegisterWorkload::ask_all(NodeId leader, const std::vector<NodeId>& members) {

@@ -4,6 +4,7 @@
 // reads a server's local state, which may be stale.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -26,6 +27,7 @@ class RegisterWorkload final : public Workload {
   void begin() override;
   void stop() override;
   [[nodiscard]] std::string what_waits() const override;
+  void try_write(NodeId at, std::function<void()> on_success) override;
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override;
   void judge() override;
@@ -41,6 +43,7 @@ class RegisterWorkload final : public Workload {
   Replay replay_;
   std::vector<std::unique_ptr<Clients>> clients_;  // One group per read level.
   std::set<std::string> open_;                     // The calls of ask_all() that have no reply yet.
+  std::uint64_t probes_ = 0;
   std::uint64_t undecided_histories_ = 0;
   bool is_weak_stale_ = false;
 };

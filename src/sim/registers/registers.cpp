@@ -19,13 +19,11 @@ Registers::Registers(RegisterStore store, Restart restart, const Surroundings& a
 // ---- The clients' side.
 
 // A follower forwards half of the writes, and redirects the client to the leader for the rest, so both paths are
-// tested. A server whose faults are never healed (an "outcast") always redirects. A write that it forwarded could be
-// delayed until the end of the run, when the cluster must be idle (I-405).
+// tested.
 bool Registers::write(const RegisterWrite& write, bool is_full, Reply reply) {
   const raft::Core& core = node_.core();
   const bool leads = core.role() == raft::Role::leader;
-  const bool forwards =
-      !leads && core.leader() != NodeId{} && write.mark % 2 == 1 && !around_.knobs.is_outcast(core.self());
+  const bool forwards = !leads && core.leader() != NodeId{} && write.mark % 2 == 1;
   const std::string body = encode(write, around_.knobs.padding);
   if (!(leads || forwards) || is_full || !node_.writes().has_room(body.size())) {
     counters_.refused_proposals += leads ? 1U : 0U;

@@ -115,6 +115,10 @@ bool ReplicaWorkload::changes_members() const {
   return chronicle_.members().is_changing() || society_.has_wishes();
 }
 
+void ReplicaWorkload::try_write(NodeId at, std::function<void()> on_success) {
+  probes_.push_back(std::make_unique<WriteProbe>(*servers_[raw(at) - 1], std::move(on_success)));
+}
+
 void ReplicaWorkload::ask_all(NodeId /*leader*/, const std::vector<NodeId>& members) {
   for (const NodeId id : members) {
     visitors_.push_back(std::make_unique<Visitor>(around_.scheduler, *servers_[raw(id) - 1]));

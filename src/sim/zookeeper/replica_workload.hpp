@@ -17,6 +17,7 @@
 #include "sim/zookeeper/time_checker.hpp"
 #include "sim/zookeeper/user.hpp"
 #include "sim/zookeeper/visitor.hpp"
+#include "sim/zookeeper/write_probe.hpp"
 
 namespace quorate::sim {
 
@@ -35,6 +36,7 @@ class ReplicaWorkload : public Workload {
   }
   [[nodiscard]] std::string what_waits() const override;
   [[nodiscard]] bool changes_members() const override;
+  void try_write(NodeId at, std::function<void()> on_success) override;
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override;
   [[nodiscard]] std::int64_t answer_lag_us() const override;
@@ -59,6 +61,7 @@ class ReplicaWorkload : public Workload {
   std::unique_ptr<CappedNeighbour> neighbour_;  // Null unless the run tests rate limits.
   std::vector<std::unique_ptr<ReadOnlyClient>> readers_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
+  std::vector<std::unique_ptr<WriteProbe>> probes_;
   LossTrial loss_trial_{around_, servers_, fork(seed_, 424)};
   std::uint64_t undecided_histories_ = 0;
   std::uint64_t keeper_writes_ = 0;

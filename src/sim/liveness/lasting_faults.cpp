@@ -1,0 +1,86 @@
+#include "sim/liveness/lasting_faults.hpp"
+
+#include <array>
+#include <string_view>
+#include <utility>
+
+namespace quorate::sim {
+
+void LastingFaults::begin(const MachineSet& core) {
+  // Without pre-vote, check-quorum and stickiness, a half-connected server can disrupt plain Raft forever.
+  const bool are_all_dead = around_.knobs.mixes_switches || prng_.chance(1, 3);
+  MachineSet dead;
+  for (const auto& server : servers_) {
+    if (!core.contains(server->id()) && nemesis_.is_in_service(*server)) {
+      const Fate fate = are_all_dead ? Fate::dead : static_cast<Fate>(prng_.below(fates));
+      impose(fate, *server);
+      if (fate == Fate::dead) {
+        dead.insert(server->id());
+      }
+    }
+  }
+  nemesis_.stand_back(dead);
+}
+
+void LastingFaults::impose(Fate fate, Server& server) {
+  constexpr std::array<std::string_view, fates> words{"stays dead",       "stays slow",       "stays far away",
+                                                      "can only send",    "can only receive", "reaches only some",
+                                                      "fails and returns"};
+  const NodeId id = server.id();
+  const std::int64_t election_us = around_.knobs.timing.election_us;
+  around_.trace.event(id, "lasting", words.at(std::to_underlying(fate)));
+  switch (fate) {
+    case Fate::dead:
+      return nemesis_.take_down(server, prng_.chance(1, 2), 0);
+    case Fate::slow:
+      server.set_speed(prng_.between(10, 50));
+      return server.set_flush_lag(prng_.between(election_us / 10, 4 * election_us));
+    case Fate::far:
+      // The server is either near enough to lead, or clearly too far away. In between, Raft has no stable leader.
+      return around_.network.set_lag(id, prng_.chance(2, 3) ? prng_.between(1, election_us / 8) : 3 * election_us);
+    case Fate::erratic:
+      return harass(server);
+    default:
+      break;
+  }
+  for (const auto& other : servers_) {
+    const bool is_apart = fate == Fate::half_connected && prng_.chance(1, 2);
+    if (other.get() != &server && (is_apart || fate == Fate::deaf)) {
+      around_.network.cut(other->id(), id);
+    }
+    if (other.get() != &server && (is_apart || fate == Fate::mute)) {
+      around_.network.cut(id, other->id());
+    }
+  }
+}
+
+// Keeps pausing, killing or cutting off a server, with short breaks between the faults.
+void LastingFaults::harass(Server& server) {
+  if (has_ended_) {
+    return;
+  }
+  const std::int64_t election_us = around_.knobs.timing.election_us;
+  const std::int64_t for_us = prng_.between(election_us / 2, 4 * election_us);
+  const std::uint64_t blow = prng_.below(5);
+  const auto cut = [this, for_us](NodeId from, NodeId to) {
+    around_.network.cut(from, to);
+    around_.scheduler.after(for_us, [this, from, to] { around_.network.mend(from, to); });
+  };
+  if (blow == 0 && server.is_up()) {
+    server.pause(for_us);
+  } else if (blow == 1) {
+    nemesis_.take_down(server, prng_.chance(1, 2), for_us);
+  } else {
+    for (const auto& other : servers_) {
+      if (other.get() != &server && blow != 2) {
+        cut(server.id(), other->id());
+      }
+      if (other.get() != &server && blow != 3) {
+        cut(other->id(), server.id());
+      }
+    }
+  }
+  around_.scheduler.after(for_us + prng_.between(0, election_us / 2), [this, &server] { harass(server); });
+}
+
+}  // namespace quorate::sim

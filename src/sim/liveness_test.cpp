@@ -1,0 +1,39 @@
+// Tests of the liveness mode (I-407).
+
+#include <cstdint>
+#include <gtest/gtest.h>
+#include <map>
+#include <string>
+
+#include "sim/world.hpp"
+
+namespace quorate::sim {
+namespace {
+
+TEST(World, a_quorum_goes_on_alone_in_every_program) {  // F-003, I-407
+  using enum ProgramKind;
+  for (const ProgramKind program : {registers, replica, recipes, history}) {
+    std::uint64_t trials = 0;
+    for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+      Plan plan = make_plan(seed, PlanOptions{.profile = "crashes", .program = program, .servers = 5, .seconds = 5});
+      plan.knobs.heals_quorum_first = true;
+      Report report = run(plan);
+      EXPECT_FALSE(report.violation) << seed << ": " << report.violation->invariant << " " << report.violation->words;
+      trials += report.goals["quorums that went on alone"];
+    }
+    EXPECT_GT(trials, 0U) << name_of(program);
+  }
+}
+
+// Each flush takes longer than the bound, so the servers do wait for a reason. The checker must not accept that.
+TEST(World, a_quorum_that_takes_no_write_in_time_is_a_violation) {  // I-407, I-504
+  Plan plan = make_plan(1, PlanOptions{.profile = "calm", .servers = 3, .seconds = 1});
+  plan.knobs.is_calm = false;
+  plan.knobs.heals_quorum_first = true;
+  plan.knobs.flush_min_us = plan.knobs.flush_max_us = 60'000'000;
+  const Report report = run(plan);
+  EXPECT_EQ(report.violation.value_or(Violation{}).invariant, "I-407");
+}
+
+}  // namespace
+}  // namespace quorate::sim

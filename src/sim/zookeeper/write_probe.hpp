@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "sim/zookeeper/replica_server.hpp"
+#include "sim/zookeeper/user_requests.hpp"
+#include "wire/zookeeper/jute.hpp"
+
+namespace quorate::sim {
+
+// A client that opens a session at one server, makes one write and leaves, to show that the server takes writes
+// (I-407). It deletes a znode that does not exist. That goes through the log like any write, and changes nothing.
+class WriteProbe final : public ClientEnd {
+ public:
+  WriteProbe(ReplicaServer& server, std::function<void()> on_success) : on_success_(std::move(on_success)) {
+    if (const ConnectionId connection = server.connect(*this); connection != ConnectionId{}) {
+      server.send(connection, connect_frame(timeout_ms, Credentials{}, Zxid{}) +
+                                  request_frame(1, wire::Opcode::remove, delete_body("/absent", -1)) +
+                                  request_frame(2, wire::Opcode::close_session));
+    }
+  }
+
+  void receive(ConnectionId /*connection*/, ByteView bytes) override {
+    received_.append(bytes);
+    wire::Reader frames(received_);
+    frames.read_buffer();  // The reply to the handshake.
+    while (frames.remaining() > 0 && frames.ok() && on_success_) {
+      wire::Reader reply(frames.read_buffer());
+      const std::int32_t xid = reply.read_int();
+      reply.read_long();
+      if (frames.ok() && xid == 1 && reply.read_int() == std::to_underlying(tree::Status::no_node)) {
+        std::exchange(on_success_, nullptr)();
+      }
+    }
+  }
+  void hung_up(ConnectionId /*connection*/) override {}
+
+ private:
+  static constexpr std::int32_t timeout_ms = 5'000;
+
+  std::function<void()> on_success_;
+  std::string received_;
+};
+
+}  // namespace quorate::sim
