@@ -149,6 +149,40 @@ def new_servers_become_the_voters(options):
         await_lines(new[0])
 
 
+def status(options, member):
+    command = [options.quorate, "status", "--server", f"127.0.0.1:{member.port}"]
+    return subprocess.run(command, capture_output=True, text=True, timeout=60)
+
+
+def the_cluster_moves_to_new_hosts(options):
+    """R-427: the new hosts' files drop the old hosts, whose own files are never edited again."""
+    with cluster_with_data(options, 6) as cluster:
+        old, new = list(cluster)[:3], list(cluster)[3:]
+
+        # If each half drops the other, nothing says which one is to stay.
+        for member in cluster:
+            member.stop()
+        write_lines(cluster, old, (1, 2, 3))
+        write_lines(cluster, new, (4, 5, 6))
+        start_together(cluster)
+        waiting.until(lambda: "have dropped" in status(options, new[0]).stderr, 60, "status reports it", every=0.2)
+        same(status(options, new[0]).returncode, 1, "the exit code of status")
+        await_finding(new[0], "membership_difference", "no quorum without servers 1, 2, 3")
+
+        write_lines(cluster, old, range(1, 7))
+        for member in old:
+            restart(member)
+        waiting.until(lambda: all(role(member) == "observer" for member in old), 60, "the old hosts are observers")
+        waiting.until(lambda: status(options, new[0]).returncode == 0, 60, "status exits with 0", every=0.2)
+        for member in old:
+            member.kill()
+        await_lines(new[0])
+        new[0].kill()
+        cluster.leader()
+        new[1].wait_until_serving()
+        same(read(new[1], "/kept"), b"x", "the data without the old hosts and one new host")
+
+
 def reconfig_keeps_its_roles(options):
     with cluster_with_data(options, 4, {**RECONFIG, "skipACL": "yes"}, observers=(4,)) as cluster:
         write_lines(cluster, cluster, (1, 2, 3, 4))
@@ -300,6 +334,7 @@ def main():
     report = cases.Report(options.only)
     report.run("roles follow the files", roles_follow_the_files, options)
     report.run("new servers become the voters", new_servers_become_the_voters, options)
+    report.run("the cluster moves to new hosts", the_cluster_moves_to_new_hosts, options)
     report.run("the only voter changes", the_only_voter_changes, options)
     report.run("with reconfig, the doctor reports an edited role", reconfig_keeps_its_roles, options)
     report.run("all addresses change", all_addresses_change, options, {})

@@ -49,9 +49,13 @@ std::string figures(const ServerStatus& server) {
     const SizeStatus& sizes = server.ensemble->leader->proposal_sizes;
     text += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.minimum, sizes.maximum);
   }
-  // This line appears only while the server is degraded, so that a healthy server answers exactly as ZooKeeper does.
+  // The next two lines appear only while something is wrong, so that a healthy server answers exactly as ZooKeeper
+  // does.
   if (server.degradation.level != 0 && !server.read_only_mode) {
     text += fmt::format("Degradation: {}\n", describe(server.degradation));
+  }
+  if (server.ensemble && !server.ensemble->dropped_voters.empty()) {
+    text += fmt::format("Depends on dropped voters: {}\n", server.ensemble->dropped_voters);
   }
   return text;
 }

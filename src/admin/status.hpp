@@ -73,8 +73,9 @@ struct EnsembleStatus {
   std::uint64_t quorum_size = 0;  // The number of configured voters.
   std::optional<LeaderStatus> leader;
   NodeId own_id{};
-  NodeId leader_id{};            // NodeId{} if no leader is known.
-  std::string repair_wait = {};  // See host::RepairStats::wait.
+  NodeId leader_id{};               // NodeId{} if no leader is known.
+  std::string repair_wait = {};     // See host::RepairStats::wait.
+  std::string dropped_voters = {};  // See host::PeerService::dropped_voters().
 };
 
 // See replica::Degradation. The texts are literals.

@@ -35,6 +35,7 @@ MembershipManager::MembershipManager(const MembershipSettings& settings, raft::C
       joiners_(settings.listed, settings.election_ms),
       listings_(settings.self.id, settings.listed, settings.groups),
       is_unconfirmed_copy_(settings.is_copy) {
+  listings_.set_reloading(settings.reloads_lines);
   node_.changes().set_host_lookup(settings.lookup);
   node_.changes().set_initial_groups(settings.groups);
 }
@@ -247,7 +248,8 @@ MembershipManager::Round MembershipManager::manage(MonoTime now) {
   return round;
 }
 
-Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::vector<raft::Member> target) {
+Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::vector<raft::Member> target,
+                                        const QuorumGroups& groups) {
   // A current member might be unable to decode an extended server id. A retirement adds no id, so it is always safe.
   if (kind != Change::Kind::retirement && required_level(node_) < formats::extended_ids_level &&
       std::ranges::any_of(target, is_extended, &raft::Member::id)) {
@@ -259,10 +261,8 @@ Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::ve
     return failure(ErrorCode::refused, "groups and weights need feature level 10; upgrade every member");
   }
   raft::Core& core = node_.mutable_core();
-  Result<void> accepted =
-      kind == Change::Kind::first_voters
-          ? core.change_members_at_once(target, settings_.groups)
-          : core.change_members(target, false, kind == Change::Kind::groups ? settings_.groups : current().groups);
+  Result<void> accepted = kind == Change::Kind::first_voters ? core.change_members_at_once(target, groups)
+                                                             : core.change_members(target, false, groups);
   round.changes.push_back({.kind = kind, .target = std::move(target), .is_accepted = accepted.has_value()});
   return accepted;
 }
@@ -303,7 +303,7 @@ void MembershipManager::add_listed_voters(Round& round) {
       absent += std::to_string(raw(member.id));
     }
   }
-  const Result<void> accepted = propose(round, Change::Kind::first_voters, std::move(target));
+  const Result<void> accepted = propose(round, Change::Kind::first_voters, std::move(target), settings_.groups);
   log_once(accepted ? std::string(settings_.groups.empty() ? "a majority" : "a quorum") + " of the voters has the data"
                     : "not serving clients yet: " + accepted.error().message + absent,
            false);
@@ -319,10 +319,37 @@ bool MembershipManager::follow_groups(Round& round) {
                             ", as the configuration files of all reachable members say";
   const Result<void> accepted =
       required_level(node_) >= formats::groups_level
-          ? propose(round, Change::Kind::groups, current().members)
+          ? propose(round, Change::Kind::groups, current().members, settings_.groups)
           : failure(ErrorCode::refused, "that needs feature level 10, so every member must be upgraded and running");
   log_once(accepted ? words : words + "; postponed: " + accepted.error().message, false);
   return accepted.has_value();
+}
+
+// Makes observers of the dropped voters on which the cluster depends. Returns whether a change has begun.
+bool MembershipManager::demote_dropped(Round& round) {
+  std::optional<Listings::DemotionStep> due = listings_.demote_dropped(current());
+  if (!due || !node_.core().takes_changes()) {
+    return false;
+  }
+  const Result<void> accepted = propose(round, Change::Kind::demotion, std::move(due->step.target), due->groups);
+  log_once(accepted ? due->step.words : due->step.words + "; postponed: " + accepted.error().message,
+           due->step.is_warning);
+  return accepted.has_value();
+}
+
+// The answer is about the committed configuration, because a change needs the old voters until it is committed.
+std::vector<NodeId> MembershipManager::dropped_voters() const {
+  if (settings_.reconfig_enabled) {
+    return {};
+  }
+  const formats::ListedServers own = report_of_lines(settings_.listed, settings_.groups);
+  ReachableFiles files{{settings_.self.id, &own}};
+  for (const raft::Member& member : committed().members) {
+    if (const PeerLinks::State link = links_.state_of(member.id); link.is_connected) {
+      files.try_emplace(member.id, link.listed);
+    }
+  }
+  return needed_dropped_voters(committed(), files);
 }
 
 // Retires a member or changes its role if the configuration files call for it. Returns whether a change
@@ -343,11 +370,14 @@ bool MembershipManager::follow_listings(Round& round, MonoTime now) {
     return true;
   }
   std::optional<Joiners::Step> step = listings_.retire(current());
+  if (!step && demote_dropped(round)) {
+    return true;
+  }
   const Change::Kind kind = step ? Change::Kind::retirement : Change::Kind::role;
   if (!step && now >= next_role_change_) {
     step = listings_.change_role(current());
   }
-  if (!step || !propose(round, kind, std::move(step->target))) {
+  if (!step || !propose(round, kind, std::move(step->target), current().groups)) {
     return false;
   }
   if (kind == Change::Kind::role) {
@@ -412,7 +442,7 @@ void MembershipManager::admit(Round& round, MonoTime now) {
     joiners_.put_off();
     return;
   }
-  if (const Result<void> accepted = propose(round, kind, std::move(step->target)); !accepted) {
+  if (const Result<void> accepted = propose(round, kind, std::move(step->target), current().groups); !accepted) {
     joiners_.put_off();
     step->words += "; postponed: " + accepted.error().message;
   }

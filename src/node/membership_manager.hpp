@@ -8,7 +8,8 @@
 //
 // These always hold:
 //  - A connected member is never replaced (F-702). A member is never retired while any reachable member, itself
-//    included, lists it. A member's role changes only if all reachable members' files agree.
+//    included, lists it. A member's role changes only if all reachable members' files agree,
+//    or if it is a voter that other voters' files have dropped while the cluster depends on it.
 //  - A sole voter whose file lists more voters adds them all in one change, once a quorum of them has caught up
 //
 //  - A server whose listed address differs from its logged one dials only listed addresses. It may belong to a
@@ -64,6 +65,7 @@ struct MembershipSettings {
   bool reconfig_enabled = false;
   bool reconfig_moves = true;        // reconfigMovesServers
   bool allows_single_voter = false;  // standaloneEnabled=false
+  bool reloads_lines = false;        // reloadServerLines
   bool has_acl_schemes = false;      // The sasl or x509 ACL scheme is enabled.
   bool has_keeper_extensions = false;
   bool is_copy = false;      // The data directory is a file copy.
@@ -77,9 +79,10 @@ class MembershipManager {
   // two seconds.
   static constexpr std::int64_t round_ms = 50;
 
-  // A membership change that was proposed to the node. The kind `admission` covers every step from Joiners::next().
+  // A membership change that was proposed to the node. The kind `admission` covers every step from Joiners::next(),
+  // and `demotion` is that of dropped voters.
   struct Change {
-    enum class Kind : std::uint8_t { admission, retirement, address_update, first_voters, role, groups };
+    enum class Kind : std::uint8_t { admission, retirement, address_update, first_voters, role, groups, demotion };
     Kind kind{};
     std::vector<raft::Member> target;
     bool is_accepted = false;
@@ -139,6 +142,8 @@ class MembershipManager {
   // What RestartCheck needs from the log to tell a restart of this member from a copy of it.
   [[nodiscard]] RestartCheck::Incumbent incumbent_of(NodeId id);
 
+  // Returns the voters on which the cluster depends although other voters' files have dropped them.
+  [[nodiscard]] std::vector<NodeId> dropped_voters() const;
   // Whether this server must set its data directory aside and rejoin as a new incarnation (R-413, F-706).
   [[nodiscard]] bool must_reset(const Rejections& rejections) const;
   // Returns whether clients may change server addresses with a reconfig. If so, an address in the log can be newer than
@@ -162,10 +167,11 @@ class MembershipManager {
   void add_listed_voters(Round& round);
   [[nodiscard]] bool follow_groups(Round& round);
   [[nodiscard]] bool has_member_without_groups() const;
+  [[nodiscard]] bool demote_dropped(Round& round);
   [[nodiscard]] bool follow_listings(Round& round, MonoTime now);
   [[nodiscard]] std::optional<Joiners::Step> follow_move() const;
   void admit(Round& round, MonoTime now);
-  Result<void> propose(Round& round, Change::Kind kind, std::vector<raft::Member> target);
+  Result<void> propose(Round& round, Change::Kind kind, std::vector<raft::Member> target, const QuorumGroups& groups);
   void log_once(std::string text, bool is_warning);
   [[nodiscard]] bool is_connected(NodeId id) const { return links_.state_of(id).is_connected; }
   [[nodiscard]] const raft::Configuration& current() const { return node_.core().configuration(); }

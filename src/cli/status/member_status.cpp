@@ -119,6 +119,7 @@ ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
   report.health = is_serving ? Health::healthy : is_running ? Health::no_quorum : Health::down;
   report.is_quorate = value_after(srvr, "Zookeeper version: ").contains("-quorate-");
   report.repair_wait = value_after(srvr, "Incomplete log: ");
+  report.dropped_voters = value_after(srvr, "Depends on dropped voters: ");
   report.zxid = parse_number<std::int64_t>(value_after(srvr, "Zxid: 0x"), 16);
   if (const auto connections = parse_number<std::int64_t>(value_after(srvr, "Connections: "))) {
     report.clients = std::max<std::int64_t>(*connections - 1, 0);  // Do not count our own connection.
@@ -150,6 +151,12 @@ std::string describe_split(const std::vector<MemberStatus>& servers) {
     append_item(text, fmt::format("cluster {} has {}", id, list), "; ");
   }
   return addresses.size() > 1 ? text : std::string();
+}
+
+std::string find_dropped_voters(const std::vector<MemberStatus>& servers) {
+  const auto reporting =
+      std::ranges::find_if(servers, [](const MemberStatus& server) { return !server.report.dropped_voters.empty(); });
+  return reporting == servers.end() ? std::string() : reporting->report.dropped_voters;
 }
 
 ClusterStatus parse_membership(std::string_view config) {

@@ -29,9 +29,10 @@ struct ServerReport {
   std::optional<std::int64_t> clients{};
   std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". Empty for ZooKeeper.
   std::string degradation_reason{};
-  std::string repair_wait{};  // If the server's log is incomplete, what the repair is waiting for. Otherwise empty.
-  std::string cluster_id{};   // The id of the server's cluster. Empty for ZooKeeper and Quorate 0.1.0.
-  std::string tls_failure{};  // The TLS error, if that is why the server counts as down.
+  std::string repair_wait{};     // If the server's log is incomplete, what the repair is waiting for. Otherwise empty.
+  std::string dropped_voters{};  // The voters that the cluster needs although other voters' files have dropped them.
+  std::string cluster_id{};      // The id of the server's cluster. Empty for ZooKeeper and Quorate 0.1.0.
+  std::string tls_failure{};     // The TLS error, if that is why the server counts as down.
 
   [[nodiscard]] bool is_degraded() const { return !degradation.empty() && degradation != "normal"; }
   [[nodiscard]] bool leads() const { return mode == "leader" || mode == "standalone"; }
@@ -61,6 +62,9 @@ struct ClusterStatus {
 
 // If the servers report different cluster ids, lists the servers of each cluster. Otherwise returns an empty string.
 [[nodiscard]] std::string describe_split(const std::vector<MemberStatus>& servers);
+
+// If a server reports that the cluster depends on dropped voters, names them. Otherwise returns an empty string.
+[[nodiscard]] std::string find_dropped_voters(const std::vector<MemberStatus>& servers);
 
 // The members in the text of /zookeeper/config, with the client addresses that it gives.
 [[nodiscard]] ClusterStatus parse_membership(std::string_view config);

@@ -332,7 +332,13 @@ int run_status(const ConnectionOptions& connection, bool json) {
     report("status", "the servers belong to different clusters: " + split +
                          ". Correct the addresses, or run quorate doctor to choose one cluster");
   }
-  return cluster.trouble.empty() && split.empty() ? 0 : 1;
+  const std::string dropped = find_dropped_voters(cluster.members);
+  if (!dropped.empty()) {
+    report("status", "the cluster has no quorum without " + dropped +
+                         ", which the configuration files of other voters have dropped. Stop no server yet. If this "
+                         "lasts, run quorate doctor");
+  }
+  return cluster.trouble.empty() && split.empty() && dropped.empty() ? 0 : 1;
 }
 
 void list_members(const ClusterTarget& target, const Tls& tls, const std::string& config, bool json) {

@@ -53,6 +53,7 @@ node::MembershipSettings membership_settings(const PeerOptions& options, const s
           .reconfig_enabled = options.reconfig_enabled,
           .reconfig_moves = options.cluster.reconfig_moves,
           .allows_single_voter = options.cluster.allows_single_voter,
+          .reloads_lines = options.cluster.watcher != nullptr,
           .has_acl_schemes = options.has_acl_schemes,
           .has_keeper_extensions = options.has_keeper_extensions,
           .is_copy = directory.is_copy(),
@@ -400,7 +401,19 @@ void PeerService::tell_difference(MonoTime now) {
   }
 }
 
+std::string PeerService::dropped_voters() const {
+  const std::vector<NodeId> ids = membership_.dropped_voters();
+  return ids.empty() ? std::string() : servers_named(ids);
+}
+
 std::string PeerService::difference_remedy() const {
+  if (const std::string dropped = dropped_voters(); !dropped.empty()) {
+    return fmt::format(
+        "The cluster has no quorum without {}, which the files of other voters have dropped. Stop no server yet. Give "
+        "all running members the same server lines, and restart them one at a time. To leave old hosts behind, run "
+        "0.7.0 or later on all servers, and remove the old hosts' lines only from the new hosts' files.",
+        dropped);
+  }
   const raft::Configuration& logged = node_.core().configuration();
   return node::remedy_for_difference(logged, options_.reconfig_enabled) +
          (logged.groups == groups_ ? ""

@@ -85,6 +85,9 @@ class PeerService {
   // if they agree. tick() updates it. difference_remedy() tells the operator how to resolve the difference.
   [[nodiscard]] const std::string& difference() const { return difference_; }
   [[nodiscard]] std::string difference_remedy() const;
+  // Names the voters on which the cluster depends although other voters' files have dropped them, as in
+  // "servers 1, 2". It is empty if there are none.
+  [[nodiscard]] std::string dropped_voters() const;
   // The listed servers that belong to another cluster.
   [[nodiscard]] std::vector<NodeId> foreign_servers() const;
   // Whether the configuration file no longer lists this server.

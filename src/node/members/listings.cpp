@@ -4,10 +4,22 @@
 #include <tuple>
 #include <utility>
 
+#include "base/text.hpp"
 #include "node/common/server_list.hpp"
 #include "raft/common/quorum.hpp"
 
 namespace quorate::node {
+
+namespace {
+
+// Gives a member the other role, both in Raft and in its logged line.
+void set_observer(raft::Member& member, formats::ServerLine line, bool is_observer) {
+  line.observer = is_observer;
+  member.role = is_observer ? raft::MemberRole::learner : raft::MemberRole::voter;
+  member.address = formats::canonical_value(line);
+}
+
+}  // namespace
 
 std::vector<NodeId> listed_ids(std::span<const formats::ServerLine> lines) {
   std::vector<NodeId> ids;
@@ -49,10 +61,14 @@ void Listings::observe(const raft::Configuration& current, const std::function<M
   are_groups_disputed_ = false;
   bool is_anyone_unknown = false;
   std::vector<NodeId> reporting;
+  ReachableFiles files;
   for (const raft::Member& member : current.members) {
     const MemberReport report = member.id == self_
                                     ? MemberReport{.is_linked = true, .has_acknowledged = true, .listed = &own}
                                     : report_of(member.id);
+    if (report.is_linked) {
+      files[member.id] = report.listed;
+    }
     if (!report.is_linked) {
       const auto known = before.find(member.id);
       const MonoTime since = known == before.end() ? now : known->second;
@@ -74,6 +90,28 @@ void Listings::observe(const raft::Configuration& current, const std::function<M
     }
   }
   is_complete_ = !is_anyone_unknown && raft::incoming_quorums(current).is_quorum(reporting);
+  note_demotion(current, files, now);
+}
+
+void Listings::note_demotion(const raft::Configuration& current, const ReachableFiles& files, MonoTime now) {
+  demotion_ = find_demotion(current, files);
+  if (!demotion_) {
+    dropped_since_.reset();
+    return;
+  }
+  dropped_since_ = dropped_since_.value_or(now);
+  const auto may_be_restarting = [&](NodeId id) {
+    const auto since = unlinked_since_.find(id);
+    return since != unlinked_since_.end() && now < after_ms(since->second, kept_voter_restart_ms);
+  };
+  const bool spares_running = is_reloading_ && now < after_ms(*dropped_since_, leaving_voter_notice_ms);
+  const auto spared =
+      std::erase_if(demotion_->demoted, [&](NodeId id) { return spares_running && files.contains(id); });
+  const bool is_partial_under_groups = spared > 0 && !current.groups.empty();
+  if (demotion_->demoted.empty() || is_partial_under_groups ||
+      std::ranges::any_of(demotion_->kept, may_be_restarting)) {
+    demotion_.reset();
+  }
 }
 
 void Listings::note_roles(const formats::ListedServers& listed) {
@@ -89,6 +127,7 @@ void Listings::note_roles(const formats::ListedServers& listed) {
 void Listings::reset() {
   unlinked_since_.clear();
   listed_.clear();
+  dropped_since_.reset();
   is_complete_ = false;
 }
 
@@ -119,6 +158,26 @@ std::optional<Joiners::Step> Listings::retire(const raft::Configuration& current
   return step;
 }
 
+std::optional<Listings::DemotionStep> Listings::demote_dropped(const raft::Configuration& current) const {
+  if (!is_complete_ || !demotion_) {
+    return std::nullopt;
+  }
+  Joiners::Step step{.target = current.members, .words = {}, .is_warning = true};
+  std::string ids;
+  for (raft::Member& member : step.target) {
+    const auto line = parse_line(member.id, member.address);
+    if (line && std::ranges::binary_search(demotion_->demoted, member.id)) {
+      set_observer(member, *line, true);
+      append_item(ids, std::to_string(raw(member.id)));
+    }
+  }
+  if (ids.empty()) {
+    return std::nullopt;
+  }
+  step.words = "making observers of the voters that the other voters' configuration files have dropped: server " + ids;
+  return DemotionStep{.step = std::move(step), .groups = demotion_->groups};
+}
+
 std::optional<Joiners::Step> Listings::change_role(const raft::Configuration& current) const {
   if (!is_complete_ || raft::is_joint(current)) {
     return std::nullopt;
@@ -146,15 +205,12 @@ std::optional<Joiners::Step> Listings::change_role(const raft::Configuration& cu
   if (!chosen) {
     return std::nullopt;
   }
-  formats::ServerLine line = parse_line(chosen->id, chosen->address).value();
-  line.observer = !line.observer;
+  const formats::ServerLine line = parse_line(chosen->id, chosen->address).value();
   Joiners::Step step{.target = current.members,
                      .words = "making server " + std::to_string(line.id) +
-                              (line.observer ? " an observer" : " a voter") +
+                              (line.observer ? " a voter" : " an observer") +
                               ", as the configuration files of all reachable members say"};
-  raft::Member& member = *std::ranges::find(step.target, chosen->id, &raft::Member::id);
-  member.role = line.observer ? raft::MemberRole::learner : raft::MemberRole::voter;
-  member.address = formats::canonical_value(line);
+  set_observer(*std::ranges::find(step.target, chosen->id, &raft::Member::id), line, !line.observer);
   return step;
 }
 

@@ -6,8 +6,9 @@
 // itself, unless it has reloaded a file without its line. Roles, groups and weights follow the files in the
 // same way.
 //
-// Invariant: a member is retired, or gets another role, only if the files of every reachable member, and of a quorum
-// of the voters, are known to say so. A missing report therefore delays a change and never causes one.
+// Invariant: a member is retired, or gets the role in its line, only if the files of every reachable member, and of a
+// quorum of the voters, are known to say so. The demotion of dropped voters needs the same reports, but not
+// their agreement. A missing report therefore delays a change and never causes one.
 
 #include <cstdint>
 #include <functional>
@@ -21,6 +22,7 @@
 #include "base/ids.hpp"
 #include "formats/peer/listed_servers.hpp"
 #include "formats/server_line.hpp"
+#include "node/members/dropped_voters.hpp"
 #include "node/members/joiners.hpp"
 #include "paxos/cluster.hpp"
 #include "raft/common/configuration.hpp"
@@ -30,6 +32,12 @@ namespace quorate::node {
 // How long a member must be without a link before it counts as unreachable. It covers the time that links need to come
 // up after a restart or an election.
 inline constexpr std::int64_t unreachable_after_ms = 1000;
+// How long a voter that is to stay may be without a link before dropped voters are demoted without its report. They
+// keep their votes during its restart, so that the cluster survives one more failure.
+inline constexpr std::int64_t kept_voter_restart_ms = 5000;
+// With reloaded lines, how long a running voter is spared a demotion. Its own file may have dropped it too, which it
+// reports only after load balancers have had time to stop routing to it.
+inline constexpr std::int64_t leaving_voter_notice_ms = 15'000;
 
 // What the leader knows about another member at this moment.
 struct MemberReport {
@@ -54,6 +62,9 @@ class Listings {
     own_groups_ = std::move(groups);
   }
 
+  // Says that the servers reload their lines without a restart.
+  void set_reloading(bool is_reloading) { is_reloading_ = is_reloading; }
+
   // The leader calls this several times a second. The other queries answer as of the latest call.
   void observe(const raft::Configuration& current, const std::function<MemberReport(NodeId)>& report_of, MonoTime now);
   // This server no longer leads, or leads a new term: earlier observations do not count.
@@ -62,6 +73,13 @@ class Listings {
   // Returns the change that retires one member, or nullopt if none qualifies. Unreachable members are retired first,
   // because that never weakens the quorum. Voters are retired before observers, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> retire(const raft::Configuration& current) const;
+
+  struct DemotionStep {
+    Joiners::Step step;
+    QuorumGroups groups;
+  };
+  // Returns the change that makes observers of the dropped voters on which the cluster depends.
+  [[nodiscard]] std::optional<DemotionStep> demote_dropped(const raft::Configuration& current) const;
 
   // Returns the change that gives one member the role on which all configuration files agree, or nullopt if none is
   // due. Promotions of members that have caught up come first. A voter is demoted only if there are more voters than
@@ -82,6 +100,7 @@ class Listings {
   [[nodiscard]] paxos::Seats recalled(const raft::Configuration& committed, const paxos::Seats& at_address) const;
 
  private:
+  void note_demotion(const raft::Configuration& current, const ReachableFiles& files, MonoTime now);
   void note_roles(const formats::ListedServers& listed);
 
   NodeId self_;
@@ -92,6 +111,9 @@ class Listings {
   std::set<NodeId> listed_;    // The ids that this server or a connected member lists.
   std::set<NodeId> disputed_;  // The ids that a connected member omits, or lists in another role than this server does.
   std::set<NodeId> caught_up_;
+  bool is_reloading_ = false;
+  std::optional<MonoTime> dropped_since_;  // Since when the files have called for a demotion.
+  std::optional<Demotion> demotion_;       // The part of it that need not wait any longer.
   bool is_complete_ = false;  // Every member has reported or is unreachable, and the reports include a quorum.
 };
 

@@ -264,5 +264,51 @@ TEST_F(RolesInFiles, one_reachable_file_that_differs_or_is_unknown_prevents_a_ch
   EXPECT_EQ(changes(), Steps{"vvvv"});
 }
 
+// Server 1 leads six voters. The files of 4 to 6 list only those three, and the other files list all six.
+class MoveToNewHosts : public RolesInFiles {
+ protected:
+  MoveToNewHosts() {
+    start("vvvvvv", "vvvvvv");
+    reports[4].listed = reports[5].listed = reports[6].listed = &new_hosts;
+  }
+  // Observes every 100 ms for at most `ms`. Returns the roles after a demotion, or an empty string.
+  std::string demoted_within(std::int64_t ms) {
+    for (const MonoTime end = after_ms(now, ms); now <= end; now = after_ms(now, 100)) {
+      listings.observe(current, [this](NodeId id) { return reports[raw(id)]; }, now);
+      if (const auto due = listings.demote_dropped(current)) {
+        EXPECT_TRUE(raft::check_target(current, due->step.target, due->groups));
+        current.members = due->step.target;
+        std::string roles;
+        for (const formats::ServerLine& line : servers_of(current)) {
+          roles += line.observer ? 'o' : 'v';
+        }
+        return roles;
+      }
+    }
+    return "";
+  }
+
+  const formats::ListedServers new_hosts{.ids = {NodeId{4}, NodeId{5}, NodeId{6}}};
+};
+
+TEST_F(MoveToNewHosts, the_old_hosts_become_observers_in_one_change_and_vote_again_when_the_files_are_put_back) {
+  EXPECT_EQ(demoted_within(0), "ooovvv");
+  EXPECT_EQ(demoted_within(10'000), "");
+  EXPECT_EQ(changes(), Steps{});
+  reports[4] = reports[5] = reports[6] = reports[2];
+  EXPECT_EQ(changes(), (Steps{"ovovvv", "ovvvvv"})) << "another leader promotes server 1";
+}
+
+TEST_F(MoveToNewHosts, a_restarting_new_host_is_awaited_for_five_seconds) {
+  reports[6] = {};
+  EXPECT_EQ(demoted_within(4900), "");
+  EXPECT_EQ(demoted_within(0), "ooovvv");
+}
+
+TEST_F(MoveToNewHosts, a_reachable_member_without_a_report_prevents_the_demotion) {
+  reports[2].listed = nullptr;
+  EXPECT_EQ(demoted_within(10'000), "");
+}
+
 }  // namespace
 }  // namespace quorate::node

@@ -67,7 +67,7 @@ struct Counters {
   std::uint64_t refused_strangers = 0;  // Messages of another cluster.
   std::uint64_t deep_truncations = 0;   // Log truncations that reached into a closed segment.
   // Counters of the membership policy. A round is one call of node::MembershipManager::manage().
-  std::array<std::uint64_t, 6> membership_changes{};  // Accepted changes, by MembershipManager::Change::Kind.
+  std::array<std::uint64_t, 7> membership_changes{};  // Accepted changes, by MembershipManager::Change::Kind.
   std::uint64_t running_members_retired = 0;
   std::uint64_t resets = 0;
   std::uint64_t reloads = 0;

@@ -62,8 +62,9 @@ void MembershipChecker::after_round(const node::MembershipManager::Round& round)
   for (const MembershipChange& change : round.changes) {
     check_change(change);
     check_role_change(change);
+    check_demotion(change);
     if (change.is_accepted) {
-      constexpr std::array events{"admits", "retires", "members", "members", "members", "members"};
+      constexpr std::array events{"admits", "retires", "members", "members", "members", "members", "members"};
       ++counters_.membership_changes[std::to_underlying(change.kind)];
       around_.trace.event(self_.id(), events[std::to_underlying(change.kind)],
                           raft::describe(raft::Configuration{.members = change.target, .outgoing = {}, .removed = {}}));
@@ -132,6 +133,35 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
       around_.judges.checks("R-425", unless("most-voters", std::cmp_greater_equal(voters_before, raft::voters_max))) &&
       voters < wanted) {
     around_.judges.violate("R-425", fmt::format("server {} is demoted before its successor votes", raw(changed->id)));
+  }
+}
+
+// without the agreement of all files, a voter loses its vote only if the files of two remaining voters, or of
+// the only other voter, omit it. While it is reachable, no reachable voter of their list may list it.
+void MembershipChecker::check_demotion(const MembershipChange& change) const {
+  if (change.kind != MembershipChange::Kind::demotion) {
+    return;
+  }
+  const auto lists = [this](NodeId reader, NodeId id) {
+    return node::find_line(server(reader).peers().listed(), id) != nullptr;
+  };
+  const std::vector<NodeId> before = raft::incoming_quorums({.members = members_before_round_}).voters;
+  const std::vector<NodeId> after = raft::incoming_quorums({.members = change.target}).voters;
+  for (const NodeId voter : before) {
+    if (std::ranges::binary_search(after, voter)) {
+      continue;
+    }
+    // A file can be read only while its process runs. One that has just ended may have reported either way.
+    const auto may_omit_it = [&](NodeId other) { return !server(other).is_serving() || !lists(other, voter); };
+    const auto keeps_it = [&](NodeId other) {
+      return is_linked(other) && lists(other, voter) &&
+             std::ranges::all_of(after, [&](NodeId reader) { return !is_linked(reader) || lists(reader, other); });
+    };
+    if (around_.judges.checks("R-425") && (std::ranges::count_if(after, may_omit_it) < (before.size() == 2 ? 1 : 2) ||
+                                           (is_linked(voter) && std::ranges::any_of(after, keeps_it)))) {
+      around_.judges.violate(
+          "R-425", fmt::format("server {} is demoted although the remaining voters have not dropped it", raw(voter)));
+    }
   }
 }
 

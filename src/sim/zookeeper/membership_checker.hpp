@@ -31,6 +31,7 @@ class MembershipChecker {
  private:
   void check_change(const node::MembershipManager::Change& change) const;
   void check_role_change(const node::MembershipManager::Change& change) const;
+  void check_demotion(const node::MembershipManager::Change& change) const;
   void check_addresses() const;
   void check_first_voters() const;
   void check_feature_level() const;

@@ -170,7 +170,8 @@ void ReplicaWorkload::add_to(Report& report) const {
   }
   for (const ReplicaServer* server : servers_) {
     const Counters& counters = server->counters();
-    const auto [admissions, retirements, address_updates, first_voters, roles, groups] = counters.membership_changes;
+    const auto [admissions, retirements, address_updates, first_voters, roles, groups, demotions] =
+        counters.membership_changes;
     report.goals["syncs and linearizable reads that went with a write"] += server->barriers_saved();
     report.goals["requests delayed by a cap"] += server->delayed_requests();
     report.goals["new sessions delayed by a cap"] += server->delayed_sessions();
@@ -180,6 +181,7 @@ void ReplicaWorkload::add_to(Report& report) const {
     report.goals["members that left while they ran"] += counters.running_members_retired;
     report.goals["logged addresses updated from the files"] += address_updates;
     report.goals["roles changed by the files"] += roles;
+    report.goals["demotions of dropped voters"] += demotions;
     report.goals["groups changed by the files"] += groups;
     report.goals["first voters added in one change"] += first_voters;
     report.goals["restarts to load a snapshot"] += counters.reloads;

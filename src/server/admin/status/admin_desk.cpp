@@ -265,6 +265,7 @@ void AdminDesk::gather_server(admin::ServerStatus& into) const {
     into.role = role_in(sources_.replica);
     into.ensemble = ensemble_status(sources_.replica, *sources_.peers, config_.cluster, now_);
     into.ensemble->repair_wait = sources_.storage.repairs().wait;
+    into.ensemble->dropped_voters = sources_.peers->dropped_voters();
     into.read_only_mode = sources_.clients.loops().is_read_only();
     into.serving = into.serving || into.read_only_mode;
     into.role = into.read_only_mode ? admin::Role::read_only : into.role;

@@ -1,0 +1,38 @@
+#pragma once
+
+// Finds the voters that the cluster still needs for a quorum, although the configuration files of other voters have
+// dropped their lines. This happens in a move to new hosts, where nobody edits the files of the old hosts
+// again. ZooKeeper's quorums follow each server's own file, so its operators then switch the old hosts off.
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "formats/peer/listed_servers.hpp"
+#include "raft/common/configuration.hpp"
+
+namespace quorate::node {
+
+// The file of each reachable member, this server included. It is null if the member has not reported its file.
+using ReachableFiles = std::map<NodeId, const formats::ListedServers*>;
+
+// A change that frees the cluster from dropped voters. They become observers, so they keep their data and their
+// clients, and they vote again if the files are put back.
+struct Demotion {
+  std::vector<NodeId> kept;     // The voters that the shorter list names.
+  std::vector<NodeId> demoted;  // Never empty.
+  QuorumGroups groups;          // The groups and weights after the change.
+};
+
+// Returns a demotion if the voters agree on exactly one shorter list, and its reachable voters are no quorum of
+// `current`. Voters agree on a list if it is in their files, and they are a quorum of it. A voter outside the list is
+// demoted if it is unreachable, or if no reachable voter of the list names it.
+[[nodiscard]] std::optional<Demotion> find_demotion(const raft::Configuration& current, const ReachableFiles& files);
+
+// Returns the dropped voters, if the other reachable voters are no quorum without them. A voter counts as dropped if
+// the files of at least half of the voters omit it, or if it is due to be demoted.
+[[nodiscard]] std::vector<NodeId> needed_dropped_voters(const raft::Configuration& current,
+                                                        const ReachableFiles& files);
+
+}  // namespace quorate::node
