@@ -154,7 +154,7 @@ formats::Verdict PeerTable::check_restart(const formats::PeerIdentity& other, fo
   }
   auto incumbent = config_.incumbent_of ? config_.incumbent_of(other.server) : node::RestartCheck::Incumbent{};
   incumbent.start = neighbour->start;
-  incumbent.address = neighbour->announced_address;
+  incumbent.address = neighbour->announced_address != 0 ? neighbour->announced_address : incumbent.address;
   std::vector<Link*> live;
   for (auto& [number, link] : links_) {
     const MonoTime heard = link.io.awaits_read ? clock_.now : link.last_input;

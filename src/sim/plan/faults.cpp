@@ -394,7 +394,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
   // More than half, because calm runs have none, and damage leaves some of the others without a sound quorum.
-  knobs.heals_quorum_first = !knobs.is_calm && Prng(plan.seed * 2 + 407'000'000'001).chance(3, 5);
+  knobs.heals_quorum_first = !knobs.is_calm && Prng(plan.seed * 2 + 407'000'000'001).chance(5, 8);
   if (plan.profile == "members" || plan.seed % 3 == 0) {
     knobs.snapshot_part_bytes = 40;  // Tiny chunks make transfers slow enough for newer snapshots to interrupt them.
   }
