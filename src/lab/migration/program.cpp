@@ -406,11 +406,17 @@ class SwitchRun {
   }
 
   void await_write(Id number) {
-    bool is_submitted = false;
+    std::uint64_t end = 0;  // The number that follows this write in its server's stream.
     const auto is_applied = [&] {
       QuorateNode* const server = cluster().server(number);
-      is_submitted = server != nullptr && (is_submitted || server->try_write());
-      return is_submitted && server->replica().node().writes().unapplied() == 0;
+      if (server == nullptr) {
+        return false;
+      }
+      const node::WriteForwarder& writes = server->replica().node().writes();
+      if (end == 0 && server->try_write()) {
+        end = writes.first_unapplied() + writes.unapplied();
+      }
+      return end != 0 && writes.first_unapplied() >= end;
     };
     run_until(simulation_.now() + seconds(15), is_applied);
     if (cluster().checks("I-407") && !is_applied()) {
