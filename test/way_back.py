@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import subprocess
 
 from clocks import SUPER, at, quorate
@@ -45,7 +46,7 @@ def one_pin_holds_the_cluster(options):
         check("rules out wideSequenceCounters" in pinned.log_tail(200), "no warning of the settings")
         for member in cluster:
             code, said = run(options, member, "access", "close", "/a", *SUPER)
-            check(code == 1 and "maxFeatureLevel" in said, said)
+            check(code == 1 and re.search("but server 3 (has|last reported) maxFeatureLevel=3", said), said)
             synced(member).create("/from")
             same(run(options, member, "mv", "/from", f"/to{member.number}")[0], 0, "a move, which has a fallback")
         same({level(member) for member in cluster}, {1}, "the levels")
@@ -57,6 +58,28 @@ def one_pin_holds_the_cluster(options):
         pinned.settings["maxFeatureLevel"] = "3"
         cluster.wipe(pinned)
         pinned.start().logs("already at feature level 11")
+
+
+def the_first_rule_with_a_member_away(options):
+    """Server 2 has lost what the members reported, and server 1 has not."""
+    with running(trio(options, {"forceSync": "no"})) as cluster:
+        knowing, forgetful, away = cluster
+        for member in cluster:
+            file = member.data / "member-levels"
+            waiting.until(lambda: file.exists() and file.stat().st_size == 28 + 2 * 26, 20, "both reports are stored")
+        for member in cluster:
+            member.kill()
+        (forgetful.data / "member-levels").write_bytes(b"damaged")
+        knowing.launch()
+        synced(forgetful.start())
+        code, said = run(options, forgetful, "access", "revoke", "digest:alice", *SUPER)
+        check(code == 1 and "server 3 has not reported its level to server 2" in said, said)
+        synced(knowing)
+        same(level(knowing), 1, "the level before the first rule")
+        code, said = run(options, knowing, "access", "revoke", "digest:alice", *SUPER)
+        same((code, level(knowing)), (0, 12), f"exit code and level: {said}")
+        away.settings["maxFeatureLevel"] = "11"
+        check(away.start().logs("already at feature level 12"), "a pin that comes too late gives no warning")
 
 
 class RoundTrip:
@@ -143,7 +166,8 @@ def main():
     parser.add_argument("--older", metavar="BIN", help="release 0.5.0; without it, this version replaces itself")
     options = parser.parse_args()
     report = cases.Report(options.only)
-    for case in (a_refused_command_raises_nothing, one_pin_holds_the_cluster, there_and_back):
+    for case in (a_refused_command_raises_nothing, one_pin_holds_the_cluster, the_first_rule_with_a_member_away,
+                 there_and_back):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()
 

@@ -250,7 +250,14 @@ int change(const Target& target, const zk::Reconfig& asked) {
   const LevelWatch level(*session);
   const zk::Result<zk::Data> members = await_reconfig(*session, *wanted);
   level.report_raise("members");
-  return members ? show_members(members->bytes) : complain(explain(members.error()));
+  if (members) {
+    return show_members(members->bytes);
+  }
+  // A server refuses a reconfig that needs a higher feature level like any other invalid one.
+  const std::string obstacles = members.error().code == zk::Code::bad_arguments
+                                    ? formats::level_obstacles(formats::groups_level, read_level_limits(*session))
+                                    : "";
+  return complain(explain(members.error()) + (obstacles.empty() ? "" : "; at present, " + obstacles));
 }
 
 // Whether a member other than `joining` has no client port in its server line. Clients that follow /zookeeper/config,

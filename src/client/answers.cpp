@@ -196,6 +196,11 @@ zk::Result<ServerFacts> server_facts(const Answer& answer) {
     for (const std::string_view name : offered.names) {
       if (name.starts_with(wire::feature_level_fact)) {
         facts.feature_level = parse_number<std::uint32_t>(name.substr(wire::feature_level_fact.size()));
+      } else if (name.starts_with(wire::level_limit_fact) && name.contains(' ')) {
+        const std::string_view limit = name.substr(wire::level_limit_fact.size());
+        const std::size_t space = limit.find(' ');
+        facts.level_limits.push_back({.level = parse_number<std::uint32_t>(limit.substr(0, space)).value_or(0),
+                                      .reason = std::string(limit.substr(space + 1))});
       } else if (name == wire::wide_counters_fact) {
         facts.has_wide_counters = true;
       } else if (name.starts_with(wire::request_bytes_fact)) {

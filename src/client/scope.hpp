@@ -28,6 +28,7 @@
 
 #include "client/child_cursor.hpp"
 #include "client/session.hpp"
+#include "formats/level_limit.hpp"
 
 namespace quorate::client {
 
@@ -56,6 +57,7 @@ struct ServerFacts {
   std::optional<std::uint32_t> feature_level{};
   std::optional<std::size_t> request_bytes_max{};  // The server's jute.maxbuffer.
   bool has_wide_counters = false;                  // Sequence counters go on beyond 31 bits (S-250).
+  std::vector<formats::LevelLimit> level_limits{};
 };
 
 // A znode's data, ACL and kind, read atomically (U-202). Without the admin permission, the hash in a digest id is

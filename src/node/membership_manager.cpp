@@ -24,6 +24,17 @@ bool is_logged_as_observer(const raft::Member& member) {
   return line && line->observer;
 }
 
+// The leader raises the levels that settings and files ask for only while all members are connected.
+std::string needs_connected_text(Node& node, const PeerLinks& links, std::uint32_t level) {
+  std::vector<formats::LevelLimit> limits = node.levels().limits();
+  for (const raft::Member& member : node.core().configuration().members) {
+    if (node.levels().level_of(member) >= level && !links.state_of(member.id).is_connected) {
+      limits.push_back({.reason = "server " + std::to_string(raw(member.id)) + " is not connected"});
+    }
+  }
+  return formats::needs_level_text(level, limits, formats::needs_level_text(level));
+}
+
 }  // namespace
 
 MembershipManager::MembershipManager(const MembershipSettings& settings, raft::Configuration initial, Node& node,
@@ -255,12 +266,11 @@ Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::ve
   // A current member might be unable to decode an extended server id. A retirement adds no id, so it is always safe.
   if (kind != Change::Kind::retirement && required_level(node_) < formats::extended_ids_level &&
       std::ranges::any_of(target, is_extended, &raft::Member::id)) {
-    return failure(
-        ErrorCode::refused,
-        "a server id of 0 or above 254 needs feature level 2; upgrade every member and start those that are down");
+    return failure(ErrorCode::refused,
+                   "a server id of 0 or above 254 " + needs_connected_text(node_, links_, formats::extended_ids_level));
   }
   if (kind == Change::Kind::first_voters && has_member_without_groups()) {
-    return failure(ErrorCode::refused, "groups and weights need feature level 10; upgrade every member");
+    return failure(ErrorCode::refused, "a quorum of groups " + node_.levels().needs_text(formats::groups_level));
   }
   raft::Core& core = node_.mutable_core();
   Result<void> accepted = kind == Change::Kind::first_voters ? core.change_members_at_once(target, groups)
@@ -322,7 +332,7 @@ bool MembershipManager::follow_groups(Round& round) {
   const Result<void> accepted =
       required_level(node_) >= formats::groups_level
           ? propose(round, Change::Kind::groups, current().members, settings_.groups)
-          : failure(ErrorCode::refused, "that needs feature level 10, so every member must be upgraded and running");
+          : failure(ErrorCode::refused, "that " + needs_connected_text(node_, links_, formats::groups_level));
   log_once(accepted ? words : words + "; postponed: " + accepted.error().message, false);
   return accepted.has_value();
 }

@@ -124,6 +124,7 @@ class Node {
   [[nodiscard]] DiskAdmission& disk() { return disk_; }
   [[nodiscard]] const DiskAdmission& disk() const { return disk_; }
   [[nodiscard]] FeatureLevels& levels() { return levels_; }
+  [[nodiscard]] const FeatureLevels& levels() const { return levels_; }
   [[nodiscard]] HistoryGate& gate() { return gate_; }
   [[nodiscard]] const HistoryGate& gate() const { return gate_; }
   [[nodiscard]] ChangeDriver& changes() { return changes_; }

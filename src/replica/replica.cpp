@@ -272,11 +272,13 @@ bool Replica::apply(std::size_t entries) {
   }
   // This writes to the mailboxes, which requires the tree's lock. It is done in apply() because the lock is held here.
   router_->publish_demand(node_.writes().first_unapplied(), node_.clock().now());
+  router_->publish_level_limits(node_.levels());
   return has_more || (tree().has_leftovers() && !node_.has_diverged());
 }
 
 bool Replica::can_apply() {
-  return node_.can_apply() || completeness_->is_due(node_) || (tree().has_leftovers() && !node_.has_diverged());
+  return node_.can_apply() || completeness_->is_due(node_) || !router_->has_published(node_.levels()) ||
+         (tree().has_leftovers() && !node_.has_diverged());
 }
 
 // ---- The node::Application interface.

@@ -163,8 +163,7 @@ void Context::prepare_guards(std::vector<zk::Op> operations, zk::Callback<void> 
   };
   run_pipeline(3, 1, step, [this, done = std::move(done)](const zk::Result<void>& prepared) mutable {
     if (prepared && !has_guards()) {
-      note_separate_check(facts_.has_guards ? formats::needs_level_text(formats::counters_level)
-                                            : "needs Quorate 0.3.0 or later");
+      note_separate_check(facts_.has_guards ? needs_text(formats::counters_level) : "needs Quorate 0.3.0 or later");
     }
     done(prepared);
   });
@@ -174,7 +173,7 @@ void Context::set_acl(client::Guard znode, zk::Acl acl, zk::Callback<zk::Stat> d
   constexpr std::uint32_t level = formats::guarded_acl_level;
   if (znode.czxid < 0 || !facts_.has_guarded_acls || (!may_raise_level_ && facts_.feature_level < level)) {
     if (znode.czxid >= 0) {
-      note_separate_check("of a change of ACLs " + formats::needs_level_text(level));
+      note_separate_check("of a change of ACLs " + needs_text(level));
     }
     scope_.set_acl(znode.path, acl, znode.aversion, std::move(done));
     return;
@@ -244,10 +243,11 @@ void Context::raise_level(std::string_view purpose, zk::Callback<void> done) {
 // A cluster raises its feature level when it first receives an importZnode, even in a multi that fails (U-205). So this
 // sends an importZnode in a multi that is certain to fail, which raises the level without writing any znode.
 void Context::require_imports(zk::Callback<void> done) {
-  const auto unsupported = [] {
-    return zk::error(zk::Code::unimplemented,
-                     "versions cannot be kept, so nothing was written. That needs a cluster whose members are all up "
-                     "and run Quorate 0.4.0 or later, without a maxFeatureLevel below 9");
+  const auto unsupported = [this] {
+    return zk::error(zk::Code::unimplemented, "versions cannot be kept, so nothing was written. That " +
+                                                  needs_text(formats::imported_stats_level,
+                                                             "needs a cluster whose members are all up and run Quorate "
+                                                             "0.4.0 or later, without a maxFeatureLevel below 9"));
   };
   if (facts_.feature_level.value_or(0) >= formats::imported_stats_level) {
     done({});

@@ -134,6 +134,10 @@ class Context {
   void rehearse(std::vector<zk::Op> operations, zk::Callback<void> done);
   [[nodiscard]] bool has_counters() const;
   [[nodiscard]] bool has_guards() const;
+  // Says why the cluster lacks `level`, and names the servers in the way. See formats::needs_level_text().
+  [[nodiscard]] std::string needs_text(std::uint32_t level, std::string_view otherwise = {}) const {
+    return formats::needs_level_text(level, facts_.level_limits, otherwise);
+  }
 
   // Prepares a write that checks a czxid: it calls prepare(), rehearses `operations` and enables guards. If the cluster
   // cannot have guards, it calls note_separate_check() and succeeds.

@@ -233,10 +233,14 @@ void Import::write(zk::Callback<void> done) {
 
 void Import::warn_of_losses() {
   if (low_counters_ > 0) {
-    context_.host().warn("sequence counters that could not be restored: " + std::to_string(low_counters_) + ". " +
-                         first_low_counter_ +
-                         ". Raising a counter needs the admin permission, and a cluster whose members are all up and "
-                         "run Quorate 0.2.0 or later, without a maxFeatureLevel below 6");
+    context_.host().warn(
+        "sequence counters that could not be restored: " + std::to_string(low_counters_) + ". " + first_low_counter_ +
+        ". Raising a counter " +
+        (context_.has_counters()
+             ? "needs the admin permission"
+             : context_.needs_text(formats::counters_level,
+                                   "needs the admin permission, and a cluster whose members are all up and run Quorate "
+                                   "0.2.0 or later, without a maxFeatureLevel below 6")));
   }
   if (lost_ttls_ > 0) {
     context_.host().warn("TTL znodes that became persistent, because extendedTypesEnabled is off on the servers: " +

@@ -49,7 +49,9 @@ void Move::choose_way() {
     if (!context_.has_guards()) {
       context_.host().warn(
           "a new ACL, or a znode that is created again, is lost if that happens just before the znode is deleted. "
-          "Checking that in a transaction needs Quorate 0.3.0 and feature level 4. Stop the clients that write here");
+          "Checking that in a transaction " +
+          context_.needs_text(formats::counters_level, "needs Quorate 0.3.0 and feature level 4") +
+          ". Stop the clients that write here");
     }
   }
   if (!is_atomic_) {

@@ -92,13 +92,18 @@ void Undo::ask_for_help() {
 void Undo::write() {
   if (!has_restored_counters()) {
     context_.host().warn(
-        "sequence counters are not restored, so sequential znodes may get numbers that were used before. Run the undo "
-        "again when all members are up and run 0.2.0 or later, without a maxFeatureLevel below 6");
+        "sequence counters are not restored, so sequential znodes may get numbers that were used before. Restoring "
+        "them " +
+        context_.needs_text(formats::counters_level,
+                            "needs 0.2.0, with all members up and no maxFeatureLevel below 6") +
+        ". Run the undo again once that is solved");
   }
   if (wants_guards_ && !context_.has_guards()) {
     context_.host().warn(
         "a znode that is deleted and created again during the undo may be overwritten, because this server cannot "
-        "check its identity in a transaction. That needs 0.3.0, with all members up and no maxFeatureLevel below 6");
+        "check its identity in a transaction. That " +
+        context_.needs_text(formats::counters_level,
+                            "needs 0.3.0, with all members up and no maxFeatureLevel below 6"));
   }
   PackOptions options = writer_->options();
   options.with_counters = context_.has_counters();

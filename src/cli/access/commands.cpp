@@ -67,13 +67,13 @@ zk::Result<void> prepare(zk::Client& session) {
   return offered ? session.sync("/") : std::unexpected(offered.error());
 }
 
-zk::Error explained(zk::Error error) {
+zk::Error explained(zk::Error error, const zk::Client& session) {
   if (error.code == zk::Code::no_auth) {
     error.message =
         "this needs an operator or the super user, and others can only check their own identity; check your login and "
         "its password";
   } else if (error.code == zk::Code::unimplemented) {
-    error.message = "the first rule " + formats::needs_level_text(formats::access_level);
+    error.message = "the first rule " + formats::needs_level_text(formats::access_level, read_level_limits(session));
   } else if (error.code == zk::Code::no_node) {
     error.message = "there is no such rule; see quorate access list";
   } else if (error.code == zk::Code::quota_exceeded) {
@@ -100,7 +100,7 @@ int with_session(const AccessOptions& options, const Action& action) {
   zk::Result<void> done = prepare(*session);
   done = done ? action(*session, options.path == "/" && !chroot.empty() ? chroot : chroot + options.path) : done;
   done = done ? flush_stdout() : done;
-  return done ? 0 : report_failure("access", with_outage(explained(done.error()), cluster->client_options()));
+  return done ? 0 : report_failure("access", with_outage(explained(done.error(), *session), cluster->client_options()));
 }
 
 int refuse(std::string_view why) {

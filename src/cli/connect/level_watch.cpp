@@ -6,6 +6,16 @@
 #include "formats/feature_level.hpp"
 
 namespace quorate::cli {
+namespace {
+
+client::ServerFacts read_server_facts(const zk::Client& session) {
+  constexpr zk::Duration timeout{2000};  // A reconfig may have removed the only server that the session knows.
+  return client::ClientCalls(*client::Runtime::of(session))
+      .blocking(client::Operations::server_facts(), {.timeout = timeout})
+      .value_or(client::ServerFacts());
+}
+
+}  // namespace
 
 void LevelWatch::report_raise(std::string_view command) const {
   if (const std::optional<std::uint32_t> now = before_ ? read_level() : std::nullopt; now > before_) {
@@ -14,10 +24,11 @@ void LevelWatch::report_raise(std::string_view command) const {
 }
 
 std::optional<std::uint32_t> LevelWatch::read_level() const {
-  constexpr zk::Duration timeout{2000};  // A reconfig may have removed the only server that the session knows.
-  const zk::Result<client::ServerFacts> facts = client::ClientCalls(*client::Runtime::of(session_))
-                                                    .blocking(client::Operations::server_facts(), {.timeout = timeout});
-  return facts ? facts->feature_level : std::nullopt;
+  return read_server_facts(session_).feature_level;
+}
+
+std::vector<formats::LevelLimit> read_level_limits(const zk::Client& session) {
+  return read_server_facts(session).level_limits;
 }
 
 }  // namespace quorate::cli

@@ -4,6 +4,9 @@
 #include <optional>
 #include <quorate/client.hpp>
 #include <string_view>
+#include <vector>
+
+#include "formats/level_limit.hpp"
 
 namespace quorate::cli {
 
@@ -22,5 +25,8 @@ class LevelWatch {
   const zk::Client& session_;
   std::optional<std::uint32_t> before_;
 };
+
+// Returns what keeps the feature level from rising, as far as the session's server tells it in time.
+[[nodiscard]] std::vector<formats::LevelLimit> read_level_limits(const zk::Client& session);
 
 }  // namespace quorate::cli

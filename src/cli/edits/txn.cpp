@@ -90,7 +90,9 @@ zk::Result<TxnResults> commit_lines(zk::Client& client, std::vector<TxnLine>& li
   if (reads_data && !context.has_guards()) {
     report("txn",
            "warning: a check of data also passes if the znode is deleted and created again just now, and gets the same "
-           "version. Ruling that out needs Quorate 0.3.0, with all members up and no maxFeatureLevel below 6");
+           "version. Ruling that out " +
+               context.needs_text(formats::counters_level,
+                                  "needs Quorate 0.3.0, with all members up and no maxFeatureLevel below 6"));
     guards.clear();
   }
   return commit_guarded(runner, guards, guarded, operations);

@@ -9,6 +9,7 @@
 #include "base/ids.hpp"
 #include "host/common/host_stats.hpp"
 #include "host/common/logger.hpp"
+#include "node/common/reported_level.hpp"
 
 namespace quorate::host {
 
@@ -52,6 +53,7 @@ struct KnownSnapshots {
 struct StartFindings {
   KnownSnapshots snapshots;
   RepairStats repairs;
+  std::vector<node::ReportedLevel> member_levels = {};
 };
 
 }  // namespace quorate::host

@@ -16,11 +16,13 @@ StorageService::StorageService(StorageOptions options, std::unique_ptr<storage::
       log_(options_, *wal_, environment),
       snapshotter_(options_, *directory_, node, environment, findings.snapshots),
       marks_(*directory_, *wal_, environment),
+      levels_(*directory_, node.levels(), environment, options_.logger),
       repairs_(findings.repairs),
       loss_watch_(options_, *directory_, node.core(), environment, repairs_),
       repair_watch_(options_, *directory_, node.core(), loss_watch_, repairs_),
       file_scrubber_(options_, {*directory_, *wal_, log_, snapshotter_, node}, environment, repairs_),
       state_scrubber_(options_, node, environment, repairs_) {
+  node.levels().restore(findings.member_levels);
   if (options_.has_peers) {
     catch_up_ = std::make_unique<CatchUpDesk>(options_, StorageParts{*directory_, *wal_, log_, snapshotter_, node},
                                               environment);
@@ -80,6 +82,7 @@ void StorageService::release_segments() {
 void StorageService::end_turn(bool is_idle) {
   node_.disk().set_disk_space(log_.space(), wal_->room());
   node_.mutable_core().set_overwrites_fail(wal_->overwrites_fail());
+  levels_.step();
   if (!node_.core().is_in_doubt()) {
     wal_->end_doubt();
   }
@@ -94,6 +97,7 @@ void StorageService::end_turn(bool is_idle) {
 void StorageService::tick(MonoTime now) {
   log_.tick();
   marks_.tick();
+  levels_.tick();
   loss_watch_.tick(now);
   repair_watch_.tick(now);
   file_scrubber_.tick(now);

@@ -13,6 +13,7 @@
 #include "host/disk/catch_up_desk.hpp"
 #include "host/disk/disk_environment.hpp"
 #include "host/disk/file_scrubber.hpp"
+#include "host/disk/level_writer.hpp"
 #include "host/disk/log_writer.hpp"
 #include "host/disk/loss_watch.hpp"
 #include "host/disk/mark_writer.hpp"
@@ -86,6 +87,7 @@ class StorageService {
   node::SnapshotTurns turns_;
   std::unique_ptr<CatchUpDesk> catch_up_;
   MarkWriter marks_;
+  LevelWriter levels_;
   RepairStats repairs_;
   LossWatch loss_watch_;
   RepairWatch repair_watch_;

@@ -208,6 +208,7 @@ bool PeerAcceptor::read_hello(Link& link) {
   link.lane = hello.lane;
   link.connection = hello.connection;
   link.announced_address = hello.origin.address;
+  link.pinned_level = hello.pinned_level;
   table_.open(link, (*greeting)->bytes, hello.sender, formats::within_pin(hello.feature_level, hello.pinned_level),
               hello.versions);
   table_.want_flush(link);

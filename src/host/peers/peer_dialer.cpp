@@ -257,6 +257,7 @@ bool PeerDialer::read_answer(Link& link) {
           raw(link.peer)));
     }
     link.announced_address = answer.origin.address;
+    link.pinned_level = answer.pinned_level;
     neighbour.reached = link.address;
     table_.open(link, (*greeting)->bytes, answer.sender, formats::within_pin(answer.feature_level, answer.pinned_level),
                 answer.versions);

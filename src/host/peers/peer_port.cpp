@@ -472,6 +472,11 @@ std::uint32_t PeerPort::feature_level_of(NodeId peer) const {
   return link != nullptr ? link->feature_level : 0;
 }
 
+std::uint32_t PeerPort::pinned_level_of(NodeId peer) const {
+  const Link* const link = table_.member_control_link(peer);
+  return link != nullptr ? link->pinned_level : 0;
+}
+
 const formats::ListedServers* PeerPort::listed_by(NodeId peer) const {
   const Link* const link = table_.member_control_link(peer);
   return link != nullptr && !link->listed.ids.empty() ? &link->listed : nullptr;

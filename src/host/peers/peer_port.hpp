@@ -109,6 +109,8 @@ class PeerPort {
   [[nodiscard]] std::uint64_t announced_address(NodeId peer) const;
   // The highest feature level that the member can read and its pin allows, or 0 if it is not connected.
   [[nodiscard]] std::uint32_t feature_level_of(NodeId peer) const;
+  // The member's maxFeatureLevel, or 0 if it has none or is not connected.
+  [[nodiscard]] std::uint32_t pinned_level_of(NodeId peer) const;
   // The ids in the member's configuration file; null if it is not connected or has reported none.
   [[nodiscard]] const formats::ListedServers* listed_by(NodeId peer) const;
   // The protocol version of the latest control lane with this peer, even a closed one, or 0 if there was none.

@@ -167,7 +167,8 @@ void PeerService::take_link_events(MonoTime now) {
     }
     switch (event.change) {
       case LinkChange::connected:
-        node_.levels().set_member_level(event.peer, port_.feature_level_of(event.peer));
+        node_.levels().set_member_level(event.peer, port_.feature_level_of(event.peer),
+                                        port_.pinned_level_of(event.peer));
         node_.connected(event.peer);
         break;
       case LinkChange::lost:
@@ -316,6 +317,9 @@ void PeerService::tick(MonoTime now) {
   }
   if (const std::optional<std::string> why = node_.changes().take_change_refusal()) {
     options_.logger.warning("membership change refused: " + *why);
+  }
+  if (const std::optional<std::string> why = node_.levels().take_refusal()) {
+    options_.logger.info(*why);
   }
   tell_difference(now);
   tell_other_cluster(now);

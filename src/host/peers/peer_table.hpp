@@ -53,6 +53,7 @@ class PeerTable {
     std::uint64_t start = 0;
     std::uint64_t announced_address = 0;
     std::uint32_t feature_level = 0;
+    std::uint32_t pinned_level = 0;
     formats::ListedServers listed = {};
     std::uint16_t version = 0;  // The negotiated protocol version, on a control lane.
     MonoTime opened{};

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "host/disk/member_levels_file.hpp"
 #include "host/startup/departure_stage.hpp"
 #include "host/startup/directory_row.hpp"
 #include "host/startup/empty_guard.hpp"
@@ -303,6 +304,7 @@ Started<void> StartDriver::open_log(storage::Plan plan) {
     plan.is_in_doubt = plan.is_in_doubt || *has_grown;
   }
   const std::vector<storage::Notice> notices = storage::explain_action(*directory_, inspection_, plan);
+  std::vector<node::ReportedLevel> member_levels = renew_member_levels(*directory_, inspection_.recovery.starts);
   if (options_.before_log) {
     options_.before_log(*directory_, inspection_.recovery.starts);
   }
@@ -316,6 +318,7 @@ Started<void> StartDriver::open_log(storage::Plan plan) {
   }
   storage::Recovery& recovery = inspection_.recovery;
   StartFindings findings = find_at_start(*directory_, recovery, environment_.wall_time());
+  findings.member_levels = std::move(member_levels);
   const bool has_run = recovery.log.mark && raw(recovery.log.mark->last.index) != 0;
   mend_founding(options_.logger, *directory_, has_run, findings.repairs);
   if (resynced_for_ && resynced_for_->kind == StartFailure::Kind::damaged) {

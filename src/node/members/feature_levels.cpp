@@ -1,19 +1,21 @@
 #include "node/members/feature_levels.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
+#include <ranges>
 
 namespace quorate::node {
 
 namespace {
 
-bool has_incarnation(const raft::Member& member, const raft::Incarnation& incarnation) {
+bool has_incarnation(const raft::Member& member, const paxos::Incarnation& incarnation) {
   return member.incarnation_high == incarnation.high && member.incarnation_low == incarnation.low;
 }
 
-raft::Incarnation incarnation_in(const raft::Configuration& configuration, NodeId id) {
+paxos::Incarnation incarnation_in(const raft::Configuration& configuration, NodeId id) {
   const raft::Member* const member = raft::find_member(configuration, id);
-  return member == nullptr ? raft::Incarnation{}
-                           : raft::Incarnation{.high = member->incarnation_high, .low = member->incarnation_low};
+  return member == nullptr ? paxos::Incarnation{}
+                           : paxos::Incarnation{.high = member->incarnation_high, .low = member->incarnation_low};
 }
 
 }  // namespace
@@ -37,13 +39,62 @@ bool FeatureLevels::require_level(std::uint32_t level) {
   if (is_supported && state_.feature_level() < level) {
     forwarder_.raise_level(level);
   }
+  refused_level_ = is_supported ? refused_level_ : level;
   return is_supported;
 }
 
-void FeatureLevels::set_member_level(NodeId member, std::uint32_t level) {
-  if (level > 0) {
-    member_levels_[member] = {.level = level, .incarnation = incarnation_in(core_.configuration(), member)};
+void FeatureLevels::set_member_level(NodeId member, std::uint32_t level, std::uint32_t pin) {
+  const ReportedLevel report{
+      .server = member, .incarnation = incarnation_in(core_.configuration(), member), .level = level, .pin = pin};
+  if (level > 0 && std::exchange(member_levels_[member], report) != report) {
+    ++revision_;
   }
+}
+
+std::vector<ReportedLevel> FeatureLevels::reports() const {
+  const auto all = std::views::values(member_levels_);
+  return {all.begin(), all.end()};
+}
+
+void FeatureLevels::restore(std::span<const ReportedLevel> reports) {
+  for (const ReportedLevel& report : reports) {
+    member_levels_[report.server] = report;
+    ++revision_;
+  }
+}
+
+std::vector<formats::LevelLimit> FeatureLevels::limits() const {
+  const std::uint32_t highest = formats::known_feature_level();
+  const auto self = raw(core_.self());
+  std::vector<formats::LevelLimit> limits;
+  if (!allows(highest)) {
+    limits.push_back({.level = pin_, .reason = fmt::format("server {} has maxFeatureLevel={}", self, pin_)});
+  }
+  for (const raft::Member& member : core_.configuration().members) {
+    const std::uint32_t level = level_of(member).value_or(0);
+    if (member.id == core_.self() || raft::is_awaited(member) || level >= highest) {
+      continue;
+    }
+    std::string reason = fmt::format("server {} ", raw(member.id));
+    if (level == 0) {
+      reason += fmt::format("has not reported its level to server {} (start it, or ask another server)", self);
+    } else if (member_levels_.at(member.id).pin == level) {
+      reason += fmt::format("last reported maxFeatureLevel={}", level);
+    } else {
+      reason += fmt::format("last ran a release that supports only level {}", level);
+    }
+    limits.push_back({.level = level, .reason = std::move(reason)});
+  }
+  return limits;
+}
+
+std::optional<std::string> FeatureLevels::take_refusal() {
+  const std::uint32_t level = std::exchange(refused_level_, 0);
+  if (level == 0 || can_reach(level)) {
+    return std::nullopt;
+  }
+  std::string line = "a request or a setting " + needs_text(level);
+  return std::exchange(last_refusal_, line) != line ? std::optional(std::move(line)) : std::nullopt;
 }
 
 // A feature level that an earlier incarnation with the same id has announced does not count.
@@ -77,6 +128,7 @@ bool FeatureLevels::may_append_raise(std::uint32_t level) {
     return true;
   }
   proposed_level_ = {};
+  refused_level_ = level;
   return false;
 }
 
@@ -93,6 +145,11 @@ void FeatureLevels::on_configuration() {
   if (const Term term = state_.configuration_entry().term; std::exchange(changed_in_, term) != term) {
     before_changes_ = state_.former_configuration();
   }
+  // Both configurations count, because a replay applies old ones, and the newest one may be overwritten.
+  revision_ += std::erase_if(member_levels_, [this](const auto& each) {
+    return raft::find_member(core_.configuration(), each.first) == nullptr &&
+           raft::find_member(state_.configuration(), each.first) == nullptr;
+  });
 }
 
 }  // namespace quorate::node

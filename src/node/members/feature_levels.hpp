@@ -2,12 +2,18 @@
 
 // FeatureLevels decides when the cluster's feature level is raised. A raise is a command in the log. It is
 // appended only if every member is known to support the new level, so servers of two releases can run together.
+// A member that is away counts with the level that it last reported, also across restarts of this server.
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "formats/level_limit.hpp"
+#include "node/common/reported_level.hpp"
 #include "node/writes/write_forwarder.hpp"
 
 namespace quorate::node {
@@ -31,7 +37,22 @@ class FeatureLevels {
   // cluster's feature level to this value, unless the configuration changes first.
   void set_common_level(std::uint32_t level);
   // Records the highest feature level that a member supports, as announced when it connected. 0 is ignored.
-  void set_member_level(NodeId member, std::uint32_t level);
+  void set_member_level(NodeId member, std::uint32_t level, std::uint32_t pin = 0);
+  // Returns what the members have reported, to be stored for the next start.
+  [[nodiscard]] std::vector<ReportedLevel> reports() const;
+  // Takes the reports that earlier starts have stored. Call it before any member connects.
+  void restore(std::span<const ReportedLevel> reports);
+  // The result changes whenever reports() does.
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
+  // Returns one item for each member, including this server, that rules out a level of this release.
+  [[nodiscard]] std::vector<formats::LevelLimit> limits() const;
+  // limits() stays the same as long as this does.
+  using Basis = std::pair<std::uint64_t, raft::LogId>;
+  [[nodiscard]] Basis basis() const { return {revision_, core_.configuration_id()}; }
+  // Completes a sentence that begins with what cannot be done without `level`, and names the members in the way.
+  [[nodiscard]] std::string needs_text(std::uint32_t level) const { return formats::needs_level_text(level, limits()); }
+  // Returns a line for the log if a raise was refused since the last call, unless it has just returned the same line.
+  [[nodiscard]] std::optional<std::string> take_refusal();
   // Returns the feature level that this incarnation of the member has announced, if any.
   [[nodiscard]] std::optional<std::uint32_t> level_of(const raft::Member& member) const;
   // Call it on each tick of a leader that has applied an entry of its term.
@@ -40,12 +61,6 @@ class FeatureLevels {
   void on_configuration();
 
  private:
-  // The highest feature level that one incarnation of a member supports.
-  struct HeardLevel {
-    std::uint32_t level = 0;
-    raft::Incarnation incarnation;
-  };
-
   [[nodiscard]] std::uint32_t common_level() const;
   [[nodiscard]] bool may_append_raise(std::uint32_t level);
 
@@ -57,7 +72,10 @@ class FeatureLevels {
   raft::LogId common_level_of_;  // The configuration that `common_level_` applies to.
   // The term and feature level of the last proposed raise, kept to avoid proposing it twice.
   std::pair<Term, std::uint32_t> proposed_level_{};
-  std::map<NodeId, HeardLevel> member_levels_;
+  std::map<NodeId, ReportedLevel> member_levels_;
+  std::uint64_t revision_ = 0;
+  std::uint32_t refused_level_ = 0;  // The level of the latest refusal that take_refusal() has not seen, or 0.
+  std::string last_refusal_;
   // `changed_in_` is the term of the latest applied configuration entry. `before_changes_` is the configuration that
   // was in force before the first change in that term.
   raft::Configuration before_changes_;

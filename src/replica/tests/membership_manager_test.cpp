@@ -308,6 +308,55 @@ TEST_F(LeadersManager, abandons_a_followers_raise_if_it_has_admitted_a_server_si
   EXPECT_EQ(leader().node().state().feature_level(), formats::counters_level);
 }
 
+TEST_F(LeadersManager, counts_a_member_that_is_away_with_its_last_report) {
+  const unsigned away = 6 - leader_ - other_;
+  const std::string name = "server " + std::to_string(away);
+  const auto levels = [this]() -> node::FeatureLevels& { return cluster_.replica(other_).node().levels(); };
+  const auto restart_with = [&](std::span<const node::ReportedLevel> reports) {
+    cluster_.kill(other_);
+    cluster_.restart(other_);
+    levels().restore(reports);
+    cluster_.settle();
+  };
+  levels().set_member_level(NodeId{leader_}, formats::access_level);
+  EXPECT_FALSE(levels().require_level(formats::access_level));
+  EXPECT_TRUE(levels().take_refusal().value_or("").contains(name + " has not reported its level"));
+  levels().set_member_level(NodeId{away}, formats::imported_stats_level);
+  EXPECT_EQ(levels().needs_text(formats::access_level),
+            "needs feature level 12, but " + name + " last ran a release that supports only level 9");
+  levels().set_member_level(NodeId{away}, formats::groups_level, formats::groups_level);
+  restart_with(levels().reports());
+  EXPECT_FALSE(levels().require_level(formats::access_level));
+  EXPECT_EQ(levels().needs_text(formats::access_level),
+            "needs feature level 12, but " + name + " last reported maxFeatureLevel=10");
+
+  levels().set_member_level(NodeId{away}, formats::access_level);
+  std::vector<node::ReportedLevel> reports = levels().reports();
+  ++std::ranges::find(reports, NodeId{away}, &node::ReportedLevel::server)->incarnation.low;
+  const std::vector<node::ReportedLevel> true_reports = levels().reports();
+  restart_with(reports);
+  EXPECT_FALSE(levels().can_reach(formats::access_level)) << "that report is another incarnation's";
+
+  cluster_.kill(away);
+  restart_with(true_reports);
+  EXPECT_EQ(leader().node().state().feature_level(), 1U) << "only a request raises the level";
+  ASSERT_TRUE(levels().require_level(formats::access_level));
+  cluster_.run_ms(200);
+  EXPECT_EQ(leader().node().state().feature_level(), formats::access_level);
+}
+
+TEST_F(LeadersManager, abandons_a_raise_by_a_follower_that_has_missed_a_pin) {
+  const NodeId pinned{6 - leader_ - other_};
+  node::FeatureLevels& follower = cluster_.replica(other_).node().levels();
+  follower.set_member_level(NodeId{leader_}, formats::access_level);
+  follower.set_member_level(pinned, formats::access_level);
+  leader().node().levels().set_member_level(pinned, formats::groups_level, formats::groups_level);
+  ASSERT_TRUE(follower.require_level(formats::access_level));
+  cluster_.run_ms(200);
+  EXPECT_EQ(leader().node().state().feature_level(), 1U);
+  EXPECT_TRUE(leader().node().levels().take_refusal().value_or("").contains("last reported maxFeatureLevel=10"));
+}
+
 TEST_F(LeadersManager, does_not_raise_the_level_while_it_replaces_an_older_member) {
   settings_.supported_level = 2;
   settings_.reconfig_enabled = true;

@@ -36,6 +36,7 @@ Histogram& watchers_notified(ReplicaStats& stats, tree::EventType type) {
 void ReplyRouter::attach(Mailbox& mailbox, tree::WatchTable& watches) {
   fronts_.push_back(Recipient{.mailbox = &mailbox, .watches = &watches});
   window_.attach(mailbox);
+  published_.reset();
   publish_feature_level();
 }
 
@@ -223,6 +224,17 @@ void ReplyRouter::publish_demand(std::uint64_t first_unapplied, MonoTime now) {
 void ReplyRouter::publish_completeness(bool is_complete) {
   for (const Recipient& front : fronts_) {
     front.mailbox->is_tree_complete = is_complete;
+  }
+}
+
+void ReplyRouter::publish_level_limits(const node::FeatureLevels& levels) {
+  if (has_published(levels)) {
+    return;
+  }
+  published_ = levels.basis();
+  const SharedLevelLimits limits = std::make_shared<const std::vector<formats::LevelLimit>>(levels.limits());
+  for (const Recipient& front : fronts_) {
+    front.mailbox->level_limits = limits;
   }
 }
 

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "node/members/feature_levels.hpp"
 #include "replica/front/requests/carried_reads.hpp"
 #include "replica/state/state_machine.hpp"
 #include "replica/writes/window_budget.hpp"
@@ -43,6 +44,9 @@ class ReplyRouter {
   void on_installed();
   // Tells the fronts whether they may show the tree without a leader.
   void publish_completeness(bool is_complete);
+  // Tells the fronts which members limit the feature level, unless they know that already (U-201).
+  void publish_level_limits(const node::FeatureLevels& levels);
+  [[nodiscard]] bool has_published(const node::FeatureLevels& levels) const { return published_ == levels.basis(); }
 
   // Tells each front its share of the write window, and whether some session writes far less than the others (see
   // WriterCensus).
@@ -68,6 +72,7 @@ class ReplyRouter {
   const StateMachine& machine_;
   ReplicaStats& stats_;
   std::vector<Recipient> fronts_;
+  std::optional<node::FeatureLevels::Basis> published_;
   WriterCensus census_;
   WindowBudget window_;
   CarriedReads carried_;

@@ -325,8 +325,8 @@ void MemberLoop::tick(MonoTime /*now*/) {
   }
   constexpr std::uint64_t ticks_a_warning = 60;
   if (machine_.awaits_feature_level() && machine_.is_serving() && ++ticks_without_level_ % ticks_a_warning == 0) {
-    settings_.start.logger.warning(
-        "no snapshot is taken, and the log grows, until every member has connected with version 0.4.0 or later");
+    settings_.start.logger.warning("no snapshot is taken, and the log grows, because a snapshot with files " +
+                                   machine_.node().levels().needs_text(formats::attachments_level));
   }
 }
 

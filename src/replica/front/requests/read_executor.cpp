@@ -272,6 +272,11 @@ tree::Status ReadExecutor::list_extensions(Connection& connection, const wire::R
   if (tree_.switches().has_wide_counters) {
     names.add(wire::wide_counters_fact);
   }
+  if (level_limits_) {
+    for (const formats::LevelLimit& limit : *level_limits_) {
+      names.add(std::string(wire::level_limit_fact) + std::to_string(limit.level) + " " + limit.reason);
+    }
+  }
   names.finish();
   return tree::Status::ok;
 }

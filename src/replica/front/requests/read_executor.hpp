@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "replica/common/mailbox.hpp"
 #include "replica/front/connections/connection_closer.hpp"
 #include "replica/front/keeper/keeper_tree.hpp"
 #include "replica/front/requests/request_decoder.hpp"
@@ -34,6 +35,11 @@ class ReadExecutor {
 
   [[nodiscard]] tree::WatchTable& watches() { return watches_; }
   [[nodiscard]] KeeperTree& view() { return view_; }
+  void set_level_limits(const SharedLevelLimits& limits) {
+    if (level_limits_ != limits) {  // The client loops share the list, and so would contend for its counter.
+      level_limits_ = limits;
+    }
+  }
 
  private:
   // These append the reply to the decoded request and return ok, or append nothing and return the error. An unfinished
@@ -65,6 +71,7 @@ class ReadExecutor {
   RequestDecoder& decoder_;
   ConnectionCloser& closer_;
   KeeperTree view_;
+  SharedLevelLimits level_limits_;
   tree::WatchTable watches_;
   std::size_t cost_ = 0;
   // The total memory of all SlicedListing objects.

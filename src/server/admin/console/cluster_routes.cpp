@@ -373,7 +373,7 @@ void propose_correction(replica::Replica& replica, ClusterDesk& cluster, const O
   if (!replica.correct_time(*replica.node().clock().agreed_time(), since)) {
     change.fail(409, "Refused",
                 replica.node().state().feature_level() < formats::corrections_level
-                    ? "This " + formats::needs_level_text(formats::corrections_level) + "."
+                    ? "This " + replica.node().levels().needs_text(formats::corrections_level) + "."
                     : "This server is refusing writes. The time was not changed.");
     return;
   }

@@ -118,12 +118,12 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
     if (until_ > 0) {
       return fmt::format("These members have not erased their history yet, and will when they catch up: {}.", list);
     }
+    const node::FeatureLevels& levels = replica_.node().levels();
     return fmt::format(
         "Only this server has erased its history, because {}. Run the command again later, or on these members: {}.",
-        is_proposed_ || replica_.core().leader() == NodeId{}
+        levels.can_reach(formats::corrections_level)
             ? "the cluster cannot commit it now"
-            : "a member runs an older release, has a maxFeatureLevel below 8 or has been down since this server "
-              "started, or writes are refused",
+            : "an erasure on all members " + levels.needs_text(formats::corrections_level),
         list);
   }
 
