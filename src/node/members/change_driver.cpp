@@ -62,6 +62,11 @@ void ChangeDriver::on_configuration() {
     }
   }
   forget_returned();
+  // A request to join must not outlive the tombstone of its directory, which may be pruned.
+  std::erase_if(candidates_, [this](const auto& each) {
+    return std::ranges::binary_search(state_.configuration().removed,
+                                      raft::RemovedMember{each.first, each.second.high, each.second.low});
+  });
   if (ended != nullptr && ended->is_done) {
     std::erase_if(departed_, [this](const auto& each) { return lists_id(leaving_, each.first); });
   }
@@ -70,6 +75,7 @@ void ChangeDriver::on_configuration() {
 void ChangeDriver::on_installed() {
   forget_returned();
   leaving_.clear();
+  candidates_.clear();  // The snapshot may hide a removal. A server that still waits asks again.
 }
 
 void ChangeDriver::tick_as_leader(MonoTime now) {
