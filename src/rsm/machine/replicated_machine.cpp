@@ -309,8 +309,10 @@ bool ReplicatedMachine::execute(const node::Committed& committed) {
 void ReplicatedMachine::request_members(const node::Committed& committed) {
   node::AppliedState& applied = node_.state();
   node::ServerList wanted;
+  node::ServerList stored;  // The pending change is kept as text, which every member has to read again.
   Result<std::string> outcome;
-  if (!node::read_members(committed.body, wanted) || wanted.empty()) {
+  if (!node::read_members(committed.body, wanted) || wanted.empty() ||
+      !node::read_members(node::describe(wanted), stored)) {
     outcome = error(Code::invalid, "the list of members is malformed");
   } else if (applied.pending_change()) {
     outcome = error(Code::refused, "another change of members is under way");

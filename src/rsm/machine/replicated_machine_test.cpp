@@ -85,5 +85,19 @@ TEST_F(Loads, an_abandoned_load_is_neither_used_nor_a_failure) {
   EXPECT_EQ(machine_.failure(), std::nullopt);
 }
 
+TEST_F(Loads, a_list_of_members_that_cannot_be_read_again_begins_no_change) {
+  const auto begins_change = [this](ByteView list) {
+    const raft::Entry entry{.index = Index{1}, .kind = raft::EntryKind::command, .command = {}};
+    node::Committed committed;
+    committed.entry = &entry;
+    committed.command.kind = set_members_kind;
+    committed.body = list;
+    machine_.node().application().execute(committed);
+    return machine_.node().state().pending_change().has_value();
+  };
+  EXPECT_FALSE(begins_change("server.2=[]:7001:1:participant"));
+  EXPECT_TRUE(begins_change("server.2=b:7001:1:participant"));
+}
+
 }  // namespace
 }  // namespace quorate::rsm::testing

@@ -133,7 +133,10 @@ Result<node::ServerList> lines_of(const Members& members, std::size_t count_max)
         address.find_first_of(",;|\n") == std::string::npos
             ? node::parse_member(fmt::format("server.{}={}:{}", id, address, address.ends_with(":1") ? 2 : 1))
             : std::nullopt;
-    if (!line || formats::is_wildcard(line->addresses.front().host) || line->addresses.front().quorum_port == 0) {
+    // A host that is empty, or still has a bracket, would not survive being written as a line and read again.
+    const std::string host = line ? line->addresses.front().host : "";
+    if (!line || host.empty() || host.find_first_of("[]") != std::string::npos || formats::is_wildcard(host) ||
+        line->addresses.front().quorum_port == 0) {
       return error(Code::invalid, fmt::format("the address of member {} must be a host:port that the others can reach, "
                                               "such as 10.0.0.1:7001 or [fd00::1]:7001, not \"{}\"",
                                               id, address));

@@ -222,8 +222,8 @@ TEST_F(Group, a_peer_with_another_secret_or_application_is_refused) {
 }
 
 TEST_F(Group, options_that_make_no_sense_are_invalid) {
-  for (const char* address :
-       {"", "host", "host:0", "host:70000", "0.0.0.0:7001", "a:1:2", "a:1;2", "a:1\nserver.9=b:1"}) {
+  for (const char* address : {"", "host", "host:0", "host:70000", "0.0.0.0:7001", "a:1:2", "a:1;2", "a:1\nserver.9=b:1",
+                              "[]:7001", "[[]]:7001"}) {
     EXPECT_EQ(code_of(Member<Lines>::open(options(1, {{1, address}}))), Code::invalid) << address;
   }
   for (const Members& members : {Members{}, list({2}), list({0, 1}), list({1, 255}), list({1, 2, 3, 4, 5, 6, 7, 8}),
