@@ -1,8 +1,10 @@
 #include "replica/writes/write_admission.hpp"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "replica/writes/growth.hpp"
+#include "tree/acl/acl.hpp"
 
 namespace quorate::replica {
 bool WriteAdmission::admit(const Submission& write, bool takes_writes, std::size_t& growth) {
@@ -34,19 +36,18 @@ bool WriteAdmission::has_memory(const Submission& write, std::size_t& growth) {
   constexpr std::size_t margin_bytes = 512U << 20;
   constexpr std::size_t bytes_per_session = 256;  // The approximate memory of a session, including its index entries.
   constexpr std::size_t sessions_divisor = 8;
-  const std::size_t limit = config_.tree_bytes_max;
-  if (limit == 0) {
-    return true;
-  }
+  const std::size_t limit =
+      std::min(config_.tree_bytes_max == 0 ? SIZE_MAX : config_.tree_bytes_max, capacity_.bytes_max);
+  const bool has_acl_ids = tree_.acls().size() < capacity_.acls_max;
   const std::size_t used = used_budget(tree_, limit) + queue_.pending_growth();
-  if (used + margin_bytes <= limit) {
+  if (has_acl_ids && used + margin_bytes <= limit) {
     return true;
   }
   growth = growth_of(write, tree_, decode_scratch_, request_);
   const bool is_exempt = write.kind == wire::CommandKind::create_session
                              ? tree_.sessions().size() * bytes_per_session <= limit / sessions_divisor
                              : growth == 0;
-  const bool fits = is_exempt || used + growth <= limit;
+  const bool fits = is_exempt || (has_acl_ids && used + growth <= limit);
   stats_.refused_for_memory += fits ? 0U : 1U;
   return fits;
 }

@@ -16,11 +16,18 @@
 
 namespace quorate::replica {
 
+// The size at which a tree stops growing, whatever its memory limit is. The tree can number 256 GiB of znodes,
+// and a snapshot 2^26 ACLs. The margin is for fragmentation, and for the writes in flight.
+struct TreeCapacity {
+  std::size_t bytes_max = std::size_t{192} << 30U;
+  std::size_t acls_max = std::size_t{1} << 25U;
+};
+
 class WriteAdmission {
  public:
   WriteAdmission(const ReplicaConfig& config, const node::Node& node, const tree::Tree& tree, const WriteQueue& queue,
-                 ReplicaStats& stats)
-      : config_(config), node_(node), tree_(tree), queue_(queue), stats_(stats) {}
+                 ReplicaStats& stats, TreeCapacity capacity = {})
+      : config_(config), node_(node), tree_(tree), queue_(queue), stats_(stats), capacity_(capacity) {}
 
   // Whether a client's write may be queued. If the tree is near its memory limit, sets `growth` to the bytes that the
   // write may add.
@@ -41,6 +48,7 @@ class WriteAdmission {
   const tree::Tree& tree_;
   const WriteQueue& queue_;
   ReplicaStats& stats_;
+  const TreeCapacity capacity_;
   Refusal last_refusal_ = Refusal::busy;
   wire::DecodeScratch decode_scratch_;  // This and `request_` are kept to reuse their memory.
   wire::Request request_;

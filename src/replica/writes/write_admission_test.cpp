@@ -38,6 +38,18 @@ TEST_F(WriteAdmissionTest, a_full_tree_refuses_only_what_grows_it) {  // S-206
   EXPECT_EQ(path.stats.refused_for_memory, 1U);
 }
 
+TEST_F(WriteAdmissionTest, a_tree_without_a_memory_limit_stops_growing_at_its_capacity) {
+  const tree::Tree& tree = path.machine.tree();
+  for (const TreeCapacity capacity : {TreeCapacity{.bytes_max = 1}, TreeCapacity{.acls_max = tree.acls().size()}}) {
+    WriteAdmission small(path.config, path.node, tree, path.queue, path.stats, capacity);
+    Submission write{.kind = wire::CommandKind::client_request, .opcode = wire::Opcode::create, .request = create};
+    std::size_t growth = 0;
+    EXPECT_FALSE(small.admit(write, true, growth));
+    write.opcode = wire::Opcode::close_session;
+    EXPECT_TRUE(small.admit(write, true, growth));
+  }
+}
+
 TEST_F(WriteAdmissionTest, an_append_is_cut_where_it_would_use_the_reserve) {
   std::string bytes;
   wire::encode_command(bytes, testing::command_of(wire::CommandKind::client_request, create, {}, wire::Opcode::create));
