@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/limits.hpp"
+#include "raft/common/configuration_limits.hpp"
 #include "raft/common/quorum.hpp"
 #include "raft/common/types.hpp"
 
@@ -32,6 +33,10 @@ std::vector<ListFault> faults_of(const std::vector<formats::ServerLine>& lines) 
     }
     if (++count == limits::servers_max + 1) {
       faults.push_back({line.id, "a cluster has at most " + std::to_string(limits::servers_max) + " servers"});
+    }
+    if (formats::canonical_value(line).size() > raft::address_bytes_max) {
+      faults.push_back({line.id, "a server line has at most " + std::to_string(raft::address_bytes_max) +
+                                     " bytes, with the role of each address written out"});
     }
     for (const formats::ServerAddress& address : line.addresses) {
       const auto [place, is_new] = places.try_emplace({address.host, address.quorum_port}, line.id);

@@ -621,6 +621,8 @@ TEST(config, a_cluster_that_is_not_quite_what_was_meant_gets_a_warning) {
     eight += std::string("server.") + id + "=h" + id + ":1:2\n";
   }
   EXPECT_NE(join(complaints(read_more(eight))).find("more than 7 servers would vote"), std::string::npos);
+  EXPECT_TRUE(
+      join(complaints(read_more(three + "server.4=" + std::string(1024, 'h') + ":1:2"))).contains("1024 bytes"));
   for (const char* const times : {"heartbeatInterval=4000\nelectionTimeout=16000", "minSessionTimeout=500"}) {
     EXPECT_NE(join(complaints(read_more(three + times))).find("clients are disconnected"), std::string::npos);
   }
