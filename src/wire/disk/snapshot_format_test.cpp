@@ -9,6 +9,7 @@
 
 #include "base/checksum.hpp"
 #include "base/prng.hpp"
+#include "formats/entry/configuration.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"
 #include "wire/packing.hpp"
@@ -175,6 +176,33 @@ TEST(snapshot_header, a_pending_change_of_the_members_comes_back) {
                 .error()
                 .code,
             ErrorCode::corrupt);
+}
+
+TEST(snapshot_header, holds_the_largest_state_that_a_cluster_can_reach) {
+  const std::string line(formats::member_address_bytes_max, 'x');
+  formats::SnapshotHeader header{.pending_change = formats::PendingChange{}};
+  for (std::uint64_t id = server_id_max - formats::configuration_members_max; id < server_id_max; ++id) {
+    header.configuration.members.push_back({.id = NodeId{id}, .address = line});
+    header.configuration.groups.push_back({NodeId{id}, id, voter_weight_max});
+    header.streams.push_back({.stream = {.server = NodeId{id}, .start = UINT64_MAX}, .number = UINT64_MAX});
+    header.pending_change->servers += line + line.substr(0, 128);  // Its key, its group and its weight take less.
+  }
+  header.configuration.groups.pop_back();
+  header.configuration.outgoing = {header.configuration.members.front().id};
+  header.configuration.outgoing_groups = header.configuration.groups;
+  for (std::uint64_t id = server_id_max - formats::removed_members_max; id < server_id_max; ++id) {
+    header.configuration.removed.push_back({.id = NodeId{id}});
+  }
+  const std::string text(migration_text_bytes_max, 'x');
+  header.extensions = encode_snapshot_extensions({.migration = {.phase = MigrationPhase::done,
+                                                                .ensemble = text,
+                                                                .fault = text,
+                                                                .verification = {.difference = text},
+                                                                .survey = {.largest_path = line + line},
+                                                                .abort_reason = text}});
+  std::string bytes;
+  encode_snapshot_header(bytes, header);
+  EXPECT_LE(bytes.size(), formats::snapshot_header_bytes_max);
 }
 
 TEST(snapshot_header, every_flipped_bit_and_every_cut_is_seen) {
