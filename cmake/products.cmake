@@ -9,7 +9,7 @@ set(client_components
 
 # Quorate::rsm is the replicated log and rsm_member.
 set(log_components base_checksum base_long_checksum
-  raft_core raft_election paxos_core paxos_founding formats_core formats_level node_core storage_core host_core)
+  raft_core raft_election paxos_core paxos_founding formats_core formats_level node_core node_changes storage_core host_core)
 set(rsm_components ${log_components} rsm_member)
 
 # Quorate::rsm_simulate

@@ -46,3 +46,16 @@ add_custom_command(OUTPUT ${broken}
   COMMAND ${CMAKE_COMMAND} -E touch ${broken}
   DEPENDS ${patches} ${originals} tools/mutants.py)
 quorate_variant(quorate_canary quorate_canary WITHOUT raft_election paxos_founding SOURCES ${broken})
+
+# quorate_faulty is a server with two aborts that a client can provoke, for the doctor's way out of them (R-436).
+set(faulty ${PROJECT_BINARY_DIR}/faulty/src/node/members/change_driver.cpp)
+add_custom_command(OUTPUT ${faulty}
+  COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/mutants.py --write ${PROJECT_BINARY_DIR}/faulty ../faulty/aborts
+  COMMAND ${CMAKE_COMMAND} -E touch ${faulty}
+  DEPENDS test/faulty/aborts.patch src/node/members/change_driver.cpp tools/mutants.py)
+set(sound_components ${service_components})
+list(REMOVE_ITEM sound_components node_changes)
+quorate_program(quorate_faulty test/quorate_faulty ${sound_components} service_main)
+target_sources(quorate_faulty PRIVATE ${faulty})
+quorate_use_prelude(quorate_faulty "" pure)
+set_property(TARGET quorate_faulty PROPERTY EXCLUDE_FROM_ALL OFF)

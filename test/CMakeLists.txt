@@ -183,6 +183,7 @@ if(sanitizer)
 endif()
 
 quorate_process_test(upgrade upgrade --next $<TARGET_FILE:quorate_next> ${loops})
+quorate_process_test(aborts aborts --faulty $<TARGET_FILE:quorate_faulty>)
 quorate_process_test(simulate simulate --canary $<TARGET_FILE:quorate_canary>)
 
 # The calls of subtree_api block on a real server, so `./check unit subtree_api` runs the commands that use them.

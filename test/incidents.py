@@ -28,8 +28,8 @@ SETTINGS = {**QUICK, "electionTimeout": "600", "heartbeatInterval": "100", "hist
 EPHEMERAL = 1
 
 
-def guarded_cluster(options, count=3):
-    cluster = Cluster(options, count, SETTINGS)
+def guarded_cluster(options, count=3, settings=None):
+    cluster = Cluster(options, count, {**SETTINGS, **(settings or {})})
     for server in cluster:
         server.settings["admin.serverPort"] = str(servers.free_port())
         (server.data / "initialize").touch()

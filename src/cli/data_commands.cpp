@@ -12,6 +12,7 @@
 #include "base/result.hpp"
 #include "base/text.hpp"
 #include "cli/backup/backup.hpp"
+#include "cli/backup/rescue_trial.hpp"
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
 #include "cli/connect/flags.hpp"
@@ -208,6 +209,11 @@ int run_rescue(const RescueArguments& arguments) {
   }
   options.node = *node ? *node : id_in_myid(options.from.data);
   storage::PosixDisk disk;
+  const Result<Index> fatal_entry = find_fatal_entry(environment_on(disk), options);
+  if (!fatal_entry) {
+    return fail_command("rescue", fatal_entry.error());
+  }
+  options.fatal_entry = *fatal_entry;
   const Result<std::string> report = recovery::rescue(environment_on(disk), options);
   if (!report) {
     return fail_command("rescue", report.error());

@@ -6,8 +6,10 @@
 
 #include "base/text.hpp"
 #include "host/common/split_risk.hpp"
+#include "recovery/repeated_abort.hpp"
 #include "recovery/row_text.hpp"
 #include "recovery/shell_word.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::recovery {
 
@@ -60,6 +62,7 @@ class Adviser {
   Advice advise();
 
  private:
+  void offer_trust();
   void explain();
   void remove_cause();
   void look();
@@ -68,6 +71,8 @@ class Adviser {
   void choose();
   void restart_with_new_data();
   void write_source(const ServerRow& target);
+  [[nodiscard]] std::string describe_copies() const;
+  [[nodiscard]] std::string describe_abort() const;
   [[nodiscard]] std::string describe_source() const;
   [[nodiscard]] std::string describe_loss() const;
   [[nodiscard]] std::string find_sign_of_loss() const;
@@ -98,12 +103,61 @@ class Adviser {
 Advice Adviser::advise() {
   constexpr auto ids = std::to_array<std::string_view>(
       {"none", "wait", "remove_cause", "start", "look", "check_network", "read_log", "check_mounts", "list_members",
-       "add_voter", "name_backup", "choose", "set_aside", "accept_loss", "go_on"});
+       "add_voter", "name_backup", "choose", "set_aside", "accept_loss", "go_on", "stop"});
   advice_.id = ids.at(std::to_underlying(step_.kind));
   advice_.loss = describe_loss();
+  offer_trust();
   explain();
+  advice_.reason = describe_abort() + describe_copies() + advice_.reason;
   explain_unused_data();
   return advice_;
+}
+
+// The way that keeps the cluster comes first. Only the operator knows whether its condition holds.
+void Adviser::offer_trust() {
+  if (step_.copies.empty()) {
+    return;
+  }
+  for (const NodeId id : step_.copies) {
+    const ServerRow& row = row_at(rows_, id);
+    advice_.instructions.push_back(
+        {.server = id,
+         .text = fmt::format("Only if the directory of {} was copied after that server had stopped, and the original "
+                             "has not run since, run this there as the server's user, and restart the server:",
+                             place_of(row)),
+         .command = "touch " + shell_word(row.data_path + "/" + storage::trust_file_name)});
+  }
+  say("If you have done that, skip the rest of this step, and ask again. Never do it with a backup or an older copy, "
+      "because the cluster may then lose acknowledged writes.");
+}
+
+std::string Adviser::describe_copies() const {
+  if (step_.copies.empty()) {
+    return {};
+  }
+  return fmt::format(
+      "The data of {} is a copy, which does not vote while a voter is missing. If you can start the missing voters, or "
+      "if the data was only moved, the cluster goes on with its sessions and its history, and loses nothing. The rest "
+      "of this step is for any other case. ",
+      servers_named(step_.copies));
+}
+
+std::string Adviser::describe_abort() const {
+  if (!step_.abort) {
+    return {};
+  }
+  std::vector<NodeId> stuck;
+  for (const ServerRow& row : rows_) {
+    if (is_stuck_at(row, *step_.abort)) {
+      stuck.push_back(row.server);
+    }
+  }
+  const bool is_applying = step_.abort->work == formats::Abort::Work::applying;
+  return fmt::format(
+      "Repeated aborts stop {} {} entry {}. Please report that bug, with the end of their logs. If a release has the "
+      "fix, upgrade and start the servers instead, which loses nothing. ",
+      servers_named(stuck), is_applying ? "at" : "during the change of the members that was requested in",
+      raw(step_.abort->entry));
 }
 
 void Adviser::explain() {
@@ -133,12 +187,18 @@ void Adviser::explain() {
           "Nothing in the rows speaks against starting {}. If a server exits again, its log says why.", servers_);
       say(fmt::format("Start {}.", servers_));
       break;
+    case Step::Kind::stop:
+      advice_.reason = "The servers may take writes between their aborts, so their logs cannot be compared yet.";
+      say(fmt::format("Stop {}, and keep any supervisor from starting a server.", servers_));
+      break;
     case Step::Kind::check_network:
       advice_.reason = fmt::format("Not all running servers answer {}.", servers_);
       say("Check the network, the server lines and the peer security settings. The logs name each failed connection.");
       break;
     case Step::Kind::read_log:
-      advice_.reason = fmt::format("The data does not explain why {} cannot serve, so do not change it.", servers_);
+      advice_.reason =
+          step_.abort ? "Another server has applied that entry, so compare their releases, settings and free memory."
+                      : fmt::format("The data does not explain why {} cannot serve, so do not change it.", servers_);
       say(fmt::format("Read the log of {}, and remove the cause that it names.", servers_));
       break;
     case Step::Kind::list_members:
@@ -311,17 +371,9 @@ std::string Adviser::describe_source() const {
       fmt::format("The cluster cannot go on as it is. A new one can start from {}{}{}.",
                   kinds.at(std::to_underlying(source.kind)), source.has_journal ? " and the journal" : "",
                   source.server == NodeId{} ? "" : fmt::format(" of server {}", raw(source.server)));
-  text += call_.backup_file.empty() && std::ranges::none_of(rows_, is_set_back_on_purpose)
+  text += call_.backup_file.empty() && !step_.abort && std::ranges::none_of(rows_, is_set_back_on_purpose)
               ? " If you have a backup, first ask again with --backup FILE, because it may be newer."
               : "";
-  for (const ServerRow& row : rows_) {
-    if (row.is_file_copy && row.directory == ServerRow::Directory::own) {
-      text += fmt::format(
-          " Server {} runs on a copy, and does not vote while a voter is missing. Only if its directory was moved "
-          "while it was stopped, run touch {} and restart it instead.",
-          raw(row.server), shell_word(row.data_path + "/trust-copy"));
-    }
-  }
   const auto restored = std::ranges::find_if(
       rows_, [&source](const ServerRow& row) { return row.is_restored() && is_behind(row.end, source.end); });
   if (restored != rows_.end()) {
@@ -403,7 +455,9 @@ std::string Adviser::describe_loss() const {
       known = row.end.cluster == end.cluster ? std::max({known, row.lost_through, row.end.index}) : known;
     }
     loss = fmt::format("All sessions, and any write after {}, including changes of access rules. ", describe_end(end));
-    if (known > end.index) {
+    if (step_.abort && end.index < step_.abort->entry) {
+      loss += fmt::format("Every earlier write is kept. The log goes up to entry {}.", raw(known));
+    } else if (known > end.index) {
       loss += fmt::format("The log went at least up to entry {}.", raw(known));
     } else if (step_.witnesses.empty()) {
       const std::string sign = find_sign_of_loss();

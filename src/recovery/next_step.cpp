@@ -5,6 +5,7 @@
 
 #include "host/common/copy_rules.hpp"
 #include "raft/common/quorum.hpp"
+#include "recovery/repeated_abort.hpp"
 
 namespace quorate::recovery {
 
@@ -26,6 +27,9 @@ class Diagnosis {
   using Rule = std::optional<Step> (Diagnosis::*)() const;
   using Test = std::function<bool(const ServerRow&)>;
 
+  [[nodiscard]] Step apply_rules() const;
+  [[nodiscard]] std::optional<Step> escape_abort() const;
+  [[nodiscard]] std::optional<Step> step_at(const formats::Abort& abort) const;
   [[nodiscard]] std::optional<Step> wait() const;
   [[nodiscard]] std::optional<Step> remove_obstacle() const;
   [[nodiscard]] std::optional<Step> start_members() const;
@@ -37,7 +41,7 @@ class Diagnosis {
   [[nodiscard]] std::optional<Step> rejoin() const;
   [[nodiscard]] std::optional<Step> list_members() const;
   [[nodiscard]] std::optional<Step> start_source() const;
-  [[nodiscard]] Step go_on() const;
+  [[nodiscard]] Step go_on(const std::optional<Source>& source) const;
 
   [[nodiscard]] std::vector<NodeId> where(const Test& test) const;
   // Returns a step for the servers that pass the test, or nothing if none does.
@@ -48,12 +52,14 @@ class Diagnosis {
   }
   // Whether the server can run as the member that the newest log names.
   [[nodiscard]] bool is_member(const ServerRow& row) const;
+  [[nodiscard]] bool is_logged_quorum(const std::vector<NodeId>& servers) const;
   [[nodiscard]] bool is_outvoting_barred() const;
   [[nodiscard]] bool has_only_run_apart() const;
   [[nodiscard]] bool has_listed_quorum() const { return is_listed_quorum(where(&ServerRow::is_voter)); }
   [[nodiscard]] bool is_listed_quorum(const std::vector<NodeId>& servers) const;
   [[nodiscard]] std::vector<NodeId> find_gone_quorum() const;
-  [[nodiscard]] std::vector<NodeId> find_witnesses() const;
+  [[nodiscard]] std::vector<NodeId> find_witnesses(const Source& source) const;
+  [[nodiscard]] std::vector<NodeId> find_copies_to_trust() const;
 
   const ServerRows& listed_;
   const Statements& said_;
@@ -85,6 +91,17 @@ Diagnosis::Diagnosis(const ServerRows& listed, const Statements& said) : listed_
 }
 
 Step Diagnosis::first_step() const {
+  if (std::optional<Step> step = escape_abort()) {
+    return std::move(*step);
+  }
+  Step step = apply_rules();
+  if (step.kind == Kind::look || step.kind == Kind::check_mounts || step.kind == Kind::go_on) {
+    step.copies = find_copies_to_trust();
+  }
+  return step;
+}
+
+Step Diagnosis::apply_rules() const {
   for (const Rule rule : {&Diagnosis::wait, &Diagnosis::remove_obstacle, &Diagnosis::start_members, &Diagnosis::look,
                           &Diagnosis::check_network, &Diagnosis::trust_quorum, &Diagnosis::check_mounts,
                           &Diagnosis::choose, &Diagnosis::rejoin, &Diagnosis::list_members, &Diagnosis::start_source}) {
@@ -92,7 +109,50 @@ Step Diagnosis::first_step() const {
       return std::move(*step);
     }
   }
-  return go_on();
+  return go_on(source_);
+}
+
+// Once a server holds the rescued data, the other rules complete the work.
+std::optional<Step> Diagnosis::escape_abort() const {
+  const std::optional<formats::Abort> abort = find_repeated_abort(rows_);
+  if (!abort || is_serving() || sides_.size() != 1 || std::ranges::any_of(rows_, &ServerRow::is_restored)) {
+    return std::nullopt;
+  }
+  std::optional<Step> step = step_at(*abort);
+  if (step) {
+    step->abort = abort;
+  }
+  return step;
+}
+
+std::optional<Step> Diagnosis::step_at(const formats::Abort& abort) const {
+  const auto is_stuck = [&](const ServerRow& row) { return is_stuck_at(row, abort); };
+  const auto may_get_past = [&](const ServerRow& row) { return is_member(row) && !is_stuck(row); };
+  if (std::optional<Step> step = look()) {
+    return step;
+  }
+  const auto is_loading = [&](const ServerRow& row) { return row.state == State::loading && !is_stuck(row); };
+  if (is_logged_quorum(where(may_get_past)) || std::ranges::any_of(rows_, is_loading)) {
+    return std::nullopt;
+  }
+  if (std::ranges::any_of(rows_, [&](const ServerRow& row) { return is_kept(row) && has_applied(row, abort); })) {
+    return step_for(Kind::read_log, is_stuck);
+  }
+  // Only a start shows whether a server can apply the entry, in which case it may have acknowledged later writes. While
+  // a change of the members is pending, the cluster can take writes, so the logs are compared once they cannot grow.
+  const bool is_applying = abort.work == formats::Abort::Work::applying;
+  const auto is_untried = [&](const ServerRow& row) { return may_get_past(row) && row.state == State::stopped; };
+  std::optional<Step> step = remove_obstacle();
+  if (!step) {
+    step = is_applying ? step_for(Kind::start, is_untried) : step_for(Kind::stop, &ServerRow::is_running);
+  }
+  step = step ? step : check_mounts();
+  step = step ? step : list_members();
+  if (step) {
+    return step;
+  }
+  const bool replays_entry = is_applying && source_ && source_->kind != Source::Kind::backup;
+  return go_on(replays_entry ? source_before(rows_, abort) : source_);
 }
 
 // Elections, repairs and resyncs all show progress within ten election timeouts. A server with unusable data is left
@@ -141,14 +201,29 @@ std::optional<Step> Diagnosis::trust_quorum() const {
   const bool do_all_answer =
       std::ranges::all_of(listed_, [&](const ServerRow& row) { return !row.is_voter || runs_whole(row); });
   const auto is_intact = [&](const ServerRow& row) { return runs_whole(row) && (do_all_answer || !row.is_file_copy); };
-  const std::vector<NodeId> intact = where(is_intact);
-  const bool has_quorum =
-      !voter_sets_.empty() && std::ranges::all_of(voter_sets_, [&intact](const formats::LoggedVoters& voters) {
-        return voters.members.size() > 1 && voters.quorums().is_quorum(intact);
-      });
-  return has_quorum && !is_outvoting_barred() && !is_serving() && sides_.size() == 1
+  return is_logged_quorum(where(is_intact)) && !is_outvoting_barred() && !is_serving() && sides_.size() == 1
              ? step_for(Kind::read_log, is_intact)
              : std::nullopt;
+}
+
+// Whether these servers are a quorum of each set of voters in the log, none of which has only one voter.
+bool Diagnosis::is_logged_quorum(const std::vector<NodeId>& servers) const {
+  return !voter_sets_.empty() && std::ranges::all_of(voter_sets_, [&servers](const formats::LoggedVoters& voters) {
+    return voters.members.size() > 1 && voters.quorums().is_quorum(servers);
+  });
+}
+
+// Returns the copies among the intact voters, if those voters would be a quorum once the copies are trusted.
+std::vector<NodeId> Diagnosis::find_copies_to_trust() const {
+  const auto is_whole = [this](const ServerRow& row) {
+    return row.is_voter && is_member(row) && row.damage == Damage::none;
+  };
+  const auto is_copy = [&](const ServerRow& row) { return is_whole(row) && row.is_file_copy; };
+  const auto is_original = [&](const ServerRow& row) { return is_whole(row) && !row.is_file_copy; };
+  const bool would_help = is_logged_quorum(where(is_whole)) && !is_logged_quorum(where(is_original));
+  return would_help && !is_serving() && sides_.size() == 1 && std::ranges::none_of(rows_, &ServerRow::is_restored)
+             ? where(is_copy)
+             : std::vector<NodeId>();
 }
 
 // Whether a damaged or weightless voter runs, and is ahead of all that may lead. They then elect nobody.
@@ -256,26 +331,26 @@ std::optional<Step> Diagnosis::start_source() const {
   return step;
 }
 
-Step Diagnosis::go_on() const {
+Step Diagnosis::go_on(const std::optional<Source>& source) const {
   const std::vector<NodeId> voters = where(&ServerRow::is_voter);
   Step step{.kind = Kind::go_on,
             .servers = where([](const ServerRow&) { return true; }),
             .sides = sides_,
-            .source = source_,
+            .source = source,
             .needs_found = !has_listed_quorum()};
-  if (voters.empty() || !source_) {
+  if (voters.empty() || !source) {
     return {.kind = voters.empty() ? Kind::add_voter : Kind::name_backup, .servers = step.servers};
   }
-  step.target = has_id(voters, source_->server) ? source_->server : voters.front();
-  step.witnesses = find_witnesses();
+  step.target = has_id(voters, source->server) ? source->server : voters.front();
+  step.witnesses = find_witnesses(*source);
   step.fenced = find_gone_quorum();
   // Members that run together can do all of it by themselves.
   const bool is_own_log =
-      source_->kind == Source::Kind::directory && !source_->has_journal && step.target == source_->server;
+      source->kind == Source::Kind::directory && !source->has_journal && step.target == source->server;
   const bool can_follow = std::ranges::all_of(rows_, [this](const ServerRow& row) {
     return row.is_running() && is_member(row) && row.acceptance != ServerRow::Acceptance::pending;
   });
-  if (is_own_log && can_follow && has_listed_quorum() &&
+  if (is_own_log && can_follow && has_listed_quorum() && !row_at(rows_, step.target).abort.is_repeated() &&
       row_at(rows_, step.target).acceptance == ServerRow::Acceptance::possible) {
     step.kind = Kind::accept_loss;
   }
@@ -327,10 +402,10 @@ std::vector<NodeId> Diagnosis::find_gone_quorum() const {
 }
 
 // Returns the intact members whose logs the source covers, if every quorum has included one of them.
-std::vector<NodeId> Diagnosis::find_witnesses() const {
-  const std::vector<NodeId> intact = where([this](const ServerRow& row) {
+std::vector<NodeId> Diagnosis::find_witnesses(const Source& source) const {
+  const std::vector<NodeId> intact = where([&](const ServerRow& row) {
     return row.is_voter && is_member(row) && row.damage == Damage::none && !row.is_file_copy &&
-           covers(source_->end, row.end);
+           covers(source.end, row.end);
   });
   const auto meets = [&intact](const formats::LoggedVoters& voters) {
     return voters.quorums().meets_every_quorum(intact);

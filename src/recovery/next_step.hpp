@@ -3,7 +3,7 @@
 // Decides the one next step of `quorate doctor` from the rows of all listed servers. The function is pure and
 // keeps no state, so an operator who was interrupted simply asks again. The step is the first of these that applies:
 //
-// 1. Wait, while the cluster makes progress.
+// 1. Wait, while the cluster makes progress. Starts that end in the same abort are no progress.
 // 2. Remove a cause, or find out more.
 // 3. Go on without loss.
 // 4. Go on with a stated loss. This needs every server to be seen or declared gone, and all mounts to be checked.
@@ -40,6 +40,7 @@ struct Step {
     set_aside,     // Stop `servers`, set their data aside, and start them. They resync from the serving cluster.
     accept_loss,   // Accept the loss on `target`.
     go_on,         // Stop `servers`, write `source` to `target`, set the others' data aside, and start them all.
+    stop,          // Stop `servers`, which may still take writes between their aborts.
   };
 
   Kind kind = Kind::none;
@@ -52,6 +53,10 @@ struct Step {
   std::vector<NodeId> witnesses{};
   // The servers that are said to be gone, if they are a quorum. They must never start with their data again.
   std::vector<NodeId> fenced{};
+  // If it is set, the step is taken because servers keep aborting at this entry.
+  std::optional<formats::Abort> abort{};
+  // The step is not needed if these copies are current, which only the operator can know.
+  std::vector<NodeId> copies{};
 };
 
 [[nodiscard]] Step next_step(const ServerRows& rows, const Statements& said);

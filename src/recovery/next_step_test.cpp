@@ -86,12 +86,94 @@ TEST(ForkTable, exactly_one_row_matches_every_case) {
 TEST_F(Rows, a_copy_beside_a_lost_voter_has_a_way_on) {
   rows[0].is_file_copy = true;
   EXPECT_EQ(kind(), read_log);
+  EXPECT_TRUE(next_step(rows, said).copies.empty());
   rows[2] = {.server = NodeId{3}};
+  said.mounts_checked.clear();
+  const auto expect_trust_first = [this](std::string_view id) {
+    const Advice advice = advise(rows, next_step(rows, said), {.said = said});
+    EXPECT_EQ(advice.id, id);
+    EXPECT_EQ(advice.instructions.front().command, "touch /data/trust-copy");
+    EXPECT_TRUE(advice.instructions.front().text.starts_with("Only if the directory of server 1"));
+  };
+  expect_trust_first("look");
   said.gone = {NodeId{3}};
-  const Advice advice = advise(rows, next_step(rows, said), {.said = said});
-  EXPECT_EQ(advice.id, "go_on");
-  EXPECT_TRUE(advice.reason.contains("touch /data/trust-copy")) << advice.reason;
-  EXPECT_TRUE(advice.loss.contains("Expect such writes")) << advice.loss;
+  expect_trust_first("check_mounts");
+  said.mounts_checked = {NodeId{1}, NodeId{2}};
+  expect_trust_first("go_on");
+  EXPECT_TRUE(advise(rows, next_step(rows, said), {.said = said}).loss.contains("Expect such writes"));
+  make_empty(1);
+  EXPECT_TRUE(next_step(rows, said).copies.empty()) << "the copy would still have no quorum";
+}
+
+// Servers 1 and 2 have aborted twice at entry 40, and server 3 waits for them.
+class Aborts : public Rows {
+ protected:
+  Aborts() {
+    rows[0].state = rows[1].state = ServerRow::State::stopped;
+    rows[0].abort = rows[1].abort = {.entry = Index{40}, .count = 2};
+    rows[1].end.index = Index{51};
+    rows[1].end.zxid = 51;
+    rows[2].applied = Index{39};
+  }
+};
+
+TEST_F(Aborts, at_one_entry_lead_to_a_rescue_that_ends_before_it) {
+  rows[0].state = ServerRow::State::waiting;                         // A supervisor has just started it again.
+  rows[0].idle_timeouts = 0;
+  const Step step = next_step(rows, said);
+  EXPECT_EQ(step.kind, go_on);
+  EXPECT_EQ(step.target, NodeId{2});
+  const Advice advice = advise(rows, step, {.said = said});
+  EXPECT_TRUE(advice.reason.starts_with("Repeated aborts stop servers 1, 2 at entry 40")) << advice.reason;
+  EXPECT_TRUE(advice.loss.contains("any write after entry 39 (zxid 0x27)")) << advice.loss;
+}
+
+TEST_F(Aborts, cost_no_data_before_every_server_was_seen_and_has_tried_the_entry) {
+  said.mounts_checked.clear();
+  EXPECT_EQ(kind(), check_mounts);
+  rows[2].state = ServerRow::State::stopped;
+  EXPECT_EQ(kind(), start);
+  EXPECT_EQ(next_step(rows, said).servers, std::vector{NodeId{3}});
+  rows[2] = {.server = NodeId{3}};
+  EXPECT_EQ(kind(), look);
+}
+
+TEST_F(Aborts, that_leave_a_quorum_or_have_passed_are_harmless) {
+  const std::vector<void (*)(ServerRows&)> harmless{
+      [](ServerRows& all) { all[0].abort.count = all[1].abort.count = 1; },
+      [](ServerRows& all) { all[0].abort = {}; },
+      [](ServerRows& all) { all[0].abort.entry = Index{30}; },
+      [](ServerRows& all) { all[0].applied = all[1].applied = Index{40}; },
+      [](ServerRows& all) { all[0].journal.last_zxid = all[1].journal.last_zxid = 40; },
+      [](ServerRows& all) { all[2].state = ServerRow::State::serving; }};
+  for (const auto change : harmless) {
+    ServerRows changed = rows;
+    change(changed);
+    EXPECT_EQ(next_step(changed, said).kind, start);
+    EXPECT_FALSE(next_step(changed, said).abort.has_value());
+  }
+}
+
+TEST_F(Aborts, at_an_entry_that_another_server_has_applied_cost_no_data) {
+  rows[2].applied = Index{40};
+  EXPECT_EQ(kind(), read_log);
+}
+
+TEST_F(Aborts, of_the_last_server_have_a_way_on) {
+  rows[1] = {.server = NodeId{2}};
+  rows[2] = {.server = NodeId{3}};
+  said.gone = {NodeId{2}, NodeId{3}};
+  EXPECT_EQ(kind(), go_on);
+  EXPECT_TRUE(next_step(rows, said).needs_found);
+}
+
+TEST_F(Aborts, during_a_change_of_the_members_cost_no_entry) {
+  rows[0].abort.work = rows[1].abort.work = formats::Abort::Work::changing_members;
+  rows[2].end.term = Term{3};
+  EXPECT_EQ(kind(), stop);
+  rows[2].state = ServerRow::State::stopped;
+  EXPECT_EQ(kind(), go_on);
+  EXPECT_EQ(next_step(rows, said).source.value_or(Source{}).end, rows[2].end);
 }
 
 TEST_F(Rows, a_backup_that_is_not_used_is_explained) {
@@ -191,12 +273,14 @@ TEST_F(Rows, a_row_survives_its_encoding_and_no_part_of_it_decodes) {
   EXPECT_EQ(bytes_to_hex(bytes),
             "010165000000000000000000052f64617461052f6461746100033c0004010b00000000000000000700000000000000023232000000"
             "0103010b000000000000006500000000000000020c000000000000006600000000000000030d000000000000006700000000000000"
-            "000000000000000000");
+            "00000000000000000000000000");
   EXPECT_EQ(formats::decode_row(Blob::copy(bytes + "a later field")).value(), rows[0]);
   for (std::size_t length = 0; length < bytes.size(); ++length) {
-    const bool is_of_version_8 = length == bytes.size() - 2;
-    EXPECT_EQ(formats::decode_row(Blob::copy(bytes.substr(0, length))).has_value(), is_of_version_8);
+    const bool is_of_older_release = length == bytes.size() - 4 || length == bytes.size() - 6;
+    EXPECT_EQ(formats::decode_row(Blob::copy(bytes.substr(0, length))).has_value(), is_of_older_release);
   }
+  rows[0].applied = Index{39};
+  rows[0].abort = {.entry = Index{40}, .work = formats::Abort::Work::changing_members, .count = 3};
   rows[0].listed_groups = {{NodeId{1}, 1, 5}};
   rows[0].voter_sets[0].groups = {{NodeId{2}, 3, 4}};
   EXPECT_EQ(formats::decode_row(Blob::copy(formats::encode_row(rows[0]))).value(), rows[0]);

@@ -6,6 +6,7 @@
 #include "host/disk/loss_files.hpp"
 #include "host/startup/directory_row.hpp"
 #include "host/startup/empty_guard.hpp"
+#include "host/startup/restored_directory.hpp"
 #include "recovery/journal_rules.hpp"
 #include "recovery/row_text.hpp"
 #include "storage/directory/set_aside.hpp"
@@ -55,6 +56,18 @@ std::string describe_lost(const storage::Inspection& inspection, Index kept) {
                   : "an unknown number of entries that are damaged here, and ";
   }
   return fmt::format("lost: {}any later writes that the cluster acknowledged without this server\n", damaged);
+}
+
+// Returns a line of the report, or an empty text if the log does not have that entry.
+std::string leave_out_from(Index first, raft::Recovered& log) {
+  const Index last = host::last_of(log).index;
+  if (first <= log.snapshot.index || first > last) {
+    return {};
+  }
+  std::erase_if(log.entries, [first](const raft::Entry& entry) { return entry.index >= first; });
+  log.commit_hint = std::min(log.commit_hint, host::last_of(log).index);
+  return fmt::format("left out: entries {0} to {1}, because the server and a trial run have aborted at entry {0}\n",
+                     raw(first), raw(last));
 }
 
 // Fails if there is no usable data, or if the log may be in a dataLogDir that the operator has forgotten to pass.
@@ -129,10 +142,11 @@ Result<Remains> read_remains(const Environment& environment, const RescueOptions
   if (done = done ? refuse_to_rescue(*directory, *inspection, options) : done; !done) {
     return std::unexpected(done.error());
   }
-  const raft::Recovered& log = inspection->recovery.log.recovered;
+  std::string files = storage::describe(*directory, *inspection);
+  raft::Recovered& log = inspection->recovery.log.recovered;
+  const std::string left_out = leave_out_from(options.fatal_entry, log);
   const Index committed = std::max(log.commit_hint, log.snapshot.index);
   const NodeId node = number_of(directory->identity(), inspection->recovery);
-  std::string files = storage::describe(*directory, *inspection);
   SavedState state = state_of_directory(*directory, inspection->recovery, std::move(tree));
   if (done = options.journal.empty() ? done : add_journal(environment, state, options.journal); !done) {
     return std::unexpected(done.error());
@@ -144,7 +158,7 @@ Result<Remains> read_remains(const Environment& environment, const RescueOptions
                  .node = node,
                  .committed = end.term == Term{} ? end.index : std::min(committed, end.index),
                  .files = std::move(files),
-                 .lost = describe_lost(*inspection, end.index),
+                 .lost = left_out + describe_lost(*inspection, end.index),
                  .journal = describe_longer_journal(*directory, end)};
 }
 

@@ -19,6 +19,7 @@ struct RescueOptions {
   TargetOptions to;
   std::optional<NodeId> node{};  // The new server id. The default is the old one.
   std::string journal{};         // If it is set, the changes in this folder that follow the log are kept too.
+  Index fatal_entry{};           // If it is set, this entry and all later ones are left out.
   bool act = false;              // Otherwise only the plan is reported.
 };
 

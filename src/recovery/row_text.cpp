@@ -57,6 +57,9 @@ std::string notes_of(const ServerRow& row, const ServerRows& rows) {
   note(row.acceptance == ServerRow::Acceptance::pending, "an acceptance of the loss is pending");
   const Index aside = row.aside.value_or(DataEnd{}).index;
   note(row.aside.has_value(), aside == Index{} ? "has damaged/" : fmt::format("damaged/ ends at entry {}", raw(aside)));
+  note(row.abort.count > 0,
+       fmt::format("aborted {} at entry {}",
+                   row.abort.is_repeated() ? fmt::format("{} times", row.abort.count) : "once", raw(row.abort.entry)));
   note(!row.obstacle.empty(), "see below");
   return notes;
 }

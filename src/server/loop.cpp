@@ -15,6 +15,7 @@
 #include "replica/sessions/session_expirer.hpp"
 #include "server/admin/cluster/access_trial.hpp"
 #include "server/config/loop_config.hpp"
+#include "server/disk/abort_watch.hpp"
 #include "server/migration/migration_service.hpp"
 #include "server/peers/peer_options.hpp"
 #include "server/process/logging.hpp"
@@ -116,10 +117,13 @@ Loop::~Loop() {
 }
 
 ExitCode Loop::run(LoopLink& link) {
+  AbortWatch aborts(replica_.node(), storage_.directory(), *config_.cluster.rows,
+                    [this](std::function<void()> task) { storage_.post(std::move(task)); });
   if (begin_service()) {
     link.attach(view());
     for (MonoTime next_vitals{}; !is_over();) {
       member_.turn(wait());
+      aborts.turn();
       if (replica_.is_complete()) {
         link.access().publish(replica_.tree().access());
       }

@@ -19,6 +19,7 @@ class Operator:
         self.backup = backup
         self.gone = set()
         self.hidden = {}
+        self.moved = set()  # The servers whose directories were copied after they had stopped.
         self.steps = []
         self.announced = None  # A step has said that it loses the writes after this zxid.
         self.transcript = ""
@@ -45,8 +46,20 @@ class Operator:
                 continue
             if loss := re.search(r"any write after entry \d+ \(zxid (\w+)", heading):
                 self.announced = int(loss[1], 16)
-            command = self.follow(paragraphs)
+            command = command if self.trust_copies(paragraphs) else self.follow(paragraphs)
         raise Failure("the steps do not end")
+
+    def trust_copies(self, paragraphs):
+        """Takes the step's first way if its condition holds, and returns whether it did."""
+        has_trusted = False
+        while offer := re.match(r"\s*Only if the directory of server (\d+)", paragraphs[0]):
+            command = paragraphs.pop(0).partition("\n        ")[2]
+            if (server := self.members[int(offer[1])]).number in self.moved:
+                self.shell(command)
+                server.stop()
+                self.start([server], False)
+                has_trusted = True
+        return has_trusted
 
     def follow(self, paragraphs):
         """Carries out the instructions, and returns the next call of the doctor."""

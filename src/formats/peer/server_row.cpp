@@ -74,6 +74,13 @@ void pass_groups(auto& io, Is<ServerRow> auto& row) {
   }
 }
 
+void pass_abort(auto& io, Is<ServerRow> auto& row) {
+  io.number(row.applied);
+  io.number(row.abort.entry);
+  pass_choice(io, row.abort.work, Abort::Work::changing_members);
+  io.number(row.abort.count);
+}
+
 // A journal has only committed entries. A log that is longer but older ends with entries that a later leader replaced.
 bool journal_has_more(const DataEnd& journal, const DataEnd& log) {
   return journal.index > log.index || (log.time_ms != 0 && journal.time_ms > log.time_ms);
@@ -123,6 +130,7 @@ std::string encode_row(const ServerRow& row) {
   FieldWriter writer(bytes);
   pass_row(writer, row);
   pass_groups(writer, row);
+  pass_abort(writer, row);
   return bytes;
 }
 
@@ -133,6 +141,9 @@ Result<ServerRow> decode_row(const Blob& bytes) {
   pass_row(reader, row);
   if (!reader.finished()) {  // A row of protocol version 8 ends here.
     pass_groups(reader, row);
+  }
+  if (!reader.finished()) {  // A row of 0.6.0 ends here.
+    pass_abort(reader, row);
   }
   (void)reader.rest();
   return reader.finished() ? Result<ServerRow>(std::move(row))

@@ -64,6 +64,21 @@ struct LoggedVoters {
   friend bool operator==(const LoggedVoters&, const LoggedVoters&) = default;
 };
 
+// The entry at which a server has aborted, and which it has not got past since.
+struct Abort {
+  // The server was applying the entry, or the change of the members that the entry has requested was still pending.
+  enum class Work : std::uint8_t { applying, changing_members };
+
+  Index entry{};
+  Work work = Work::applying;
+  std::uint64_t count = 0;  // It is 0 if there was no such abort.
+
+  [[nodiscard]] bool is_repeated() const { return count > 1; }
+  [[nodiscard]] bool is_at(const Abort& other) const { return entry == other.entry && work == other.work; }
+
+  friend bool operator==(const Abort&, const Abort&) = default;
+};
+
 struct ServerRow {
   // A server is `loading` while it reads its data or receives a snapshot.
   enum class State : std::uint8_t { not_seen, stopped, loading, waiting, serving };
@@ -101,6 +116,8 @@ struct ServerRow {
   std::uint64_t idle_timeouts = 0;
   std::vector<NodeId> unheard{};  // The listed servers that do not answer this one.
   std::string obstacle{};         // A cause outside the data that keeps the server from working, such as a full disk.
+  Index applied{};                // The last entry that it is known to have applied.
+  Abort abort{};
 
   // ---- The directory.
   Directory directory = Directory::unknown;

@@ -14,6 +14,7 @@ ServerRow updated_row(ServerRow row, const node::Node& node, StorageService& sto
   row.obstacle = storage.log().is_disk_full() && row.state != serving ? "its disk is full" : "";
   row.is_file_copy = row.is_file_copy && row.state != serving && core.doubts_copy();
 
+  row.applied = node.applied();
   const raft::LogId last = core.log().last();
   row.end.term = last.term;
   row.end.index = last.index;

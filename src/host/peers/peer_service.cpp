@@ -342,9 +342,12 @@ void PeerService::tell_withheld_vote(MonoTime now) {
                           raw(verdict.holder))
             : fmt::format(
                   "this server does not vote, because its data directory is a copy, and {} may "
-                  "have later writes. Start all servers, with 0.6.0 or later. Only if the directory was moved while "
-                  "this server was stopped, create the file {} in it, and restart this server",
-                  servers_named(awaited), storage::trust_file_name));
+                  "have later writes. Start all servers, with 0.6.0 or later. If you cannot, but the directory was "
+                  "copied after this server had stopped, and the original has not run since, create the file {} in it, "
+                  "and restart this server. Both ways keep the sessions and the history. Never create that file in a "
+                  "backup or an older copy{}",
+                  servers_named(awaited), storage::trust_file_name,
+                  options_.cluster.rows ? "; run quorate doctor instead" : ""));
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include "formats/entry/configuration.hpp"
 #include "host/disk/loss_files.hpp"
+#include "host/startup/abort_record.hpp"
 #include "host/startup/empty_guard.hpp"
 #include "host/startup/restored_directory.hpp"
 #include "host/startup/staged_state.hpp"
@@ -19,6 +20,14 @@ std::optional<DataEnd> origin_of(const storage::DataDirectory& directory) {
   const std::optional<Origin> origin = read_origin(directory.disk(), directory.paths().data).value_or(std::nullopt);
   return origin && origin->incarnation == directory.identity().incarnation_high ? std::optional(origin->end)
                                                                                 : std::nullopt;
+}
+
+formats::Abort abort_of(const storage::DataDirectory& directory) {
+  const std::optional<AbortRecord> record = read_abort_record(directory.disk(), directory.paths().data);
+  const storage::Identity& identity = directory.identity();
+  return record && record->incarnation == identity.incarnation_high && record->start == identity.starts
+             ? record->abort
+             : formats::Abort{};
 }
 
 raft::Configuration committed_configuration(const raft::Recovered& log) {
@@ -139,6 +148,8 @@ ServerRow row_of(const StartOptions& options, const storage::DataDirectory& dire
   row.incarnation = directory.identity().incarnation_high;
   row.is_file_copy = directory.is_copy();
   row.end = end_of(directory, inspection.recovery);
+  row.applied = inspection.recovery.log.recovered.snapshot.index;
+  row.abort = abort_of(directory);
   row.directory = inspection.bootstrap.restore.backup ? restored : own;
   if (row.directory == restored) {
     row.origin = row.end;

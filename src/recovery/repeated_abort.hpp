@@ -1,0 +1,20 @@
+#pragma once
+
+// Reads from the rows which servers keep aborting at one entry, and which have got past it.
+
+#include <optional>
+
+#include "recovery/sources.hpp"
+
+namespace quorate::recovery {
+
+// Returns the latest entry at which a voter keeps aborting.
+[[nodiscard]] std::optional<formats::Abort> find_repeated_abort(const ServerRows& rows);
+// Whether the server has repeatedly aborted at the entry of `abort`, and has not got past it since.
+[[nodiscard]] bool is_stuck_at(const ServerRow& row, const formats::Abort& abort);
+// Whether the server is known to have applied the entry that others cannot apply.
+[[nodiscard]] bool has_applied(const ServerRow& row, const formats::Abort& abort);
+// Returns the log of a stuck server, without the entry and all that follows it. Some server must be stuck.
+[[nodiscard]] Source source_before(const ServerRows& rows, const formats::Abort& abort);
+
+}  // namespace quorate::recovery

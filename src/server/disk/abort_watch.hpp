@@ -1,0 +1,52 @@
+#pragma once
+
+// AbortWatch writes the file `last-abort` if the event loop's thread aborts or crashes while it works on an entry, and
+// removes the file once the server has got past that entry. A signal from another process is not recorded.
+
+#include <csignal>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "host/common/row_exchange.hpp"
+#include "host/startup/abort_record.hpp"
+#include "node/node.hpp"
+#include "storage/directory/data_directory.hpp"
+
+namespace quorate::server {
+
+class AbortWatch {
+ public:
+  // Runs a task on a thread that may wait for the disk.
+  using Post = std::function<void(std::function<void()> task)>;
+
+  // It must be created on the thread that runs `node`, before that applies an entry.
+  AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::RowExchange& rows, Post post);
+  ~AbortWatch();
+  AbortWatch(const AbortWatch&) = delete;
+  AbortWatch& operator=(const AbortWatch&) = delete;
+
+  // Call it between the iterations of the event loop.
+  void turn() {
+    if (earlier_.count > 0) [[unlikely]] {
+      forget_if_past();
+    }
+  }
+
+ private:
+  static void on_signal(int number, siginfo_t* info, void* context);
+  void record() const;
+  void forget_if_past();
+  void forget();
+  void publish();
+
+  const node::Node& node_;
+  const storage::DataDirectory& directory_;
+  host::RowExchange& rows_;
+  const Post post_;
+  const std::string path_;
+  const host::AbortRecord own_;  // It has this start's fields, and no abort.
+  formats::Abort earlier_;
+};
+
+}  // namespace quorate::server
