@@ -310,7 +310,7 @@ class TreeModel {
       fresh.owner_or_ttl = operation.ttl;
     }
     ModelZnode& above = znodes.at(parent(path));
-    above.creates += 1;
+    above.creates = above.creates == INT32_MAX && !switches.has_wide_counters ? INT32_MIN : above.creates + 1;
     above.pzxid = context.zxid;
     znodes[path] = fresh;
     note(ChangeType::created, path);
