@@ -8,6 +8,7 @@ quorate_component(sim_search FILES search)  # Only the tests and the program `ex
 # A cluster of any application, with its disks, faults and checkers.
 quorate_component(sim_cluster PRELUDE member FILES kernel plan checkers damage cluster nemesis liveness world.cpp)
 quorate_component(sim_zookeeper PRELUDE member FILES zookeeper access recipes)
+quorate_component(sim_routine PRELUDE member FILES routine)
 quorate_component(sim_programs PRELUDE member)
 
 list(FILTER module_tests EXCLUDE REGEX "^sim/storage_tests/")  # They are part of storage_test.

@@ -10,13 +10,14 @@
 #include "sim/journal/history_workload.hpp"
 #include "sim/recipes/recipe_workload.hpp"
 #include "sim/registers/register_workload.hpp"
+#include "sim/routine/routine_workload.hpp"
 #include "sim/world.hpp"
 #include "sim/zookeeper/replica_workload.hpp"
 
 namespace quorate::sim {
 namespace {
 
-std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& around) {
+std::unique_ptr<Workload> make_program(const Plan& plan, const Surroundings& around) {
   if (plan.knobs.has_grants) {
     return std::make_unique<AccessWorkload>(around, plan.seed);
   }
@@ -30,6 +31,13 @@ std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& ar
     return std::make_unique<HistoryWorkload>(around, plan.seed);
   }
   return std::make_unique<RegisterWorkload>(around, plan.seed);
+}
+
+std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& around) {
+  if (plan.knobs.is_routine) {
+    return std::make_unique<RoutineWorkload>(plan, around, make_program(plan, around));
+  }
+  return make_program(plan, around);
 }
 
 }  // namespace

@@ -116,8 +116,11 @@ Report World::run() {
       scheduler_.at(MonoTime{fault.at_us}, [this] { judge_episode(); });
     }
   }
-  nemesis_->begin(plan_.faults);
+  if (!plan_.knobs.is_routine) {
+    nemesis_->begin(plan_.faults);
+  }
   workload_->begin();
+  workload_->operate([this](std::int64_t microseconds) { run_for(microseconds); });
   steps_max_ = plan_.steps_max == 0 ? UINT64_MAX : plan_.steps_max;
   run_until(MonoTime{plan_.safety_us});
   steps_max_ = UINT64_MAX;

@@ -16,7 +16,8 @@ constexpr std::chrono::milliseconds coarsest_clock{1050};  // time() counts seco
 
 // Uses the same faults as the simulator's `registers` program, except for the one that makes a majority lose its data.
 sim::Plan plan_of(std::uint64_t seed, bool has_files) {
-  sim::Plan plan = sim::make_plan(seed, {.profile = "all", .seconds = fault_seconds, .may_have_groups = false});
+  sim::Plan plan = sim::make_plan(
+      seed, {.profile = "all", .seconds = fault_seconds, .may_have_groups = false, .may_be_routine = false});
   plan.knobs.has_leases = false;
   plan.knobs.snapshot_entries = std::min<std::uint64_t>(plan.knobs.snapshot_entries, 100);
   // With short logs and frequent crashes, members often fetch each other's files and crash while writing them.

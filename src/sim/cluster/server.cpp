@@ -245,6 +245,11 @@ void Server::accept_loss() {
   (void)storage::write_acceptance(process_->storage->directory(), *process_->storage->directory().loss(), wall_time());
 }
 
+void Server::ask_for_rows() {
+  process_->member->ask_for_rows();
+  turn();
+}
+
 void Server::take_snapshot() {
   process_->is_snapshot_ordered = process_->node->applied() > process_->storage->snapshotter().newest();
   turn();

@@ -16,6 +16,7 @@
 #include "base/ids.hpp"
 #include "base/prng.hpp"
 #include "formats/feature_level.hpp"
+#include "host/common/row_exchange.hpp"
 #include "host/disk/disk_environment.hpp"
 #include "host/disk/storage_service.hpp"
 #include "host/member/member.hpp"
@@ -101,6 +102,10 @@ class Server : private host::DiskEnvironment,
   Result<void> transfer(NodeId target);
   void take_snapshot();
   void accept_loss();
+  // Makes the server collect what `quorate doctor` needs, which rows() returns a moment later. Both require
+  // is_serving() and Knobs::is_routine.
+  void ask_for_rows();
+  [[nodiscard]] host::ServerRows rows() const { return rows_->rows(); }
 
   // ---- Faults of disk and clock.
   [[nodiscard]] Disk& disk() { return disk_; }
@@ -315,6 +320,9 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] bool has_met_fate();
   void fail_stop(const Error& error);
   [[nodiscard]] raft::Config config();
+  [[nodiscard]] raft::Timing timing() const {
+    return deployment_.value_or(Deployment{}).timing.value_or(around_.knobs.timing);
+  }
   void tell(std::string_view what, std::string_view words = {});
 
   NodeId id_;
@@ -340,6 +348,7 @@ class Server : private host::DiskEnvironment,
   std::int64_t flush_lag_us_ = 0;
   bool is_hung_ = false;
   std::int64_t speed_percent_ = 100;
+  std::shared_ptr<host::RowExchange> rows_;
   std::unique_ptr<Process> process_;
   // The following fields describe the current incarnation.
   std::unique_ptr<WaitingStart> bootstrap_;

@@ -67,7 +67,7 @@ raft::Config Server::config() {
   return raft::Config{.self = id_,
                       .incarnation = raft::Incarnation{.high = incarnation_, .low = raw(id_)},
                       .limits = around_.knobs.limits,
-                      .timing = around_.knobs.timing,
+                      .timing = timing(),
                       .has_pre_vote = has(knobs.has_pre_vote),
                       .has_check_quorum = has(knobs.has_check_quorum),
                       .has_stickiness = has(knobs.has_stickiness),
@@ -118,6 +118,7 @@ void Server::start() {
     true_bytes.set_passing(std::nullopt);
     wear_.reach = std::max(wear_.reach, find_reach(format(), true_bytes, machine_paths));
   }
+  rows_ = around_.knobs.is_routine ? std::make_shared<host::RowExchange>(id_, timing().election_us / 1000) : nullptr;
   tempt_fate();
   const std::string aside = set_aside_on(disk_);
   MachineStart start;
@@ -227,8 +228,9 @@ host::PeerOptions Server::peer_options() {
   options.cluster.groups = listed_groups();
   options.slow_round_trip_us = around_.knobs.has_slow_links ? 0 : options.slow_round_trip_us;
   options.versions.highest = around_.knobs.protocol_version(lives_ + raw(id_), version_);
-  options.cluster.heartbeat_ms = around_.knobs.timing.heartbeat_us / 1000;
-  options.cluster.election_ms = around_.knobs.timing.election_us / 1000;
+  options.cluster.heartbeat_ms = timing().heartbeat_us / 1000;
+  options.cluster.election_ms = timing().election_us / 1000;
+  options.cluster.rows = rows_;
   options.cluster.allows_single_voter = around_.knobs.allows_single_voter;
   if (around_.knobs.scenario == Scenario::files) {
     options.cluster.watcher = std::make_shared<ReloadedFile>(
@@ -396,7 +398,8 @@ void Server::begin_member(const paxos::Cluster& cluster) {
   process.checker.emplace(around_,
                           MemberChecker::Subject{*process.node, transport, clock_, paused_until_, conduct_, counters_});
   host::PeerOptions options = peer_options();
-  options.supported_level = around_.knobs.has_groups ? version_ : formats::first_feature_level;
+  options.supported_level =
+      around_.knobs.has_groups || around_.knobs.is_routine ? version_ : formats::first_feature_level;
   configure(options);
   process.member.emplace(host::Member::Parts{*process.node, *process.storage, *this, *this, *this, &transport}, options,
                          cluster);

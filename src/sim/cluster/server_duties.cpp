@@ -56,7 +56,7 @@ void Server::end_member() {
 
 // a leader that is asked to stop tries to hand over for three election timeouts.
 void Server::judge_handover() const {
-  const bool has_tried = elapsed_us(*process_->stop_requested, now()) >= 3 * around_.knobs.timing.election_us;
+  const bool has_tried = elapsed_us(*process_->stop_requested, now()) >= 3 * core().config().timing.election_us;
   const bool leads = core().role() == raft::Role::leader;
   if (around_.judges.checks("R-505", unless("no-successor", leads && process_->member->successor() == NodeId{})) &&
       leads && !has_tried) {

@@ -27,6 +27,8 @@ class Workload {
   virtual std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                               std::uint64_t seed) = 0;
   virtual void begin() = 0;
+  // Does the operator's work in the profile `routine`. `run_for` advances the simulation by the given microseconds.
+  virtual void operate(const std::function<void(std::int64_t)>& /*run_for*/) {}
   // Stops making new calls. Calls in progress continue.
   virtual void stop() = 0;
   // Describes what is still unfinished after stop(), or returns an empty string.

@@ -24,6 +24,13 @@ JournalHost::JournalHost(HistoryStage& stage, Prng prng) : stage_(stage), prng_(
   recorder_config_.part_bytes = prng_.chance(1, 2) ? prng_.below(200) + 1 : recorder_config_.part_bytes;
   erasure_odds_ = prng_.chance(1, 6) ? 100 + prng_.below(400) : 0;
   is_off_at_times_ = prng_.chance(1, 3);
+  if (stage_.around.knobs.is_routine) {  // No limit, fault or setting may explain a gap.
+    journal_config_.age_ms_max = journal::JournalConfig().age_ms_max;
+    journal_config_.bytes_max = journal::JournalConfig().bytes_max;
+    recorder_config_.unwritten_bytes_max = history::RecorderConfig().unwritten_bytes_max;
+    fault_odds_ = erasure_odds_ = 0;
+    is_off_at_times_ = false;
+  }
 }
 
 void JournalHost::start(replica::Replica& replica, const formats::StreamId& process) {
@@ -212,6 +219,14 @@ zk::ChangePage JournalHost::find(const wire::ChangesRequest& request, tree::Cred
     stage_.count(HistoryGoal::from_files);
   }
   return page;
+}
+
+void JournalHost::read_all() {
+  const tree::Identity login{.scheme = "super", .id = ""};
+  for (zk::Position from{1}, before{}; from > before && from.zxid <= applied();) {
+    const zk::ChangePage page = find({.path = "/", .query = {.recursive = true, .from = from}}, {&login, 1});
+    before = std::exchange(from, page.next);
+  }
 }
 
 void JournalHost::check_unrecorded(const zk::ChangePage& page) {

@@ -26,6 +26,7 @@ class JournalHost final : public HistoryHost {
   void tick() override;
   void flush() override;
   [[nodiscard]] replica::HistoryAnswer answer(const replica::HistoryRequest& request) override;
+  void read_all() override;
 
  private:
   void follow_rules();

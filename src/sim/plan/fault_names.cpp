@@ -95,6 +95,14 @@ constexpr std::array names{
     Name{Kind::roll_empty, "roll_empty"},
     Name{Kind::relocate, "relocate"},
     Name{Kind::regroup, "regroup"},
+    Name{Kind::grow_old, "grow_old"},
+    Name{Kind::move_disks, "move_disks"},
+    Name{Kind::restart_all, "restart_all"},
+    Name{Kind::outage, "outage"},
+    Name{Kind::mistype, "mistype"},
+    Name{Kind::resize, "resize"},
+    Name{Kind::rehost, "rehost"},
+    Name{Kind::revoke, "revoke"},
 };
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "sim/plan/membership_scenarios.hpp"
 #include "sim/plan/quorum_scenarios.hpp"
 #include "sim/plan/restores.hpp"
+#include "sim/plan/routine_tasks.hpp"
 #include "sim/plan/scenes.hpp"
 
 namespace quorate::sim {
@@ -406,6 +407,14 @@ void draw_cluster(Prng& prng, Plan& plan) {
   }
 }
 
+// Seeds take the profiles in turn. `routine`, the last one, has no turn of its own, because that would change the run
+// of every seed that a test names. It takes three of four turns of `calm` instead.
+std::string_view profile_of(std::uint64_t seed, bool may_be_routine) {
+  const std::size_t turns = profiles().size() - 1;
+  const std::string_view name = profiles()[seed % turns].name;
+  return name == "calm" && may_be_routine && seed / turns % 4 != 0 ? profiles().back().name : name;
+}
+
 }  // namespace
 
 const std::vector<ProfileInfo>& profiles() {
@@ -424,6 +433,7 @@ const std::vector<ProfileInfo>& profiles() {
       {"episodes", "one bad server or link at a time: each may cause at most one leader change"},
       {"swarm", "a random mix of faults, with 1 to 7 servers and unusual settings"},
       {"scenes", "fault combinations aimed at single rules: late responses, interrupted membership changes"},
+      {"routine", "an operator moves directories, restarts, upgrades and resizes; nothing may stop or resync"},
   };
   return list;
 }
@@ -438,13 +448,17 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
             .safety_us = options.seconds * second,
             .steps_max = options.steps_max,
             .faults = {}};
+  const bool is_cluster = options.program != ProgramKind::founding && options.program != ProgramKind::migration &&
+                          options.program != ProgramKind::recovery;
   if (options.profile == "all") {
-    plan.profile = profiles()[seed % profiles().size()].name;
+    plan.profile = profile_of(seed, is_cluster && options.may_be_routine);
   }
   ensure(options.servers <= 7, "a cluster has up to seven voters (R-414)");
   if (options.program == ProgramKind::founding) {
     draw_founding(prng, plan);
-  } else if (options.program != ProgramKind::migration && options.program != ProgramKind::recovery) {
+  } else if (is_cluster && plan.profile == "routine") {
+    draw_routine(prng, plan);
+  } else if (is_cluster) {
     // The programs that use the client library get the same servers and faults as the `replica` program.
     plan.program = options.program == ProgramKind::registers ? options.program : ProgramKind::replica;
     draw_cluster(prng, plan);

@@ -105,6 +105,15 @@ struct Fault {
     snapshot,  // F-503: the server takes a snapshot now.
     found,     // F-704: the server is forced to bootstrap a cluster. Only in the bootstrap program.
     restore,   // backup number `amount` replaces the server's disk. Only in the bootstrap program.
+    // The tasks of the profile `routine`, each with `amount` as its seed.
+    grow_old,     // The leadership changes about 256 times, and a sequence counter reaches its limit.
+    move_disks,   // The directories of some members are copied to new disks.
+    restart_all,  // All members are restarted, and perhaps upgraded.
+    outage,       // The leader dies, and the others follow soon after the election.
+    mistype,      // One member runs with too short an election timeout for a while.
+    resize,       // Members are added and removed.
+    rehost,       // All voters are replaced by new machines.
+    revoke,       // A login is revoked while a member is away.
   };
 
   Kind kind{};
@@ -156,6 +165,7 @@ struct PlanOptions {
   // If set, only the drawn faults with these indexes are kept. Indexes out of range are ignored.
   std::optional<std::vector<std::size_t>> only_faults = {};
   bool may_have_groups = true;  // The library has no groups and weights.
+  bool may_be_routine = true;   // The library has no simulated operator, so "all" leaves out the profile `routine`.
 };
 
 // The name and description of a fault profile.

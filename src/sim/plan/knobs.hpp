@@ -41,6 +41,9 @@ struct Knobs {
 
   // The run injects no faults, so the checkers treat any symptom of a fault as a violation.
   bool is_calm = false;
+  // An operator does routine work in place of the nemesis (sim/routine/).
+  bool is_routine = false;
+  unsigned earlier_removals = 0;  // The cluster begins with this many removed members, as if it were very old.
 
   // The following settings apply to the programs that run the whole replica.
   unsigned client_loops = 2;         // The number of event loops that serve clients on each server.
@@ -109,6 +112,7 @@ struct Knobs {
   }
   // Returns the peer protocol version of a process. `start` differs between servers, and from one start to the next.
   [[nodiscard]] std::uint16_t protocol_version(std::uint64_t start, std::uint32_t feature_level) const;
+  [[nodiscard]] bool lets_users_reconfig() const { return spares > 0 && scenario != Scenario::files && !is_routine; }
   [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }
   // Returns how long a healthy cluster may take to answer: ten round trips and flushes, plus a heartbeat interval
   // (I-402).

@@ -18,6 +18,8 @@ class HistoryHost {
   // rebuilt may be deleted (H-302).
   virtual void flush() = 0;
   [[nodiscard]] virtual replica::HistoryAnswer answer(const replica::HistoryRequest& request) = 0;
+  // Reads the whole history, so that every page and every gap is checked. The process must be running.
+  virtual void read_all() = 0;
 };
 
 }  // namespace quorate::sim

@@ -203,8 +203,8 @@ std::uint32_t MembershipChecker::level_due(std::uint32_t supported) const {
   if (around_.knobs.has_keeper_extensions && supported >= formats::keeper_level) {
     return formats::keeper_level;
   }
-  return around_.knobs.scenario == Scenario::files ? formats::first_feature_level
-                                                   : std::min(supported, formats::extended_ids_level);
+  const bool may_have_extended_ids = around_.knobs.scenario != Scenario::files || around_.knobs.earlier_removals > 0;
+  return may_have_extended_ids ? std::min(supported, formats::extended_ids_level) : formats::first_feature_level;
 }
 
 // raising the feature level prevents a downgrade, so it may rise only if a setting needs it. ReplicaWorkload
@@ -214,8 +214,10 @@ void MembershipChecker::check_feature_level() const {
   const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
                                level == formats::imported_stats_level || level == formats::guarded_acl_level) &&
                               self_.keeps_history();
+  const bool is_for_operator =
+      (level == formats::counters_level || level == formats::access_level) && around_.knobs.is_routine;
   if (around_.judges.checks("R-121") && level > level_due(formats::known_feature_level()) && !is_for_history &&
-      !(level == formats::groups_level && around_.knobs.has_groups) &&
+      !is_for_operator && !(level == formats::groups_level && around_.knobs.has_groups) &&
       !(level == formats::wide_counters_level && around_.knobs.has_wide_counters) &&
       !(level == formats::access_level && around_.knobs.has_grants)) {
     around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));

@@ -44,6 +44,7 @@ class ReplicaServer final : public Server {
   // Makes the server record its change history. Must be called before the first start. `history` must outlive the run.
   void keep_history(HistoryHost& history) { history_ = &history; }
   [[nodiscard]] bool keeps_history() const { return history_ != nullptr; }
+  [[nodiscard]] HistoryHost& history() const { return *history_; }  // Requires keeps_history().
 
   // ---- The clients' interface. Data arrives after a delay and in order, or not at all.
   // Returns 0 if the connection is refused. `client` must outlive the run.

@@ -314,7 +314,7 @@ void User::act() {
   // A reconfig is more likely while another one is in progress, to test concurrent requests (F-506).
   const std::uint64_t rarity = society_.chronicle.members().is_changing() || society_.has_wishes() ? 10 : 100;
   const Knobs& knobs = society_.around.knobs;
-  if (knobs.spares > 0 && knobs.scenario != Scenario::files && prng_.chance(1, rarity) &&
+  if (knobs.lets_users_reconfig() && prng_.chance(1, rarity) &&
       !society_.around.judges.spares("change-after-loss", !society_.may_change_members())) {
     change_members();
   } else if (prng_.chance(1, 200)) {
