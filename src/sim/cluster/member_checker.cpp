@@ -132,7 +132,12 @@ void MemberChecker::note_staged(const node::Output& output) {
   for (const raft::Entry& entry : output.append) {
     around_.trace.append(id_, entry);
   }
-  around_.judges.staged(core_, *output.token, output.hard_state, output.append);
+  // A sole voter's term reaches the disk before the entries that it writes with it, so these are two writes.
+  const bool is_term_first = output.hard_state && core_.role() == raft::Role::leader && !output.append.empty();
+  if (is_term_first) {
+    around_.judges.staged(core_, *output.token, output.hard_state, {});
+  }
+  around_.judges.staged(core_, *output.token, is_term_first ? std::nullopt : output.hard_state, output.append);
 }
 
 void MemberChecker::note_role() {

@@ -104,6 +104,7 @@ class StartTable : public ::testing::Test {
       storage::Wal::Flush flush = data.wal->take_flush();
       ASSERT_TRUE(flush.run());
       data.wal->finish(std::move(flush));
+      ASSERT_TRUE(data.directory->advance_mark(data.wal->mark().value()));
     }
     peers.fresh.cluster_high = 0;
   }
@@ -311,6 +312,60 @@ TEST_F(StartTable, a_guarded_standalone_server_starts_empty_only_with_the_file_i
   EXPECT_TRUE(start());
   EXPECT_FALSE(disk.holds("datalog/initialize"));
   EXPECT_TRUE(start());
+}
+
+// R-124, I-104. A sole voter writes its vote and its first entry in one flush. If a start without the log's volume did
+// not know of that term, it would lead the term again, and the two logs would have different entries at one position.
+TEST_F(StartTable, a_start_without_the_log_knows_every_term_in_which_the_server_wrote_entries_as_leader) {
+  const raft::Configuration members = list(3);
+  peers.cluster = cluster_of(members);
+  const std::vector<raft::Entry> entries{{.term = Term{1},
+                                          .index = Index{1},
+                                          .kind = raft::EntryKind::configuration,
+                                          .command = formats::configuration_codec().encode(members)}};
+  bool has_crashed = true;
+  int written = 0;
+  for (std::uint64_t operation = 1; has_crashed; ++operation) {
+    SCOPED_TRACE(operation);
+    disk = Disk();
+    {
+      const host::OpenedData data = start().value();
+      data.wal->stage(raft::HardState{.term = Term{1}, .vote = NodeId{1}}, entries, Index{}, raft::PersistToken{1});
+      disk.crash_at(operation, /*takes_effect=*/true);
+      storage::Wal::Flush flush = data.wal->take_flush();
+      has_crashed = !flush.run() || disk.has_crashed();
+      data.wal->finish(std::move(flush));
+    }
+    disk.fail_no_more();
+    const Disk crashed = disk;
+    if (!start().value().stored.log.entries.empty()) {
+      ++written;
+      disk = crashed;
+      disk.restart();
+      disk.exchange("datalog", "unmounted");
+      EXPECT_EQ(start().value().stored.log.hard_state.term, Term{1});
+    }
+  }
+  EXPECT_GT(written, 1);
+}
+
+TEST_F(StartTable, a_cut_announces_a_fetch_only_if_an_acknowledged_entry_may_be_missing) {
+  const auto notices = [this] {
+    std::string logged;
+    options.logger.sink = [&logged](host::LogLevel, std::string_view line) { logged += line; };
+    EXPECT_TRUE(start());
+    options.logger = {};
+    return logged;
+  };
+  peers.cluster = cluster_of(list(3));
+  ASSERT_TRUE(start());
+  disk.restart();
+  disk.exchange("datalog", "unmounted");
+  EXPECT_TRUE(notices().contains("nothing to fetch"));
+  disk = Disk();
+  live(3);
+  damage_second_entry();
+  EXPECT_TRUE(notices().contains("fetches the rest"));
 }
 
 TEST_F(StartTable, a_resync_replaces_only_data_of_its_own_cluster) {

@@ -16,6 +16,28 @@ std::unexpected<Error> final_unless_full(const Error& error) {
   return failure(error.code == ErrorCode::no_space ? ErrorCode::no_space : ErrorCode::io, error.message);
 }
 
+// A sole voter leads at once, so one flush has both its vote and the first entries of its term. If those entries
+// reached the log before the term reached the mark, a start that cannot see the log would lead the same term again,
+// with other entries. This therefore moves the flush's write of the mark ahead of the log's. The configuration
+// goes with it, because the mark only needs an upper bound on the position of the newest one.
+Result<void> record_own_term(DataDirectory& directory, const raft::HardState& hard_state, Staged& staged) {
+  const bool begins_own_term = hard_state != staged.mark.hard_state && hard_state.vote == directory.identity().node &&
+                               !staged.batches.empty() && staged.batches.back().term == hard_state.term;
+  if (!begins_own_term) {
+    return {};
+  }
+  std::optional<LogMark> mark = directory.mark();
+  ensure(mark.has_value(), "opening the log has recorded a mark");
+  mark->hard_state = hard_state;
+  mark->configuration = staged.configuration.value_or(mark->configuration);
+  if (auto recorded = directory.record_mark(*mark, mark->is_current); !recorded) {
+    return recorded;
+  }
+  staged.mark.hard_state = mark->hard_state;
+  staged.mark.configuration = mark->configuration;
+  return {};
+}
+
 }  // namespace
 
 Result<void> AppendJob::lay_records() {
@@ -57,6 +79,9 @@ Result<void> AppendJob::append() {
     }
   }
   if (auto recorded = directory->record_newest_segment(writer.sequence); !recorded) {
+    return final_unless_full(recorded.error());
+  }
+  if (auto recorded = force_sync ? record_own_term(*directory, writer.hard_state, staged) : Result<void>{}; !recorded) {
     return final_unless_full(recorded.error());
   }
   if (auto written = writer.file->write(start, buffer); !written) {

@@ -144,9 +144,10 @@ std::vector<Notice> explain_opening(const DataDirectory& directory, const Inspec
   }
   if (plan.action == Action::cut_and_fetch) {
     lines.push_back(as_warning(fmt::format(
-        "the log is intact up to entry {}. This server fetches the rest from the other servers, and helps elect no "
-        "leader that may lack it",
-        raw(recovery.log.position.last_index))));
+        "the log is intact up to entry {}. {}", raw(recovery.log.position.last_index),
+        recovery.log.position.last() >= inspection.findings.ceiling
+            ? "This server knows of no later entry that it has acknowledged, so it has nothing to fetch"
+            : "This server fetches the rest from the other servers, and helps elect no leader that may lack it")));
   }
   if (plan.is_in_doubt) {
     lines.push_back({.level = Notice::Level::info,
