@@ -45,6 +45,14 @@ TEST(member_status, a_server_without_a_leader_is_not_down) {
   EXPECT_EQ(parse_report("HTTP/1.1 400 Bad Request", "").health, Health::down);
 }
 
+TEST(member_status, one_server_that_reports_dropped_voters_is_enough) {
+  ClusterStatus cluster = three_members();
+  cluster.members[0].report = report_of("3.9.0-quorate-1", "0x20", "leader");
+  EXPECT_EQ(find_dropped_voters(cluster.members), "");
+  cluster.members[1].report = report_of("3.9.0-quorate-1", "0x20", "follower\nDepends on dropped voters: server 1");
+  EXPECT_EQ(find_dropped_voters(cluster.members), "server 1");
+}
+
 TEST(member_status, members_keeps_its_first_four_columns) {
   EXPECT_EQ(members_table(three_members(), false),
             "server  role         for servers                   for clients\n"

@@ -305,6 +305,18 @@ TEST_F(MoveToNewHosts, a_restarting_new_host_is_awaited_for_five_seconds) {
   EXPECT_EQ(demoted_within(0), "ooovvv");
 }
 
+TEST_F(MoveToNewHosts, with_reloaded_lines_a_running_voter_has_time_to_leave_by_itself) {
+  listings.set_reloading(true);
+  EXPECT_EQ(demoted_within(14'900), "");
+  EXPECT_EQ(demoted_within(0), "ooovvv");
+}
+
+TEST_F(MoveToNewHosts, with_reloaded_lines_a_stopped_voter_is_demoted_as_soon_as_it_is_unreachable) {
+  listings.set_reloading(true);
+  reports[2] = {};
+  EXPECT_EQ(demoted_within(1000), "vovvvv");
+}
+
 TEST_F(MoveToNewHosts, a_reachable_member_without_a_report_prevents_the_demotion) {
   reports[2].listed = nullptr;
   EXPECT_EQ(demoted_within(10'000), "");
