@@ -52,7 +52,7 @@ TESTS = {
     "migrate": ("migrate_test", {"tables": "*"}),
     "rsm": ("rsm_test", {"tasks": "SimulateTasks.*", "simulate": "SimulateFiles.*",
                          "tables": "Loads.*:Stalls.*:SlowCode.no_snapshot*:Attachments.*:DiskGroup.a_damaged_attachment*"}),
-    "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
+    "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*:Hosts.*Recalled*"}),
 }
 # Modules that are judged by the tests of others.
 JUDGED_BY = {"node": {"node", "replica"}, "wire": {"replica"}, "host": {"host", "host_starts"}, "storage": {"storage", "journal"}}

@@ -83,7 +83,7 @@ std::vector<Endpoint> endpoints_of_config(std::string_view text) {
   return endpoints;
 }
 
-HostList::HostList(std::vector<Endpoint> given, Prng& prng) : ring_(std::move(given)) {
+HostList::HostList(std::vector<Endpoint> given, Prng& prng) : given_(std::move(given)), ring_(given_) {
   shuffle(prng);
   current_ = ring_.front();
 }
@@ -129,6 +129,15 @@ bool HostList::follow(std::vector<Endpoint> members, Prng& prng) {
   const auto position = std::ranges::find(ring_, current_);
   next_ = static_cast<std::size_t>(position - ring_.begin()) + 1;
   return position != ring_.end();
+}
+
+void HostList::recall_given() {
+  for (const Endpoint& endpoint : given_) {
+    if (!lists(ring_, endpoint)) {
+      ring_.push_back(endpoint);
+      members_.push_back(endpoint);  // follow() drops only former members.
+    }
+  }
 }
 
 }  // namespace quorate::client

@@ -36,12 +36,15 @@ class HostList {
   // Adds new members and drops former ones. Servers from the connect string that the configuration never listed are
   // kept, since they may be aliases of members. Returns false if the current server was dropped.
   bool follow(std::vector<Endpoint> members, Prng& prng);
+  // Takes back the servers from the connect string that follow() has dropped, until the next call of follow().
+  void recall_given();
 
   [[nodiscard]] const std::vector<Endpoint>& all() const { return ring_; }
 
  private:
   void shuffle(Prng& prng);
 
+  std::vector<Endpoint> given_;
   std::vector<Endpoint> ring_;
   std::vector<Endpoint> members_;
   std::size_t next_ = 0;

@@ -44,6 +44,18 @@ TEST(Hosts, TheListFollowsTheMembersAndKeepsOtherNamesThatWereGiven) {
   EXPECT_EQ(round, (Endpoints{{"b", 1}, {"balancer", 1}, {"c", 1}}));
 }
 
+TEST(Hosts, AGivenServerThatWasRemovedCanBeRecalledUntilTheMembersAreKnownAgain) {
+  Prng prng(1);
+  HostList hosts({{"a", 1}}, prng);
+  EXPECT_TRUE(hosts.follow({{"a", 1}, {"b", 1}}, prng));
+  EXPECT_FALSE(hosts.follow({{"b", 1}}, prng));
+  hosts.recall_given();
+  hosts.recall_given();
+  EXPECT_EQ(hosts.all(), (Endpoints{{"b", 1}, {"a", 1}}));
+  EXPECT_FALSE(hosts.follow({{"b", 1}}, prng));
+  EXPECT_EQ(hosts.all(), (Endpoints{{"b", 1}}));
+}
+
 TEST(Hosts, ANameIsResolvedForEveryAttemptAndItsLastAnswerOutlivesTheNameService) {
   const auto waker = std::make_shared<net::Waker>();
   const auto asked = std::make_shared<std::atomic<int>>(0);

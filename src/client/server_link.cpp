@@ -44,6 +44,12 @@ std::optional<std::string> ServerLink::tick(MonoTime now) {
     return std::nullopt;
   }
   if (phase_ == Phase::idle) {
+    // The cluster may have moved back to servers of the connect string while this client was cut off. They are not
+    // tried earlier, because a removed server may now belong to another cluster, which would report the session as
+    // expired.
+    if (now >= after(last_heard_, timeout_)) {
+      hosts_.recall_given();
+    }
     connection_ = ConnectionId{attempts() + 1};
     actions_.push_back({.kind = SessionAction::Kind::connect, .connection = connection_, .endpoint = hosts_.advance()});
     phase_ = Phase::connecting;
