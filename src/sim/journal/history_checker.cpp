@@ -218,9 +218,8 @@ void HistoryChecker::check_all(RuleId rule, const wire::ChangesRequest& request,
 void HistoryChecker::check_page(const wire::ChangesRequest& request, const zk::ChangePage& page,
                                 tree::CredentialsView credentials, std::int64_t applied) {
   const bool backwards = request.query.backwards;
-  if (judges_.excuses(
-          "H-401", unless("history-not-kept", page.state == zk::ChangePage::State::not_kept && page.changes.empty()))) {
-    return;
+  if (page.state == zk::ChangePage::State::not_kept && page.changes.empty()) {
+    return;  // GapChecker checks that the gap has a cause.
   }
   check_start(request.query, page, applied);
   check_erasures(page, applied);

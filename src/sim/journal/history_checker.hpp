@@ -34,6 +34,8 @@ class HistoryChecker {
   void check_subtree(RuleId rule, const history::Subtree& subtree, const std::string& top, std::int64_t zxid);
 
   [[nodiscard]] std::int64_t last() const { return static_cast<std::int64_t>(entries_.size()) - 1; }
+  // Returns the zxid of the newest committed erasure, or 0 if there is none.
+  [[nodiscard]] std::int64_t last_erasure() const { return erasures_.empty() ? 0 : erasures_.rbegin()->first; }
   [[nodiscard]] std::int64_t time_of(std::int64_t zxid) const { return entry(zxid).time; }
   [[nodiscard]] history::Subtree subtree_at(const std::string& top, std::int64_t zxid) const;
   // Returns the zxid of the newest change in the subtree at `top`, or 0 if there is none.

@@ -33,6 +33,16 @@ JournalHost::JournalHost(HistoryStage& stage, Prng prng) : stage_(stage), prng_(
   }
 }
 
+void JournalHost::prepare(const storage::Identity& identity, std::uint64_t last_run) {
+  if (std::exchange(is_off_, is_off_at_times_ && !is_off_ && !stage_.is_over && prng_.chance(1, 2))) {
+    stage_.count(HistoryGoal::unrecorded);
+  }
+  gaps_.prepared(identity.incarnation_high, is_off_);
+  journal::renew_replay_rules(
+      disk_, journal_config_.directory,
+      {.incarnation = identity.incarnation_high, .start = identity.starts, .rules = {.is_off = is_off_}}, last_run);
+}
+
 void JournalHost::start(replica::Replica& replica, const formats::StreamId& process) {
   replica_ = &replica;
   const std::int64_t log_end = raw(replica.zxid_of(replica.core().log().last().index));
@@ -52,12 +62,11 @@ void JournalHost::start(replica::Replica& replica, const formats::StreamId& proc
   blocks_written_ = 0;
   erased_ = {};
   replica.record_changes(*recorder_);
-  if (std::exchange(is_off_, is_off_at_times_ && !is_off_ && !stage_.is_over && prng_.chance(1, 2))) {
-    stage_.count(HistoryGoal::unrecorded);
-  }
+  gaps_.started(applied(), log_end);
   guard_.emplace(history::ReplayGuard::Start{
       .present = {.incarnation = process.incarnation, .start = process.start, .rules = {.is_off = is_off_}},
       .earlier = journal::read_replay_rules(disk_, journal_config_.directory),
+      .last_run = process.start,
       .log_end = log_end});
   std::ignore = disk_.make_directory(journal_config_.directory);
   follow_rules();
@@ -77,6 +86,9 @@ void JournalHost::end(bool loses_power) {
   if (journal_) {
     oldest_block_end_ = journal_->summary().oldest.value_or(journal_->end().value_or(wire::JournalSpan())).last;
   }
+  if (recorder_) {
+    gaps_.explain(recorder_->dropped_through());
+  }
   journal_.reset();
   replica_ = nullptr;
   if (loses_power) {
@@ -89,6 +101,7 @@ void JournalHost::end(bool loses_power) {
 void JournalHost::tick() {
   if (!guard_->has_caught_up() && replica_->node().is_serving()) {
     guard_->catch_up(applied());
+    gaps_.caught_up(applied());
     follow_rules();
   }
   if (erasure_odds_ != 0 && !stage_.is_over && prng_.chance(1, erasure_odds_)) {
@@ -122,14 +135,27 @@ void JournalHost::write_blocks() {
     if (block->later_parts_bytes > 0) {
       stage_.count(HistoryGoal::in_parts);
     }
+    if (wire::JournalHeader::bytes + block->body.size() + block->later_parts_bytes > journal_config_.bytes_max) {
+      gaps_.explain(block->span.last);
+    }
     std::ignore = journal_ ? journal_->append(*block) : Result<void>();
     ++blocks_written_;
   }
   recorder_->set_written(blocks_written_);
   if (journal_) {
-    std::ignore = journal_->expire(raw(replica_->tree().last_time()));
-    recorder_->final_acls().forget_before(journal_->summary().oldest.value_or(wire::JournalSpan()).first);
+    expire();
   }
+}
+
+void JournalHost::expire() {
+  const std::int64_t before = journal_->summary().oldest.value_or(wire::JournalSpan()).first;
+  std::ignore = journal_->expire(raw(replica_->tree().last_time()));
+  const journal::JournalSummary summary = journal_->summary();
+  const std::int64_t oldest = summary.oldest.value_or(wire::JournalSpan()).first;
+  if (oldest != before) {
+    gaps_.explain(summary.oldest ? summary.oldest->first_whole() - 1 : summary.whole_through);
+  }
+  recorder_->final_acls().forget_before(oldest);
 }
 
 void JournalHost::erase() {
@@ -143,6 +169,7 @@ void JournalHost::erase() {
 }
 
 void JournalHost::flush() {
+  gaps_.snapshot_begun(applied());
   recorder_->seal();
   write_blocks();
   if (journal_ && journal_->sync() && journal_->end()) {
@@ -210,6 +237,8 @@ zk::ChangePage JournalHost::find(const wire::ChangesRequest& request, tree::Cred
   }
   check_unrecorded(page);
   history::disclose(page, request, credentials, replica_->tree(), *recorder_);
+  gaps_.explain(std::max(recorder_->dropped_through(), stage_.checker.last_erasure()));
+  gaps_.check(request.query, page, applied(), is_damaged_);
   stage_.checker.check_page(request, page, credentials, applied());
   if (page.state == zk::ChangePage::State::not_kept) {
     stage_.count(HistoryGoal::in_gap);

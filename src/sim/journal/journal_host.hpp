@@ -6,6 +6,7 @@
 
 #include "history/recorder.hpp"
 #include "journal/journal.hpp"
+#include "sim/journal/gap_checker.hpp"
 #include "sim/journal/history_stage.hpp"
 #include "sim/kernel/disk.hpp"
 #include "sim/zookeeper/history_host.hpp"
@@ -21,9 +22,11 @@ class JournalHost final : public HistoryHost {
  public:
   JournalHost(HistoryStage& stage, Prng prng);
 
+  void prepare(const storage::Identity& identity, std::uint64_t last_run) override;
   void start(replica::Replica& replica, const formats::StreamId& process) override;
   void end(bool loses_power) override;
   void tick() override;
+  void installed() override { gaps_.explain(applied()); }
   void flush() override;
   [[nodiscard]] replica::HistoryAnswer answer(const replica::HistoryRequest& request) override;
   void read_all() override;
@@ -33,6 +36,7 @@ class JournalHost final : public HistoryHost {
   void erase();
   void check_unrecorded(const zk::ChangePage& page);
   void write_blocks();
+  void expire();
   void strike_disk();
   void audit();
   [[nodiscard]] zk::ChangePage find(const wire::ChangesRequest& request, tree::CredentialsView credentials);
@@ -41,6 +45,7 @@ class JournalHost final : public HistoryHost {
   HistoryStage& stage_;
   Prng prng_;
   Disk disk_;
+  GapChecker gaps_{stage_.around.judges};
   journal::JournalConfig journal_config_;
   history::RecorderConfig recorder_config_;
   std::uint64_t fault_odds_ = 0;  // Each tick injects a disk fault with probability 1 / fault_odds_. 0 means never.

@@ -2,6 +2,7 @@
 
 #include "replica/front/common/history_request.hpp"
 #include "replica/replica.hpp"
+#include "storage/directory/identity_slot.hpp"
 
 namespace quorate::sim {
 
@@ -10,10 +11,14 @@ class HistoryHost {
  public:
   virtual ~HistoryHost() = default;
 
+  // Called before a start opens the log. See host::StartOptions::before_log.
+  virtual void prepare(const storage::Identity& identity, std::uint64_t last_run) = 0;
   // Called when a process starts, before it applies any entry after its snapshot.
   virtual void start(replica::Replica& replica, const formats::StreamId& process) = 0;
   virtual void end(bool loses_power) = 0;
   virtual void tick() = 0;
+  // Called when the leader's snapshot has replaced the state.
+  virtual void installed() = 0;
   // Makes the history durable. Called before a snapshot, after which the log entries from which the history could be
   // rebuilt may be deleted (H-302).
   virtual void flush() = 0;

@@ -28,7 +28,12 @@ const formats::ContentFormat& ReplicaServer::format() const {
   return wire::content_format;
 }
 
-void ReplicaServer::boot(host::StartOptions& /*options*/, Counters& counters) {
+void ReplicaServer::boot(host::StartOptions& options, Counters& counters) {
+  if (history_ != nullptr) {
+    options.before_log = [this](const storage::DataDirectory& directory, std::uint64_t last_run) {
+      history_->prepare(directory.identity(), last_run);
+    };
+  }
   zookeeper_.emplace(id(), around(), chronicle_, counters, history_, [this](std::size_t loop) { wake(loop); });
   loops_ = std::vector<Loop>(around().knobs.client_loops);
   eviction_ = {};
@@ -72,6 +77,9 @@ void ReplicaServer::before_snapshot() {
 }
 
 void ReplicaServer::after_installation() {
+  if (history_ != nullptr) {
+    history_->installed();
+  }
   for (std::size_t loop = 0; loop < loops_.size(); ++loop) {
     wake(loop);
   }
