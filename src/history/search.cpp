@@ -121,7 +121,8 @@ class BlockSearch {
     }
     const std::size_t block = first_block_without([this](const auto& span) { return span.end() <= page_.next; });
     if (block == blocks_.block_count()) {
-      return stop_at_gap(bounds_.resumes);
+      // A query by time may start just where the blocks in memory begin. Nothing is missing then.
+      return page_.next < zk::Position{.zxid = bounds_.resumes} && stop_at_gap(bounds_.resumes);
     }
     const wire::JournalSpan span = blocks_.span_of(block);
     if (span.start() > page_.next) {

@@ -25,5 +25,15 @@ TEST(Search, finds_a_time_just_before_a_damaged_part_of_an_entry) {  // H-401
   }
 }
 
+TEST(Search, sees_no_gap_where_the_files_end_and_the_memory_begins) {  // H-304
+  DamagedBlocks blocks;
+  blocks.spans = {{.first = 1, .last = 4, .time_before = 0, .last_time = 100}};
+  const wire::ChangesRequest request{.path = "/", .query = {.time_ms = 100}};
+  const zk::ChangePage page = search(blocks, request, {.applied = 9, .resumes = 5});
+  EXPECT_EQ(page.state, zk::ChangePage::State::more);
+  EXPECT_EQ(page.next, zk::Position{.zxid = 5});
+  EXPECT_EQ(search(blocks, request, {.applied = 9, .resumes = 6}).state, zk::ChangePage::State::not_kept);
+}
+
 }  // namespace
 }  // namespace quorate::history
