@@ -161,15 +161,15 @@ TEST_F(Gate, a_voter_that_comes_and_goes_does_not_renew_its_wait) {  // R-142
   formats::Standing ahead = same;
   ahead.last = at(1, 3);
   ahead.voters = {{.voters = {NodeId{1}, NodeId{2}, NodeId{4}}}};
-  for (int visit = 0; visit < 4; ++visit) {
-    answers = {{2, same}, {4, ahead}};
-    run(10);
-    answers.erase(4);
-    run(25);
+  for (const raft::LogId floor : {at(1, 3), at(1, 3), at(1, 2)}) {
+    answers = {{2, same}, {3, same}};
+    gate->disconnected(NodeId{4});
+    run(5);
+    answers[4] = ahead;
+    gate->connected(NodeId{4}, true);
+    run(40);
+    EXPECT_EQ(core->vote_floor(), floor);
   }
-  answers[4] = ahead;
-  run(1);
-  EXPECT_EQ(core->vote_floor(), at(1, 2));
 }
 
 TEST_F(Gate, a_peer_counts_as_in_doubt_until_it_says_otherwise) {  // F-706
