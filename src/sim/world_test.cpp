@@ -31,6 +31,12 @@ Traced trace(const Plan& plan) {
   return traced;
 }
 
+// For tests that count leaders, because a liveness trial may cost further ones.
+Plan without_trial(Plan plan) {
+  plan.knobs.heals_quorum_first = false;
+  return plan;
+}
+
 Plan short_plan(std::uint64_t seed, const std::string& profile, ProgramKind program = ProgramKind::registers) {
   return make_plan(seed, PlanOptions{.profile = profile, .program = program, .seconds = 10});
 }
@@ -145,7 +151,7 @@ TEST(World, clusters_without_a_lasting_leader_are_found_out) {  // I-401, I-403
 
 // I-403: who is cut off costs the cluster one leader; two who are, one after the other, cost two.
 TEST(World, a_fault_that_costs_more_than_one_leader_is_found_out) {
-  Plan plan = make_plan(2, PlanOptions{.profile = "episodes", .servers = 3, .seconds = 30});
+  Plan plan = without_trial(make_plan(2, PlanOptions{.profile = "episodes", .servers = 3, .seconds = 30}));
   plan.faults = {Fault{.kind = Fault::Kind::kill, .at_us = 5'000'000, .for_us = 2'000'000},
                  Fault{.kind = Fault::Kind::kill, .at_us = 15'000'000, .for_us = 2'000'000}};
   const Report report = run(plan);
@@ -240,7 +246,7 @@ TEST(World, damage_at_any_time_is_repaired_and_nothing_is_lost) {
 // F-205: a leader that is held up for longer than an election timeout does not stay one.
 TEST(World, leadership_leaves_a_server_that_gets_no_time) {
   const auto leaders = [](std::int64_t percent) {
-    Plan plan = make_plan(3, PlanOptions{.profile = "crashes", .servers = 3, .seconds = 40});
+    Plan plan = without_trial(make_plan(3, PlanOptions{.profile = "crashes", .servers = 3, .seconds = 40}));
     plan.faults = {Fault{.kind = Fault::Kind::uneven, .at_us = 5'000'000, .for_us = 30'000'000, .amount = percent}};
     const Report report = run(plan);
     EXPECT_FALSE(report.violation) << percent << ": " << report.violation->invariant << " " << report.violation->words;
@@ -272,7 +278,8 @@ TEST(World, delays_below_half_an_election_timeout_depose_nobody) {
 TEST(World, a_disk_that_is_lost_for_service_stops_nobody_else) {
   for (const auto kind : {Fault::Kind::hung_disk, Fault::Kind::dead_disk}) {
     for (const auto program : {ProgramKind::registers, ProgramKind::replica}) {
-      Plan plan = make_plan(2, PlanOptions{.profile = "episodes", .program = program, .servers = 3, .seconds = 20});
+      Plan plan = without_trial(
+          make_plan(2, PlanOptions{.profile = "episodes", .program = program, .servers = 3, .seconds = 20}));
       plan.faults = {Fault{.kind = kind, .at_us = 5'000'000, .for_us = 60'000'000}};
       const Report report = run(plan);
       EXPECT_FALSE(report.violation) << name_of(kind) << ": " << report.violation->words;

@@ -131,7 +131,7 @@ std::string HistoryWorkload::what_waits() const {
 }
 
 void HistoryWorkload::try_write(NodeId at, std::function<void()> on_success) {
-  probes_.push_back(std::make_unique<WriteProbe>(*servers_[raw(at) - 1], std::move(on_success)));
+  probes_.try_write(*servers_[raw(at) - 1], std::move(on_success));
 }
 
 void HistoryWorkload::ask_all(NodeId /*leader*/, const std::vector<NodeId>& members) {

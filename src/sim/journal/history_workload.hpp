@@ -51,7 +51,7 @@ class HistoryWorkload final : public Workload {
   std::vector<std::unique_ptr<JournalHost>> hosts_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
-  std::vector<std::unique_ptr<WriteProbe>> probes_;
+  WriteProbes probes_;
   bool is_closing_ = false;
 };
 

@@ -2,9 +2,23 @@
 
 #include <array>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace quorate::sim {
+namespace {
+
+// Some runs send entries or snapshots in tiny pieces. A slow leader would then need hours to bring a follower up to
+// date, in plain Raft too.
+bool has_usual_message_sizes(const Knobs& knobs) {
+  const auto sizes = [](const Knobs& of) {
+    return std::tuple(of.snapshot_part_bytes, of.limits.message_entries_max, of.limits.message_bytes_max,
+                      of.limits.inflight_messages_max, of.limits.inflight_bytes_max);
+  };
+  return sizes(knobs) == sizes(Knobs{});
+}
+
+}  // namespace
 
 void LastingFaults::begin(const MachineSet& core) {
   // Without pre-vote, check-quorum and stickiness, a half-connected server can disrupt plain Raft forever.
@@ -12,7 +26,10 @@ void LastingFaults::begin(const MachineSet& core) {
   MachineSet dead;
   for (const auto& server : servers_) {
     if (!core.contains(server->id()) && nemesis_.is_in_service(*server)) {
-      const Fate fate = are_all_dead ? Fate::dead : static_cast<Fate>(prng_.below(fates));
+      Fate fate = are_all_dead ? Fate::dead : static_cast<Fate>(prng_.below(fates));
+      if ((fate == Fate::slow || fate == Fate::far) && !has_usual_message_sizes(around_.knobs)) {
+        fate = Fate::half_connected;
+      }
       impose(fate, *server);
       if (fate == Fate::dead) {
         dead.insert(server->id());

@@ -57,7 +57,7 @@ class RecipeWorkload final : public Workload {
   std::vector<ReplicaServer*> servers_;
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
-  std::vector<std::unique_ptr<WriteProbe>> probes_;
+  WriteProbes probes_;
   std::int64_t fault_gap_us_ = 0;  // The longest time between two faults of one client.
   bool is_closing_ = false;
 };

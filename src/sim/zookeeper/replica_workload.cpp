@@ -116,7 +116,7 @@ bool ReplicaWorkload::changes_members() const {
 }
 
 void ReplicaWorkload::try_write(NodeId at, std::function<void()> on_success) {
-  probes_.push_back(std::make_unique<WriteProbe>(*servers_[raw(at) - 1], std::move(on_success)));
+  probes_.try_write(*servers_[raw(at) - 1], std::move(on_success));
 }
 
 void ReplicaWorkload::ask_all(NodeId /*leader*/, const std::vector<NodeId>& members) {

@@ -61,7 +61,7 @@ class ReplicaWorkload : public Workload {
   std::unique_ptr<CappedNeighbour> neighbour_;  // Null unless the run tests rate limits.
   std::vector<std::unique_ptr<ReadOnlyClient>> readers_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
-  std::vector<std::unique_ptr<WriteProbe>> probes_;
+  WriteProbes probes_;
   LossTrial loss_trial_{around_, servers_, fork(seed_, 424)};
   std::uint64_t undecided_histories_ = 0;
   std::uint64_t keeper_writes_ = 0;

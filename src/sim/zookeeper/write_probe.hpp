@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -16,8 +18,9 @@ namespace quorate::sim {
 // (I-407). It deletes a znode that does not exist. That goes through the log like any write, and changes nothing.
 class WriteProbe final : public ClientEnd {
  public:
-  WriteProbe(ReplicaServer& server, std::function<void()> on_success) : on_success_(std::move(on_success)) {
+  WriteProbe(ReplicaServer& server, std::function<void()> on_success) {
     if (const ConnectionId connection = server.connect(*this); connection != ConnectionId{}) {
+      on_success_ = std::move(on_success);
       server.send(connection, connect_frame(timeout_ms, Credentials{}, Zxid{}) +
                                   request_frame(1, wire::Opcode::remove, delete_body("/absent", -1)) +
                                   request_frame(2, wire::Opcode::close_session));
@@ -37,13 +40,28 @@ class WriteProbe final : public ClientEnd {
       }
     }
   }
-  void hung_up(ConnectionId /*connection*/) override {}
+  void hung_up(ConnectionId /*connection*/) override { on_success_ = nullptr; }
+  [[nodiscard]] bool is_waiting() const { return on_success_ != nullptr; }
 
  private:
   static constexpr std::int32_t timeout_ms = 5'000;
 
   std::function<void()> on_success_;
   std::string received_;
+};
+
+// Keeps one WriteProbe at a time at each server. More would pile up behind a cap on new sessions.
+class WriteProbes {
+ public:
+  void try_write(ReplicaServer& server, std::function<void()> on_success) {
+    std::list<WriteProbe>& probes = probes_[server.id()];
+    if (probes.empty() || !probes.back().is_waiting()) {
+      probes.emplace_back(server, std::move(on_success));
+    }
+  }
+
+ private:
+  std::map<NodeId, std::list<WriteProbe>> probes_;  // A server may still refer to one that has had its reply.
 };
 
 }  // namespace quorate::sim
