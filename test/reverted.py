@@ -149,6 +149,41 @@ def moved_directories(options):
         check(not any((server.data / "damaged").exists() for server in cluster), "a server has set its data aside")
 
 
+def back_to_the_originals(options, at_once=False):
+    """R-146. Both followers are moved, acknowledge a write, and are then started on their old directories."""
+    with guarded_cluster(options) as cluster:
+        leader = cluster.leader()
+        followers = cluster.followers(leader)
+        for group in [followers] if at_once else [[each] for each in followers]:
+            for server in group:
+                server.stop()
+                server.data.rename(server.home / "original")
+                shutil.copytree(server.home / "original", server.data)
+            launch(*group)
+            for server in cluster:
+                server.wait_until_serving(60)
+            waiting.let_pass(1)  # The others store the new directory's creation time.
+        same(synced(leader).create("/owner", b"first").error, 0, "the write")
+        for server in followers:
+            server.stop()
+            server.data.rename(server.home / "moved")
+            (server.home / "original").rename(server.data)
+        if not at_once:
+            leader.stop()  # The second original knows of the first move.
+        launch(*followers)
+        followers[0].logs("has seen it run on a later copy", 60)
+        serves_nobody(followers, 6)
+        followers[1].stop()
+        shutil.rmtree(followers[1].data)
+        (followers[1].home / "moved").rename(followers[1].data)
+        launch(*(server for server in cluster if not server.is_running()))
+        all_have_the_write(cluster)
+
+
+def back_to_the_originals_beside_the_leader(options):
+    back_to_the_originals(options, True)
+
+
 def a_host_without_its_lines(options):
     with guarded_cluster(options) as cluster:
         first, _, third = cluster
@@ -165,5 +200,6 @@ def a_host_without_its_lines(options):
 
 if __name__ == "__main__":
     CASES = (a_survivor_that_answers, a_survivor_without_weight, a_late_survivor, a_moved_directory,
-             moved_directories, a_host_without_its_lines)
+             moved_directories, back_to_the_originals, back_to_the_originals_beside_the_leader,
+             a_host_without_its_lines)
     run_together(servers.arguments(__doc__).parse_args(), [(each.__name__.replace("_", " "), each) for each in CASES])

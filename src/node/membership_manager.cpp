@@ -191,6 +191,7 @@ RestartCheck::Incumbent MembershipManager::incumbent_of(NodeId id) {
   const auto is_sound = [this](NodeId other) { return is_connected(other) && !node_.gate().may_be_in_doubt(other); };
   RestartCheck::Incumbent incumbent = held_.incumbent(node_.core(), id, has_had_leader_, is_sound);
   incumbent.address = logged_address(current(), id);  // The peer layer replaces it if the member has announced one.
+  incumbent.birth = node_.levels().birth_of(id);
   return incumbent;
 }
 

@@ -21,6 +21,7 @@ constexpr std::size_t hello_bytes = length_end + identity_bytes + 13;
 constexpr std::size_t answer_bytes = length_end + identity_bytes + 1;
 constexpr std::size_t origin_bytes = 17;  // An optional trailer of either message.
 constexpr std::size_t pin_bytes = 4;      // It may follow the origin.
+constexpr std::size_t birth_bytes = 8;    // It may follow the pin.
 constexpr unsigned origin_is_bound = 1;
 constexpr unsigned origin_is_copy = 2;
 constexpr unsigned origin_has_had_leader = 4;
@@ -68,11 +69,15 @@ std::size_t write_trailer(Packer& packer, const Origin& origin, std::uint32_t pi
   packer.write_byte(static_cast<std::uint8_t>((origin.is_bound ? origin_is_bound : 0U) |
                                               (origin.is_copy ? origin_is_copy : 0U) |
                                               (origin.has_had_leader ? origin_has_had_leader : 0U)));
-  if (pinned_level == 0) {
+  if (pinned_level == 0 && origin.birth == 0) {
     return origin_bytes;
   }
   packer.write_fixed32(pinned_level);
-  return origin_bytes + pin_bytes;
+  if (origin.birth == 0) {
+    return origin_bytes + pin_bytes;
+  }
+  packer.write_fixed64(origin.birth);
+  return origin_bytes + pin_bytes + birth_bytes;
 }
 
 Origin read_origin(Unpacker& unpacker, std::size_t bytes_left) {
@@ -87,6 +92,13 @@ Origin read_origin(Unpacker& unpacker, std::size_t bytes_left) {
           .is_bound = (flags & origin_is_bound) != 0,
           .is_copy = (flags & origin_is_copy) != 0,
           .has_had_leader = (flags & origin_has_had_leader) != 0};
+}
+
+void read_trailer(Unpacker& unpacker, Origin& origin, std::uint32_t& pinned_level) {
+  const std::size_t bytes = unpacker.remaining();
+  origin = read_origin(unpacker, bytes);
+  pinned_level = bytes >= origin_bytes + pin_bytes ? unpacker.read_fixed32() : 0;
+  origin.birth = bytes >= origin_bytes + pin_bytes + birth_bytes ? unpacker.read_fixed64() : 0;
 }
 
 VersionRange read_versions(Unpacker& unpacker) {
@@ -202,6 +214,8 @@ std::string_view describe(Verdict verdict) {
       return "an earlier start of this server is still connected";
     case Verdict::copy:
       return "it runs on a copy of a member's data directory, and can join only as a new incarnation";
+    case Verdict::superseded:
+      return "this data directory was moved, and the member has run on the new one since: check dataDir and its mount";
     case Verdict::wanted_anew:
       return "the cluster has removed this data directory and expects the server to set it aside and rejoin";
   }
@@ -277,9 +291,7 @@ Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {
   hello.lane = static_cast<Lane>(unpacker.read_byte());
   hello.connection = unpacker.read_fixed64();
   const bool has_ids = read_extension(unpacker, hello.versions, hello.sender.server, hello.receiver);
-  const bool has_pin = unpacker.remaining() >= origin_bytes + pin_bytes;
-  hello.origin = read_origin(unpacker, unpacker.remaining());
-  hello.pinned_level = has_pin ? unpacker.read_fixed32() : 0;
+  read_trailer(unpacker, hello.origin, hello.pinned_level);
   if (!has_ids || !is_possible_hello(hello)) {
     return corrupt_hello("inconsistent handshake request");
   }
@@ -299,9 +311,7 @@ Result<std::optional<Greeting<HelloAnswer>>> decode_hello_answer(ByteView bytes)
   answer.verdict = static_cast<Verdict>(unpacker.read_byte());
   NodeId no_receiver{};
   const bool has_ids = read_extension(unpacker, answer.versions, answer.sender.server, no_receiver);
-  const bool has_pin = unpacker.remaining() >= origin_bytes + pin_bytes;
-  answer.origin = read_origin(unpacker, unpacker.remaining());
-  answer.pinned_level = has_pin ? unpacker.read_fixed32() : 0;
+  read_trailer(unpacker, answer.origin, answer.pinned_level);
   if (!has_ids || !is_possible_hello(answer.versions, answer.sender)) {
     return corrupt_hello("inconsistent handshake response");
   }

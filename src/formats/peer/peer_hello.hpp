@@ -57,6 +57,8 @@ struct Origin {
   bool is_bound = false;        // The server listens on exactly that address, so no other process does.
   bool is_copy = false;         // The data directory was copied, and the server has had no leader since.
   bool has_had_leader = false;  // The server has had a leader since this process started.
+  // When the directory's identity file was created, or 0 if that is unknown. A file copy is younger than its original.
+  std::uint64_t birth = 0;
 
   friend bool operator==(const Origin&, const Origin&) = default;
 };
@@ -92,6 +94,7 @@ enum class Verdict : std::uint8_t {
   wanted_anew = 10,     // The sender's data directory was removed, and it should rejoin with an empty one.
   contested = 11,       // An earlier process of the sender is connected and may be alive; try again soon.
   copy = 12,            // The sender runs on a copied data directory, and must rejoin as a new incarnation.
+  superseded = 13,      // A copy of the sender's data directory has taken its place in the cluster.
 };
 // Returns a description of the verdict for the logs of both servers.
 [[nodiscard]] std::string_view describe(Verdict verdict);

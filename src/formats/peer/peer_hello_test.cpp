@@ -120,6 +120,7 @@ TEST(peer_hello, carries_the_origin_behind_the_fields_of_the_first_release) {
 
   HelloAnswer of_a_copy = answer;
   of_a_copy.origin.is_copy = true;
+  of_a_copy.origin.birth = 0xB2;
   const auto answered = decode_hello_answer(encoded(of_a_copy));
   ASSERT_TRUE(answered && *answered);
   EXPECT_EQ((*answered)->value, of_a_copy);

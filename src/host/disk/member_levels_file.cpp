@@ -14,7 +14,7 @@ namespace {
 
 constexpr const char* member_levels_name = "member-levels";
 constexpr std::string_view member_levels_magic = "QML1";
-constexpr std::size_t member_levels_bytes_max = 64U << 10;  // This is enough for 1,800 members.
+constexpr std::size_t member_levels_bytes_max = 64U << 10;  // This is enough for 1,400 members.
 
 std::string encode_member_levels(const storage::Identity& own, std::span<const node::ReportedLevel> reports) {
   std::string body;
@@ -27,6 +27,7 @@ std::string encode_member_levels(const storage::Identity& own, std::span<const n
     packer.write_fixed64(report.incarnation.low);
     packer.write_varint(report.level);
     packer.write_varint(report.pin);
+    packer.write_fixed64(report.birth);
   }
   std::string head(member_levels_magic);
   formats::Packer(head).write_fixed64(checksum(body));
@@ -47,7 +48,8 @@ std::vector<node::ReportedLevel> decode_member_levels(ByteView bytes, const stor
     reports.push_back({.server = NodeId{unpacker.read_fixed64()},
                        .incarnation = {.high = unpacker.read_fixed64(), .low = unpacker.read_fixed64()},
                        .level = static_cast<std::uint32_t>(unpacker.read_varint()),
-                       .pin = static_cast<std::uint32_t>(unpacker.read_varint())});
+                       .pin = static_cast<std::uint32_t>(unpacker.read_varint()),
+                       .birth = unpacker.read_fixed64()});
   }
   return unpacker.ok() ? std::move(reports) : std::vector<node::ReportedLevel>();
 }

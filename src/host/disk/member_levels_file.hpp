@@ -1,8 +1,8 @@
 #pragma once
 
-// The file `member-levels` keeps the feature level and the pin that each member has last reported to this server
-// (R-121, docs/internals/formats/data-directory.md). No start depends on it: without it, a server only has to hear from
-// every member before it raises the level.
+// The file `member-levels` keeps the feature level, the pin and the directory that each member has last reported to
+// this server (R-121, R-146, docs/internals/formats/data-directory.md). No start depends on it: without it, a server
+// only has to hear from every member before it raises the level.
 
 #include <cstdint>
 #include <span>

@@ -126,8 +126,10 @@ formats::Verdict PeerAcceptor::admit(const formats::Hello& hello) {
   node::Acquaintance known = table_.acquaintance(peer);
   known.is_wanted = paxos::holds(wanted_, {.id = peer, .incarnation = hello.sender.incarnation});
   formats::Verdict verdict = node::judge_hello(known, hello);
-  if (verdict == formats::Verdict::welcome) {
-    verdict = table_.check_restart(hello.sender, hello.lane, hello.origin);
+  // The original of a moved directory may have a lower start counter than its copy, and needs to be told why.
+  if (verdict == formats::Verdict::welcome || verdict == formats::Verdict::outdated) {
+    const formats::Verdict of_directory = table_.check_restart(hello.sender, hello.lane, hello.origin);
+    verdict = of_directory == formats::Verdict::welcome ? verdict : of_directory;
   }
   if (auto* const sender = table_.find(hello.sender.server); sender && verdict == formats::Verdict::foreign_cluster) {
     sender->foreign_at = clock_.now;
@@ -208,6 +210,7 @@ bool PeerAcceptor::read_hello(Link& link) {
   link.lane = hello.lane;
   link.connection = hello.connection;
   link.announced_address = hello.origin.address;
+  link.birth = hello.origin.birth;
   link.pinned_level = hello.pinned_level;
   table_.open(link, (*greeting)->bytes, hello.sender, formats::within_pin(hello.feature_level, hello.pinned_level),
               hello.versions);

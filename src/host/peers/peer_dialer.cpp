@@ -257,6 +257,7 @@ bool PeerDialer::read_answer(Link& link) {
           raw(link.peer)));
     }
     link.announced_address = answer.origin.address;
+    link.birth = answer.origin.birth;
     link.pinned_level = answer.pinned_level;
     neighbour.reached = link.address;
     table_.open(link, (*greeting)->bytes, answer.sender, formats::within_pin(answer.feature_level, answer.pinned_level),
@@ -281,6 +282,12 @@ bool PeerDialer::read_answer(Link& link) {
   if (answer.verdict == formats::Verdict::copy && !std::exchange(refusals_.is_copy, true)) {
     config_.logger.warning(
         fmt::format("server {} refuses this server, whose data directory is a copy of a member's", raw(link.peer)));
+  }
+  if (answer.verdict == formats::Verdict::superseded && !std::exchange(refusals_.is_superseded, true)) {
+    config_.logger.warning(fmt::format(
+        "this server does not vote, because server {} has seen it run on a later copy of its data directory. Start it "
+        "on that copy. If the copy is lost, start the other voters, and this server resyncs from them",
+        raw(link.peer)));
   }
   if (answer.sender.server == link.peer && answer.sender.incarnation != neighbour.peer.incarnation) {
     neighbour.stranger = answer.sender.incarnation;

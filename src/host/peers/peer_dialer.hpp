@@ -18,6 +18,7 @@ class PeerDialer {
     bool is_wanted_anew = false;
     bool is_removed = false;
     bool is_copy = false;
+    bool is_superseded = false;
   };
 
   PeerDialer(const PeerPortConfig& config, PeerClock& clock, Transport& transport, PeerTable& table,

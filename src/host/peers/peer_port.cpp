@@ -472,6 +472,11 @@ std::uint32_t PeerPort::feature_level_of(NodeId peer) const {
   return link != nullptr ? link->feature_level : 0;
 }
 
+std::optional<std::uint64_t> PeerPort::birth_of(NodeId peer) const {
+  const Link* const link = table_.member_control_link(peer);
+  return link != nullptr ? std::optional(link->birth) : std::nullopt;
+}
+
 std::uint32_t PeerPort::pinned_level_of(NodeId peer) const {
   const Link* const link = table_.member_control_link(peer);
   return link != nullptr ? link->pinned_level : 0;

@@ -47,6 +47,8 @@ class PeerPort {
   [[nodiscard]] bool is_wanted_anew() const { return dialer_.refusals().is_wanted_anew; }
   [[nodiscard]] bool is_removed() const { return dialer_.refusals().is_removed; }
   [[nodiscard]] bool is_refused_as_copy() const { return dialer_.refusals().is_copy; }
+  // Whether a peer has seen this member take part with a later copy of its data directory.
+  [[nodiscard]] bool is_superseded() const { return dialer_.refusals().is_superseded; }
   // Call this when the server knows a leader, which shows that the cluster has accepted the server. Later hellos tell
   // the peers so.
   void note_leader() {
@@ -109,6 +111,8 @@ class PeerPort {
   [[nodiscard]] std::uint64_t announced_address(NodeId peer) const;
   // The highest feature level that the member can read and its pin allows, or 0 if it is not connected.
   [[nodiscard]] std::uint32_t feature_level_of(NodeId peer) const;
+  // The formats::Origin::birth of the member's directory, or nothing if it is not connected.
+  [[nodiscard]] std::optional<std::uint64_t> birth_of(NodeId peer) const;
   // The member's maxFeatureLevel, or 0 if it has none or is not connected.
   [[nodiscard]] std::uint32_t pinned_level_of(NodeId peer) const;
   // The ids in the member's configuration file; null if it is not connected or has reported none.

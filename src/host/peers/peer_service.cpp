@@ -80,7 +80,8 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                          .origin = {.address = node::listed_address(options_.cluster.servers, options_.node),
                                     .last_index = node.core().log().last().index,
                                     .is_bound = !options_.cluster.listens_everywhere,
-                                    .is_copy = storage.directory().is_copy()},
+                                    .is_copy = storage.directory().is_copy(),
+                                    .birth = storage.directory().disk().birth_of(storage.directory().identity_path())},
                          .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
                          .listed = options_.reconfig_enabled ? formats::ListedServers()
                                                              : node::report_of_lines(options_.cluster.servers, groups_),
@@ -113,6 +114,9 @@ void PeerService::receive(MonoTime now) {
     observer_.after_round(round);
     port_.set_wanted(std::move(round.recalled));
     write_log_lines();
+  }
+  if (port_.is_superseded()) {
+    node_.gate().note_superseded();
   }
   const bool has_work = port_.has_work();
   if (has_work) {
@@ -223,7 +227,12 @@ void PeerService::describe_links() {
     node_.mutable_core().set_link(member.id,
                                   {.has_shortcuts = port_.version_of(member.id) >= formats::shortcuts_version,
                                    .is_slow = port_.round_trip_us(member.id) >= options_.slow_round_trip_us});
+    // Without a leader, a copy promises nothing, so the operator may still go back to its original.
+    if (const auto birth = port_.birth_of(member.id); birth && node_.core().leader() != NodeId{}) {
+      node_.levels().set_member_birth(member.id, *birth);
+    }
   }
+  node_.gate().check_connections([this](NodeId peer) { return port_.is_connected(peer); });
 }
 
 void PeerService::write_log_lines() {

@@ -52,6 +52,7 @@ class PeerTable {
     paxos::Incarnation incarnation = {};
     std::uint64_t start = 0;
     std::uint64_t announced_address = 0;
+    std::uint64_t birth = 0;
     std::uint32_t feature_level = 0;
     std::uint32_t pinned_level = 0;
     formats::ListedServers listed = {};

@@ -28,16 +28,16 @@ class HostRulesForLevels : public ::testing::Test {
   Disk disk_;
   const std::vector<node::ReportedLevel> reports_{
       {.server = NodeId{2}, .incarnation = {.high = 6, .low = 7}, .level = 13},
-      {.server = NodeId{3}, .incarnation = {.high = 8, .low = 9}, .level = 11, .pin = 11}};
+      {.server = NodeId{3}, .incarnation = {.high = 8, .low = 9}, .level = 11, .pin = 11, .birth = 4}};
 };
 
 TEST_F(HostRulesForLevels, the_sample_of_version_1_is_read_and_a_damaged_one_is_not) {
   using namespace std::string_literals;
   const std::string sample =
-      "QML1\132\134\032\230\214\153\227\344"
+      "QML1\060\054\316\300\262\007\011\270"
       "\5\0\0\0\0\0\0\0\12\0\0\0\0\0\0\0"
-      "\2\0\0\0\0\0\0\0\6\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\15\0"
-      "\3\0\0\0\0\0\0\0\10\0\0\0\0\0\0\0\11\0\0\0\0\0\0\0\13\13"s;
+      "\2\0\0\0\0\0\0\0\6\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\15\0\0\0\0\0\0\0\0\0"
+      "\3\0\0\0\0\0\0\0\10\0\0\0\0\0\0\0\11\0\0\0\0\0\0\0\13\13\4\0\0\0\0\0\0\0"s;
   const storage::DataDirectory directory = begin(10);
   EXPECT_TRUE(host::renew_member_levels(directory, 0).empty());
   ASSERT_TRUE(storage::write_whole_file(disk_, "data", "member-levels", sample));

@@ -44,11 +44,28 @@ bool FeatureLevels::require_level(std::uint32_t level) {
 }
 
 void FeatureLevels::set_member_level(NodeId member, std::uint32_t level, std::uint32_t pin) {
-  const ReportedLevel report{
-      .server = member, .incarnation = incarnation_in(core_.configuration(), member), .level = level, .pin = pin};
+  const ReportedLevel report{.server = member,
+                             .incarnation = incarnation_in(core_.configuration(), member),
+                             .level = level,
+                             .pin = pin,
+                             .birth = birth_of(member)};
   if (level > 0 && std::exchange(member_levels_[member], report) != report) {
     ++revision_;
   }
+}
+
+void FeatureLevels::set_member_birth(NodeId member, std::uint64_t birth) {
+  const auto heard = member_levels_.find(member);
+  if (heard != member_levels_.end() && std::exchange(heard->second.birth, birth) != birth) {
+    ++revision_;
+  }
+}
+
+std::uint64_t FeatureLevels::birth_of(NodeId member) const {
+  const auto heard = member_levels_.find(member);
+  const bool is_known =
+      heard != member_levels_.end() && heard->second.incarnation == incarnation_in(core_.configuration(), member);
+  return is_known ? heard->second.birth : 0;
 }
 
 std::vector<ReportedLevel> FeatureLevels::reports() const {

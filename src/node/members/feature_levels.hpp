@@ -38,6 +38,10 @@ class FeatureLevels {
   void set_common_level(std::uint32_t level);
   // Records the highest feature level that a member supports, as announced when it connected. 0 is ignored.
   void set_member_level(NodeId member, std::uint32_t level, std::uint32_t pin = 0);
+  // Records the directory on which a connected member runs. It is stored together with the member's level.
+  void set_member_birth(NodeId member, std::uint64_t birth);
+  // Returns what set_member_birth() has recorded for the member's present incarnation, or 0.
+  [[nodiscard]] std::uint64_t birth_of(NodeId member) const;
   // Returns what the members have reported, to be stored for the next start.
   [[nodiscard]] std::vector<ReportedLevel> reports() const;
   // Takes the reports that earlier starts have stored. Call it before any member connects.

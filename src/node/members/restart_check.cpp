@@ -19,6 +19,11 @@ constexpr std::int64_t same_address_wait_ms = 300;
 
 formats::Verdict RestartCheck::judge(std::uint64_t start, const formats::Origin& origin, const Incumbent& incumbent,
                                      std::int64_t election_ms, MonoTime now) {
+  // the original of a moved directory is not in doubt, but lacks all that the member has promised since the
+  // move.
+  if (origin.birth != 0 && origin.birth < incumbent.birth && !origin.is_copy && !origin.has_had_leader) {
+    return incumbent.is_dispensable ? formats::Verdict::copy : formats::Verdict::superseded;
+  }
   if (start <= incumbent.start) {
     return formats::Verdict::welcome;  // Another connection of a process that was admitted.
   }

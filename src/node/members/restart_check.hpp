@@ -25,12 +25,13 @@ class RestartCheck {
     std::optional<MonoTime> heard = {};  // When that process was last heard, if a link to it is still up.
     Index held{};                        // The highest committed index that the member's log is known to have held.
     Index acknowledged{};                // The part of `held` that the member has reported as flushed.
+    std::uint64_t birth = 0;  // The Origin::birth of the directory on which the member has last taken part, or 0.
     // The cluster has had a leader, and the other connected voters that are not in doubt form a quorum.
     bool is_dispensable = false;
   };
 
-  // Checks a greeting with this `start` and `origin`. Returns `welcome`, `copy` or `contested`. After `contested`, the
-  // caller pings the incumbent, and the newcomer tries again.
+  // Checks a greeting with this `start` and `origin`. Returns `welcome`, `copy`, `superseded` or `contested`. After
+  // `contested`, the caller pings the incumbent, and the newcomer tries again.
   [[nodiscard]] formats::Verdict judge(std::uint64_t start, const formats::Origin& origin, const Incumbent& incumbent,
                                        std::int64_t election_ms, MonoTime now);
 

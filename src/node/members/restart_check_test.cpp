@@ -88,6 +88,24 @@ TEST(RestartCheck, refuses_a_detected_copy_if_there_is_a_majority_without_it) {
   }
 }
 
+TEST(RestartCheck, never_admits_the_original_of_a_moved_directory) {
+  formats::Origin original = at_home;
+  original.birth = 100;
+  Member member;
+  member.known.birth = 100;
+  EXPECT_EQ(member.greeted(original), Verdict::welcome) << "its copy has never taken part";
+  member.known.birth = 200;
+  for (const std::uint64_t start : {3U, 8U}) {
+    member.known.is_dispensable = true;
+    EXPECT_EQ(member.greeted(original, 0, start), Verdict::copy);
+    member.known.is_dispensable = false;
+    EXPECT_EQ(member.greeted(original, 0, start), Verdict::superseded);
+  }
+  EXPECT_EQ(member.greeted(at_home), Verdict::welcome) << "a release or a file system without creation times";
+  original.is_copy = true;
+  EXPECT_EQ(member.greeted(original), Verdict::welcome) << "a further move, to a machine whose clock is behind";
+}
+
 TEST(RestartCheck, lets_a_crash_explain_a_shorter_log_at_the_same_address) {
   formats::Origin torn = at_home;
   torn.last_index = Index{39};

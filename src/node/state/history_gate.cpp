@@ -40,6 +40,12 @@ void HistoryGate::disconnected(NodeId peer) {
   peers_.erase(peer);
 }
 
+void HistoryGate::check_connections(const std::function<bool(NodeId)>& is_connected) {
+  for (auto& [id, peer] : peers_) {
+    peer.is_connected = peer.is_connected && is_connected(id);
+  }
+}
+
 // A held acknowledgement must never count for another process, which may have lost the entries.
 void HistoryGate::note_sender(NodeId from, std::uint64_t process, bool is_guest) {
   Peer& peer = peers_[from];
@@ -252,7 +258,7 @@ void HistoryGate::call_roll(std::int64_t passed_us) {
       }
     }
     verdict_ = roll_call_.judge(answers, core_.doubts_copy(), passed_us);
-    if (core_.config().has_leases && roll_call_.age_us() < promise_us_max) {
+    if (is_superseded_ || (core_.config().has_leases && roll_call_.age_us() < promise_us_max)) {
       verdict_.floor = raft::unbounded;
     }
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -27,6 +28,11 @@ class HistoryGate {
 
   void connected(NodeId peer, bool has_standings);
   void disconnected(NodeId peer);
+  // Call this now and then, because the end of a half-open connection is not reported.
+  void check_connections(const std::function<bool(NodeId)>& is_connected);
+  // A peer knows that a copy has taken this directory's place. The server then waits for a leader, without voting
+  //
+  void note_superseded() { is_superseded_ = true; }
   // Call this before each message, because not every connection is reported. `process` identifies the sender's start
   // and data directory. A guest is a server that this log does not list yet, or any longer.
   void note_sender(NodeId from, std::uint64_t process, bool is_guest);
@@ -93,6 +99,7 @@ class HistoryGate {
   MonoTime now_{};
   Term announced_{};  // The newest term in which this server has sent its standing as the leader.
   std::uint64_t sequence_ = 0;
+  bool is_superseded_ = false;
   bool was_in_doubt_ = false;
   // Each election timeout that a peer has reported lately, and when a peer was last known to have it.
   std::map<std::uint64_t, MonoTime> promises_;

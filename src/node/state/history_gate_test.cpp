@@ -172,6 +172,22 @@ TEST_F(Gate, a_voter_that_comes_and_goes_does_not_renew_its_wait) {  // R-142
   }
 }
 
+TEST_F(Gate, a_superseded_directory_does_not_vote) {
+  answers = {{2, same}, {3, same}};
+  gate->note_superseded();
+  run(300);
+  EXPECT_EQ(core->vote_floor(), raft::unbounded);
+}
+
+TEST_F(Gate, a_peer_whose_connection_has_ended_unreported_is_forgotten) {
+  answers[2] = same;
+  run(1);
+  answers.clear();
+  gate->check_connections([](NodeId id) { return id != NodeId{2}; });
+  run(30);
+  EXPECT_TRUE(gate->may_be_in_doubt(NodeId{2}));
+}
+
 TEST_F(Gate, a_peer_counts_as_in_doubt_until_it_says_otherwise) {  // F-706
   EXPECT_TRUE(gate->may_be_in_doubt(NodeId{2}));
   answers = {{2, same}, {3, same}};

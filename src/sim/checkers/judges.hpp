@@ -50,7 +50,8 @@ class Judges : public CheckCounter {
   // Returns the newest committed configuration, followed by all appended configurations that may still commit.
   [[nodiscard]] std::vector<const raft::Configuration*> open_configurations(const raft::Configuration& founding) const;
   // Returns the newest configuration in the log on this server's disk, whether it is committed or not.
-  [[nodiscard]] const raft::Configuration& stored_configuration(NodeId server, const raft::Configuration& founding);
+  // Returns null if that log has none.
+  [[nodiscard]] const raft::Configuration* stored_configuration(NodeId server);
   // Records that the server starts with a new disk, in this term and without a vote.
   void begins_at(NodeId server, Term term) { server_of(server).hard_state.term = server_of(server).newest.term = term; }
   // Records that the disk was replaced with an older copy, so the server may restart without acknowledged data.

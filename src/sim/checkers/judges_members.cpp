@@ -86,16 +86,16 @@ std::vector<const raft::Configuration*> Judges::open_configurations(const raft::
   return open;
 }
 
-const raft::Configuration& Judges::stored_configuration(NodeId server, const raft::Configuration& founding) {
+const raft::Configuration* Judges::stored_configuration(NodeId server) {
   const LogModel& log = durable_log(server);
   for (const auto& [id, configuration] : std::views::reverse(configurations_)) {
-    // The entries that a snapshot has replaced are the committed ones.
+    // An entry that a snapshot has replaced was committed, so it is looked up among the committed entries.
     const std::optional<Position> held = log.at(id.index) ? log.at(id.index) : canon_.at(id.index);
     if (id.index <= log.last() && held && held->term == id.term) {
-      return configuration;
+      return &configuration;
     }
   }
-  return founding;
+  return nullptr;
 }
 
 bool Judges::ignores(std::initializer_list<RuleId> rules) {

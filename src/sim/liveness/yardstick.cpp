@@ -7,7 +7,8 @@
 namespace quorate::sim {
 namespace {
 
-// by design, a sole voter whose file lists further voters serves only once a quorum of them has its data.
+// by design, a sole voter whose file lists further voters serves only once a quorum of the listed voters has the
+// data.
 bool awaits_listed_voters(const Server& server, const raft::Configuration& configuration) {
   const auto lines = server.server_lines(server.deployment());
   return std::ranges::count(configuration.members, raft::MemberRole::voter, &raft::Member::role) == 1 &&
@@ -40,9 +41,11 @@ raft::LogId Yardstick::last_of(NodeId id) const {
   return {.term = log.back().term, .index = log.last()};
 }
 
-// A candidate counts votes by the newest configuration in its own log, and gets those of logs that are not ahead of it.
+// A candidate counts votes by the newest configuration in its own log, and gets the vote of each server whose log is
+// not ahead of the candidate's log.
 bool Yardstick::can_win(const Server& candidate, const MachineSet& core) const {
-  const raft::Configuration& configuration = around_.judges.stored_configuration(candidate.id(), candidate.founding());
+  const raft::Configuration* const stored = around_.judges.stored_configuration(candidate.id());
+  const raft::Configuration& configuration = stored != nullptr ? *stored : candidate.founding();
   const auto votes = [&](NodeId id) {
     return core.contains(id) && is_member(configuration, id) && last_of(id) <= last_of(candidate.id());
   };

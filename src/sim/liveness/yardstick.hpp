@@ -10,8 +10,9 @@ namespace quorate::sim {
 
 // Yardstick decides whether progress is due (I-407): where plain Raft would go on with sound disks, Quorate must.
 //
-// It reads what the simulator has done to the disks and links, and the checkers' own record of each log. It never asks
-// a server whether it has a reason to wait, because a wrong reason would excuse itself.
+// Yardstick reads what the simulator has done to the disks and links, and the checkers' own record of each log. It
+// never asks a server whether it has a reason to wait, because a server that waits by mistake would then pass the
+// check.
 class Yardstick {
  public:
   using Servers = std::vector<std::unique_ptr<Server>>;
@@ -22,8 +23,8 @@ class Yardstick {
   [[nodiscard]] static bool is_sound(const Server& server);
   // Returns whether the servers in `core` can elect one of themselves, and commit, without any other server.
   [[nodiscard]] bool can_go_on(const MachineSet& core) const;
-  // Returns whether the clients of this server of the core are owed a write. They are not if it is no longer a member,
-  // or if it cannot reach a leader outside the core that the others still follow.
+  // Returns whether this server of the core must complete its clients' writes. The server is exempt if it is no longer
+  // a member, or if it cannot reach a leader outside the core that the others still follow.
   [[nodiscard]] bool is_owed_writes(const Server& server) const;
 
  private:
