@@ -1,7 +1,9 @@
 #include "node/members/dropped_voters.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <iterator>
+#include <set>
 
 #include "raft/common/membership.hpp"
 #include "raft/common/quorum.hpp"
@@ -33,15 +35,42 @@ QuorumSystem quorums_in_file(const formats::ListedServers& file) {
   return quorums;
 }
 
-// Returns whether the voters whose files keep the same voters as `file` are a quorum of that file. One file alone may
-// be mistyped, so it counts only in a cluster of two voters, which has no other way to move.
-bool is_agreed_on(const formats::ListedServers& file, const std::vector<NodeId>& voters, const ReachableFiles& files) {
-  const std::vector<NodeId> kept = voters_kept_by(file, voters);
-  std::vector<NodeId> agreeing;
-  std::ranges::copy_if(kept, std::back_inserter(agreeing), [&](NodeId voter) {
-    const formats::ListedServers* const other = reported_file(files, voter);
-    return other != nullptr && voters_kept_by(*other, voters) == kept && other->groups == file.groups;
+// Returns the servers that `file` names as voters, and that do not vote yet.
+std::vector<NodeId> successors_in(const formats::ListedServers& file, const std::vector<NodeId>& voters) {
+  std::vector<NodeId> successors;
+  std::ranges::set_difference(quorums_in_file(file).voters, voters, std::back_inserter(successors));
+  return successors;
+}
+
+bool has_same_list(const formats::ListedServers* other, const formats::ListedServers& file,
+                   const std::vector<NodeId>& voters) {
+  return other != nullptr && voters_kept_by(*other, voters) == voters_kept_by(file, voters) &&
+         other->groups == file.groups;
+}
+
+// Returns the successors in `file` whose own files keep the same voters, and make them voters too.
+std::vector<NodeId> agreeing_successors(const formats::ListedServers& file, const std::vector<NodeId>& voters,
+                                        const ReachableFiles& files) {
+  std::vector<NodeId> successors = successors_in(file, voters);
+  std::erase_if(successors, [&](NodeId id) {
+    const formats::ListedServers* const own = reported_file(files, id);
+    return own == nullptr || !has_same_list(own, file, voters) ||
+           !std::ranges::binary_search(quorums_in_file(*own).voters, id);
   });
+  return successors;
+}
+
+// Returns whether the voters and successors whose files keep the same voters as `file` are a quorum of that file, and
+// include a voter. One file alone may be mistyped, so it counts only in a cluster of two voters, which has no other way
+// to move.
+bool is_agreed_on(const formats::ListedServers& file, const std::vector<NodeId>& voters, const ReachableFiles& files) {
+  std::vector<NodeId> agreeing = voters_kept_by(file, voters);
+  std::erase_if(agreeing, [&](NodeId voter) { return !has_same_list(reported_file(files, voter), file, voters); });
+  if (agreeing.empty()) {
+    return false;
+  }
+  std::ranges::copy(agreeing_successors(file, voters, files), std::back_inserter(agreeing));
+  std::ranges::sort(agreeing);
   return (agreeing.size() > 1 || voters.size() == 2) && quorums_in_file(file).is_quorum(agreeing);
 }
 
@@ -62,6 +91,20 @@ const formats::ListedServers* find_shorter_list(const std::vector<NodeId>& voter
   return found;
 }
 
+// Counts the voters whose files omit `server`, and the successors that agree with such a file.
+std::size_t count_omissions(NodeId server, const std::vector<NodeId>& voters, const ReachableFiles& files) {
+  std::set<NodeId> omitting;
+  for (const NodeId voter : voters) {
+    const formats::ListedServers* const file = reported_file(files, voter);
+    if (file != nullptr && is_known_to_omit(file, server)) {
+      const std::vector<NodeId> successors = agreeing_successors(*file, voters, files);
+      omitting.insert(voter);
+      omitting.insert(successors.begin(), successors.end());
+    }
+  }
+  return omitting.size();
+}
+
 }  // namespace
 
 std::optional<Demotion> find_demotion(const raft::Configuration& current, const ReachableFiles& files) {
@@ -70,7 +113,11 @@ std::optional<Demotion> find_demotion(const raft::Configuration& current, const 
   if (list == nullptr || raft::is_joint(current)) {
     return std::nullopt;
   }
-  Demotion demotion{.kept = voters_kept_by(*list, quorums.voters), .demoted = {}, .groups = {}};
+  Demotion demotion{.kept = voters_kept_by(*list, quorums.voters),
+                    .successors = successors_in(*list, quorums.voters),
+                    .demoted = {},
+                    .promoted = {},
+                    .groups = {}};
   const auto is_kept = [&demotion](NodeId id) { return std::ranges::binary_search(demotion.kept, id); };
   if (quorums.is_quorum([&](NodeId id) { return is_kept(id) && files.contains(id); })) {
     return std::nullopt;
@@ -79,15 +126,24 @@ std::optional<Demotion> find_demotion(const raft::Configuration& current, const 
     const auto lets_it_go = [&](NodeId kept) {
       return !files.contains(kept) || is_known_to_omit(reported_file(files, kept), voter);
     };
+    if (files.contains(voter) && !std::ranges::all_of(demotion.successors, lets_it_go)) {
+      return false;
+    }
     return !is_kept(voter) && (!files.contains(voter) || std::ranges::all_of(demotion.kept, lets_it_go));
   });
   if (demotion.demoted.empty()) {
     return std::nullopt;
   }
-  // Under groups, a demoted voter counts as one that is down. A demotion therefore helps only together with the
-  // groups of the shorter list, which have no place for any other voter.
+  const bool demotes_all = demotion.kept.size() + demotion.demoted.size() == quorums.voters.size();
+  if (demotes_all) {
+    demotion.promoted = agreeing_successors(*list, quorums.voters, files);
+    demotion.promoted.resize(std::min(demotion.promoted.size(), raft::voters_max - demotion.kept.size()));
+  }
+  // The cluster's groups would still count the weight of a demoted voter, as if it were down. So the change
+  // must also switch to the groups in the new files. Those give no group to a dropped voter, and every voter needs one,
+  // so all dropped voters must be demoted at once.
   if (!current.groups.empty()) {
-    if (demotion.kept.size() + demotion.demoted.size() < quorums.voters.size()) {
+    if (!demotes_all) {
       return std::nullopt;
     }
     demotion.groups = list->groups;
@@ -105,8 +161,7 @@ std::vector<NodeId> needed_dropped_voters(const raft::Configuration& current, co
   const std::optional<Demotion> due = find_demotion(current, files);
   std::vector<NodeId> dropped;
   std::ranges::copy_if(voters, std::back_inserter(dropped), [&](NodeId voter) {
-    const auto omits_it = [&](NodeId other) { return is_known_to_omit(reported_file(files, other), voter); };
-    return 2 * std::ranges::count_if(voters, omits_it) >= std::ssize(voters) ||
+    return 2 * count_omissions(voter, voters, files) >= voters.size() ||
            (due && std::ranges::binary_search(due->demoted, voter));
   });
   const auto remains = [&](NodeId id) { return files.contains(id) && !std::ranges::binary_search(dropped, id); };

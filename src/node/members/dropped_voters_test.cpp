@@ -144,6 +144,41 @@ TEST(DroppedVoters, the_files_of_observers_do_not_count) {
   expect_demoted(watched, "123");
 }
 
+// Servers 1 to 5 are the old hosts. Of the new hosts, 6 and 7 vote, and the others are observers.
+VoterFiles large_move(std::initializer_list<std::string_view> texts) {
+  VoterFiles cluster(texts);
+  for (raft::Member& member : cluster.current.members) {
+    member.role = raw(member.id) <= 7 ? raft::MemberRole::voter : raft::MemberRole::learner;
+  }
+  return cluster;
+}
+
+constexpr std::string_view nine = "123456789";
+
+TEST(DroppedVoters, observers_that_the_shorter_list_names_as_voters_count_and_are_promoted) {
+  VoterFiles cluster = large_move({nine, nine, nine, nine, nine, "6789", "6789", "6789", "6789"});
+  expect_demoted(cluster, "12345");
+  EXPECT_EQ(digits_of(find_demotion(cluster.current, cluster.files()).value().promoted), "89");
+
+  cluster.reports[NodeId{9}].observers = ids_in("9");
+  EXPECT_EQ(digits_of(find_demotion(cluster.current, cluster.files()).value().promoted), "8");
+}
+
+TEST(DroppedVoters, the_forgotten_file_of_a_successor_keeps_the_running_voters) {
+  VoterFiles cluster = large_move({nine, nine, nine, nine, nine, "6789", "6789", "6789", nine});
+  EXPECT_EQ(cluster.demoted(), "");
+  cluster.reports.erase(NodeId{1});
+  EXPECT_EQ(cluster.demoted(), "1");
+  EXPECT_EQ(digits_of(find_demotion(cluster.current, cluster.files()).value().promoted), "");
+}
+
+TEST(DroppedVoters, the_files_of_successors_count_for_the_report_when_no_demotion_is_due) {
+  constexpr std::string_view five = "12345";
+  const VoterFiles cluster = large_move({five, five, five, five, five, "6789", "6789", "6789", "6789"});
+  EXPECT_EQ(cluster.demoted(), "");
+  EXPECT_EQ(cluster.needed(), "1234567");
+}
+
 TEST(DroppedVoters, the_cluster_needs_them_during_joint_consensus) {
   VoterFiles cluster{six, six, six, "456", "456", "456"};
   cluster.current.outgoing = ids_in(six);

@@ -104,12 +104,20 @@ void Listings::note_demotion(const raft::Configuration& current, const Reachable
     const auto since = unlinked_since_.find(id);
     return since != unlinked_since_.end() && now < after_ms(since->second, kept_voter_restart_ms);
   };
-  const bool spares_running = is_reloading_ && now < after_ms(*dropped_since_, leaving_voter_notice_ms);
+  // The running voters stay until their successors can take over, so that the cluster never rests on too few voters.
+  const bool is_successor_behind =
+      std::ranges::any_of(demotion_->promoted, [this](NodeId id) { return !caught_up_.contains(id); });
+  const bool spares_running =
+      is_successor_behind || (is_reloading_ && now < after_ms(*dropped_since_, leaving_voter_notice_ms));
   const auto spared =
       std::erase_if(demotion_->demoted, [&](NodeId id) { return spares_running && files.contains(id); });
+  if (spared > 0) {
+    demotion_->promoted.clear();
+  }
   const bool is_partial_under_groups = spared > 0 && !current.groups.empty();
   if (demotion_->demoted.empty() || is_partial_under_groups ||
-      std::ranges::any_of(demotion_->kept, may_be_restarting)) {
+      std::ranges::any_of(demotion_->kept, may_be_restarting) ||
+      std::ranges::any_of(demotion_->successors, may_be_restarting)) {
     demotion_.reset();
   }
 }
@@ -164,17 +172,24 @@ std::optional<Listings::DemotionStep> Listings::demote_dropped(const raft::Confi
   }
   Joiners::Step step{.target = current.members, .words = {}, .is_warning = true};
   std::string ids;
+  std::string promoted_ids;
   for (raft::Member& member : step.target) {
     const auto line = parse_line(member.id, member.address);
     if (line && std::ranges::binary_search(demotion_->demoted, member.id)) {
       set_observer(member, *line, true);
       append_item(ids, std::to_string(raw(member.id)));
+    } else if (line && std::ranges::binary_search(demotion_->promoted, member.id)) {
+      set_observer(member, *line, false);
+      append_item(promoted_ids, std::to_string(raw(member.id)));
     }
   }
   if (ids.empty()) {
     return std::nullopt;
   }
   step.words = "making observers of the voters that the other voters' configuration files have dropped: server " + ids;
+  if (!promoted_ids.empty()) {
+    step.words += "; making voters of the observers that replace them: server " + promoted_ids;
+  }
   return DemotionStep{.step = std::move(step), .groups = demotion_->groups};
 }
 

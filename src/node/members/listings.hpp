@@ -78,7 +78,8 @@ class Listings {
     Joiners::Step step;
     QuorumGroups groups;
   };
-  // Returns the change that makes observers of the dropped voters on which the cluster depends.
+  // Returns the change that makes observers of the dropped voters on which the cluster depends, and voters of the
+  // observers that replace them.
   [[nodiscard]] std::optional<DemotionStep> demote_dropped(const raft::Configuration& current) const;
 
   // Returns the change that gives one member the role on which all configuration files agree, or nullopt if none is

@@ -299,6 +299,22 @@ TEST_F(MoveToNewHosts, the_old_hosts_become_observers_in_one_change_and_vote_aga
   EXPECT_EQ(changes(), (Steps{"ovovvv", "ovvvvv"})) << "another leader promotes server 1";
 }
 
+TEST_F(MoveToNewHosts, a_listed_observer_is_promoted_in_the_same_change_once_it_has_caught_up_and_stays_a_voter) {
+  current.members.clear();
+  start("vvvvvo", "vvvvvo");
+  const formats::ListedServers all_voting{.ids = new_hosts.ids, .observers = std::vector<NodeId>()};
+  reports[4].listed = reports[5].listed = &all_voting;
+  EXPECT_EQ(demoted_within(10'000), "") << "server 6 still has its old file";
+  reports[6] = {};
+  EXPECT_EQ(demoted_within(4000), "") << "server 6 restarts";
+  reports[6] = reports[5];
+  reports[6].has_caught_up = false;
+  EXPECT_EQ(demoted_within(10'000), "");
+  reports[6].has_caught_up = true;
+  EXPECT_EQ(demoted_within(0), "ooovvv");
+  EXPECT_EQ(changes(), Steps{}) << "the old hosts' files still list server 6 as an observer";
+}
+
 TEST_F(MoveToNewHosts, a_restarting_new_host_is_awaited_for_five_seconds) {
   reports[6] = {};
   EXPECT_EQ(demoted_within(4900), "");

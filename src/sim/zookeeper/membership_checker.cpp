@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <iterator>
 #include <utility>
 
 #include "node/common/server_list.hpp"
@@ -136,8 +137,10 @@ void MembershipChecker::check_role_change(const MembershipChange& change) const 
   }
 }
 
-// without the agreement of all files, a voter loses its vote only if the files of two remaining voters, or of
-// the only other voter, omit it. While it is reachable, no reachable voter of their list may list it.
+// without the agreement of all files, a voter loses its vote only if the file of a remaining voter omits it.
+// Unless that is the only other voter, a second file must omit it too: that of a voter, or of an observer that is
+// listed as a voter. While it is reachable, no reachable voter of their list may list it. An observer gains a vote in
+// the same change only if its own file and that of a remaining voter say so.
 void MembershipChecker::check_demotion(const MembershipChange& change) const {
   if (change.kind != MembershipChange::Kind::demotion) {
     return;
@@ -147,18 +150,44 @@ void MembershipChecker::check_demotion(const MembershipChange& change) const {
   };
   const std::vector<NodeId> before = raft::incoming_quorums({.members = members_before_round_}).voters;
   const std::vector<NodeId> after = raft::incoming_quorums({.members = change.target}).voters;
+  const auto names_voter = [this](NodeId reader, NodeId id) {
+    const formats::ServerLine* const line = node::find_line(server(reader).peers().listed(), id);
+    return line != nullptr && !line->observer;
+  };
+  // The checker reads a file from the running process. The leader may still act on the report of a process that has
+  // just stopped, so the checker assumes that the file of a stopped server allows the change.
+  const auto may_name_voter = [&](NodeId reader, NodeId id) {
+    return !server(reader).is_serving() || names_voter(reader, id);
+  };
+  std::vector<NodeId> remaining;
+  std::ranges::set_intersection(before, after, std::back_inserter(remaining));
+  std::vector<NodeId> successors;
+  for (const raft::Member& member : members_before_round_) {
+    if (member.role == raft::MemberRole::voter) {
+      continue;
+    }
+    if (may_name_voter(member.id, member.id) &&
+        std::ranges::any_of(remaining, [&](NodeId reader) { return may_name_voter(reader, member.id); })) {
+      successors.push_back(member.id);
+    } else if (std::ranges::binary_search(after, member.id) && around_.judges.checks("R-425")) {
+      around_.judges.violate(
+          "R-425", fmt::format("server {} is promoted although the files do not list it as a voter", raw(member.id)));
+    }
+  }
   for (const NodeId voter : before) {
     if (std::ranges::binary_search(after, voter)) {
       continue;
     }
-    // A file can be read only while its process runs. One that has just ended may have reported either way.
     const auto may_omit_it = [&](NodeId other) { return !server(other).is_serving() || !lists(other, voter); };
     const auto keeps_it = [&](NodeId other) {
       return is_linked(other) && lists(other, voter) &&
              std::ranges::all_of(after, [&](NodeId reader) { return !is_linked(reader) || lists(reader, other); });
     };
-    if (around_.judges.checks("R-425") && (std::ranges::count_if(after, may_omit_it) < (before.size() == 2 ? 1 : 2) ||
-                                           (is_linked(voter) && std::ranges::any_of(after, keeps_it)))) {
+    const auto omitting_voters = std::ranges::count_if(remaining, may_omit_it);
+    const bool is_dropped =
+        omitting_voters > 0 &&
+        (before.size() == 2 || omitting_voters + std::ranges::count_if(successors, may_omit_it) > 1);
+    if (around_.judges.checks("R-425") && (!is_dropped || (is_linked(voter) && std::ranges::any_of(after, keeps_it)))) {
       around_.judges.violate(
           "R-425", fmt::format("server {} is demoted although the remaining voters have not dropped it", raw(voter)));
     }
