@@ -53,6 +53,7 @@ class Diagnosis {
   // Whether the server can run as the member that the newest log names.
   [[nodiscard]] bool is_member(const ServerRow& row) const;
   [[nodiscard]] bool is_logged_quorum(const std::vector<NodeId>& servers) const;
+  [[nodiscard]] bool can_start_copies() const;
   [[nodiscard]] bool is_outvoting_barred() const;
   [[nodiscard]] bool has_only_run_apart() const;
   [[nodiscard]] bool has_listed_quorum() const { return is_listed_quorum(where(&ServerRow::is_voter)); }
@@ -112,7 +113,7 @@ Step Diagnosis::apply_rules() const {
   return go_on(source_);
 }
 
-// Once a server holds the rescued data, the other rules complete the work.
+// Returns a step if servers keep aborting at one entry. Once a server holds rescued data, the ordinary rules apply.
 std::optional<Step> Diagnosis::escape_abort() const {
   const std::optional<formats::Abort> abort = find_repeated_abort(rows_);
   if (!abort || is_serving() || sides_.size() != 1 || std::ranges::any_of(rows_, &ServerRow::is_restored)) {
@@ -138,8 +139,9 @@ std::optional<Step> Diagnosis::step_at(const formats::Abort& abort) const {
   if (std::ranges::any_of(rows_, [&](const ServerRow& row) { return is_kept(row) && has_applied(row, abort); })) {
     return step_for(Kind::read_log, is_stuck);
   }
-  // Only a start shows whether a server can apply the entry, in which case it may have acknowledged later writes. While
-  // a change of the members is pending, the cluster can take writes, so the logs are compared once they cannot grow.
+  // A stopped server is started to see whether it can apply the entry, because it may then have acknowledged later
+  // writes. If the aborts come during a change of the members, the cluster can still take writes, so the servers are
+  // stopped before their logs are compared.
   const bool is_applying = abort.work == formats::Abort::Work::applying;
   const auto is_untried = [&](const ServerRow& row) { return may_get_past(row) && row.state == State::stopped; };
   std::optional<Step> step = remove_obstacle();
@@ -176,9 +178,36 @@ std::optional<Step> Diagnosis::remove_obstacle() const {
 std::optional<Step> Diagnosis::start_members() const {
   const bool is_replacing = !is_serving() && source_ && source_->kind == Source::Kind::directory &&
                             row_at(rows_, source_->server).is_restored();
+  const bool starts_copies = can_start_copies();
   return step_for(Kind::start, [&](const ServerRow& row) {
-    return row.state == State::stopped && is_member(row) && !row.is_file_copy && sides_.size() == 1 && !is_replacing;
+    return row.state == State::stopped && is_member(row) && (starts_copies || !row.is_file_copy) &&
+           sides_.size() == 1 && !is_replacing;
   });
+}
+
+// Copied directories vote as soon as all voters answer, and then elect the most up-to-date log. Returns whether
+// all voters can answer, and no observer, journal, backup or data that was set aside has later writes than that log.
+bool Diagnosis::can_start_copies() const {
+  if (!source_ || voter_sets_.empty() || is_serving() || std::ranges::any_of(rows_, &ServerRow::is_restored) ||
+      std::ranges::count(rows_, State::not_seen, &ServerRow::state) > 0) {
+    return false;
+  }
+  const std::vector<NodeId> intact =
+      where([this](const ServerRow& row) { return row.is_voter && is_member(row) && row.damage == Damage::none; });
+  const auto is_intact = [&intact](NodeId id) { return has_id(intact, id); };
+  const auto is_missing = [&](const ServerRow& row) { return row.is_voter && !is_intact(row.server); };
+  const auto are_all_intact = [&](const formats::LoggedVoters& voters) {
+    return std::ranges::all_of(voters.members, is_intact, &formats::LoggedVoter::id);
+  };
+  const auto has_every_write = [&](const ServerRow& holder) {
+    const auto has_later_journal = [&holder](const ServerRow& row) {
+      return row.end.cluster == holder.end.cluster && row.journal.last_zxid > holder.end.zxid;
+    };
+    return is_intact(holder.server) && covers(holder.end, source_->end) &&
+           std::ranges::none_of(rows_, has_later_journal);
+  };
+  return std::ranges::none_of(listed_, is_missing) && std::ranges::all_of(voter_sets_, are_all_intact) &&
+         std::ranges::any_of(rows_, has_every_write);
 }
 
 std::optional<Step> Diagnosis::look() const {
@@ -206,7 +235,7 @@ std::optional<Step> Diagnosis::trust_quorum() const {
              : std::nullopt;
 }
 
-// Whether these servers are a quorum of each set of voters in the log, none of which has only one voter.
+// Whether these servers are a quorum of each set of voters in the log. A set with a single voter yields false.
 bool Diagnosis::is_logged_quorum(const std::vector<NodeId>& servers) const {
   return !voter_sets_.empty() && std::ranges::all_of(voter_sets_, [&servers](const formats::LoggedVoters& voters) {
     return voters.members.size() > 1 && voters.quorums().is_quorum(servers);

@@ -105,6 +105,47 @@ TEST_F(Rows, a_copy_beside_a_lost_voter_has_a_way_on) {  // R-143
   EXPECT_TRUE(next_step(rows, said).copies.empty()) << "the copy would still have no quorum";
 }
 
+// All three directories were moved, and the servers are stopped.
+class Copies : public Rows {
+ protected:
+  Copies() {
+    for (ServerRow& row : rows) {
+      row.is_file_copy = true;
+      row.state = ServerRow::State::stopped;
+    }
+  }
+};
+
+TEST_F(Copies, are_started_if_every_voter_has_its_own_directory) {
+  said.mounts_checked.clear();
+  said.backup = rows[0].end;
+  EXPECT_EQ(kind(), start);
+  EXPECT_EQ(next_step(rows, said).servers.size(), 3U);
+  rows[0].state = rows[1].state = ServerRow::State::waiting;
+  EXPECT_EQ(kind(), start);
+  EXPECT_EQ(next_step(rows, said).servers, std::vector<NodeId>{NodeId{3}});
+  rows[2].state = ServerRow::State::waiting;
+  rows[2].idle_timeouts = 0;
+  EXPECT_EQ(kind(), Step::Kind::wait);
+}
+
+TEST_F(Copies, are_not_started_while_a_voter_is_gone_or_damaged) {
+  said.gone = {NodeId{3}};
+  EXPECT_EQ(kind(), go_on);
+  said.gone.clear();
+  rows[2].damage = ServerRow::Damage::unusable;
+  EXPECT_EQ(kind(), go_on);
+}
+
+TEST_F(Copies, are_not_started_if_later_writes_exist_elsewhere) {
+  const DataEnd later{.cluster = 7, .term = Term{2}, .index = Index{60}, .zxid = 60};
+  said.backup = later;
+  EXPECT_EQ(kind(), go_on);
+  said.backup.reset();
+  rows[1].aside = later;
+  EXPECT_EQ(kind(), go_on);
+}
+
 // Servers 1 and 2 have aborted twice at entry 40, and server 3 waits for them.
 class Aborts : public Rows {
  protected:
