@@ -159,7 +159,7 @@ def the_cluster_moves_to_new_hosts(options):
     with cluster_with_data(options, 6) as cluster:
         old, new = list(cluster)[:3], list(cluster)[3:]
 
-        # If each half drops the other, nothing says which one is to stay.
+        # If each half drops the other, nothing says which half is to stay.
         for member in cluster:
             member.stop()
         write_lines(cluster, old, (1, 2, 3))

@@ -61,7 +61,7 @@ def one_pin_holds_the_cluster(options):
 
 
 def the_first_rule_with_a_member_away(options):
-    """Server 2 has lost what the members reported, and server 1 has not."""
+    """Server 2 has lost the feature levels that the members reported, and server 1 still has them."""
     with running(trio(options, {"forceSync": "no"})) as cluster:
         knowing, forgetful, away = cluster
         for member in cluster:

@@ -253,7 +253,7 @@ int change(const Target& target, const zk::Reconfig& asked) {
   if (members) {
     return show_members(members->bytes);
   }
-  // A server refuses a reconfig that needs a higher feature level like any other invalid one.
+  // A reconfig that needs a higher feature level gets the same error code as any invalid reconfig.
   const std::string obstacles = members.error().code == zk::Code::bad_arguments
                                     ? formats::level_obstacles(formats::groups_level, read_level_limits(*session))
                                     : "";

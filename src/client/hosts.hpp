@@ -36,7 +36,7 @@ class HostList {
   // Adds new members and drops former ones. Servers from the connect string that the configuration never listed are
   // kept, since they may be aliases of members. Returns false if the current server was dropped.
   bool follow(std::vector<Endpoint> members, Prng& prng);
-  // Takes back the servers from the connect string that follow() has dropped, until the next call of follow().
+  // Puts the servers of the connect string that follow() has dropped back on the list, until follow() is called again.
   void recall_given();
 
   [[nodiscard]] const std::vector<Endpoint>& all() const { return ring_; }

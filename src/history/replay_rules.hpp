@@ -21,7 +21,7 @@ struct ReplayRules {
 // The rules that a server stores on disk for its next start.
 struct StoredReplayRules {
   std::uint64_t incarnation = 0;  // The incarnation of the data directory.
-  std::uint64_t start = 0;        // The start counter of the server start that wrote the rules.
+  std::uint64_t start = 0;        // The server's start counter at the time when it wrote the rules.
   ReplayRules rules{};
 
   // Whether the start with the counter `last_run`, or a later start of the same directory, has stored these rules.

@@ -121,7 +121,7 @@ class BlockSearch {
     }
     const std::size_t block = first_block_without([this](const auto& span) { return span.end() <= page_.next; });
     if (block == blocks_.block_count()) {
-      // A query by time may start just where the blocks in memory begin. Nothing is missing then.
+      // A query by time may start just where the blocks in memory begin. In that case the history has no gap.
       return page_.next < zk::Position{.zxid = bounds_.resumes} && stop_at_gap(bounds_.resumes);
     }
     const wire::JournalSpan span = blocks_.span_of(block);

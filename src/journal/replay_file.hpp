@@ -18,9 +18,9 @@ namespace quorate::journal {
 // On success the file is durable. The directory must exist.
 Result<void> write_replay_rules(storage::Disk& disk, const std::string& directory,
                                 const history::StoredReplayRules& stored);
-// Call this before a start opens the log. If the stored rules are current, it stores them again in the name of this
-// start, tightened by the `present` settings. So they stay current wherever the start is interrupted. After a failure
-// they count as outdated, which is safe.
+// Call this before the starting server opens its log. If the stored rules are current, this function tightens them by
+// the `present` settings and stores them with the new start counter. The rules therefore stay current even if the start
+// is interrupted. If the write fails, the rules count as outdated, which is safe.
 void renew_replay_rules(storage::Disk& disk, const std::string& directory, const history::StoredReplayRules& present,
                         std::uint64_t last_run);
 

@@ -113,7 +113,8 @@ Advice Adviser::advise() {
   return advice_;
 }
 
-// The way that keeps the cluster comes first. Only the operator knows whether its condition holds.
+// Trusting the copied directories keeps the cluster, so this advice comes first. Only the operator knows whether the
+// copies are current.
 void Adviser::offer_trust() {
   if (step_.copies.empty()) {
     return;

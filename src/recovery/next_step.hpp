@@ -53,9 +53,10 @@ struct Step {
   std::vector<NodeId> witnesses{};
   // The servers that are said to be gone, if they are a quorum. They must never start with their data again.
   std::vector<NodeId> fenced{};
-  // If it is set, the step is taken because servers keep aborting at this entry.
+  // The entry at which servers keep aborting, if those aborts are the reason for the step.
   std::optional<formats::Abort> abort{};
-  // The step is not needed if these copies are current, which only the operator can know.
+  // These servers have copied directories. The step is not needed if the copies are current, which only the operator
+  // can know.
   std::vector<NodeId> copies{};
 };
 

@@ -33,8 +33,8 @@ bool has_applied(const ServerRow& row, const formats::Abort& abort) {
          (row.applied >= abort.entry || row.journal.last_zxid >= zxid_of_entry(row, abort.entry));
 }
 
-// Each stuck server has every earlier entry. The most up-to-date log is taken, because `rescue` keeps all of it if it
-// can apply the entry after all.
+// Each stuck server has all entries before the fatal entry. The most up-to-date log is chosen, because `rescue` keeps
+// the whole log if the fatal entry turns out to be harmless.
 Source source_before(const ServerRows& rows, const formats::Abort& abort) {
   const ServerRow* best = nullptr;
   for (const ServerRow& row : rows) {

@@ -14,7 +14,7 @@ namespace quorate::recovery {
 [[nodiscard]] bool is_stuck_at(const ServerRow& row, const formats::Abort& abort);
 // Whether the server is known to have applied the entry that others cannot apply.
 [[nodiscard]] bool has_applied(const ServerRow& row, const formats::Abort& abort);
-// Returns the log of a stuck server, without the entry and all that follows it. Some server must be stuck.
+// Returns the log of a stuck server, cut off before the entry of `abort`. At least one server must be stuck.
 [[nodiscard]] Source source_before(const ServerRows& rows, const formats::Abort& abort);
 
 }  // namespace quorate::recovery

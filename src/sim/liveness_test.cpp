@@ -25,7 +25,8 @@ TEST(World, a_quorum_goes_on_alone_in_every_program) {  // F-003, I-407
   }
 }
 
-// Each flush takes longer than the bound, so the servers do wait for a reason. The checker must not accept that.
+// Each flush takes 60 s, which is longer than the time that I-407 allows for a write. The checker must report a
+// violation, even though the slow disks explain the delay.
 TEST(World, a_quorum_that_takes_no_write_in_time_is_a_violation) {  // I-407, I-504
   Plan plan = make_plan(1, PlanOptions{.profile = "calm", .servers = 3, .seconds = 1});
   plan.knobs.is_calm = false;

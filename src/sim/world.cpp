@@ -82,7 +82,7 @@ World::~World() {
   network_.shut_down();
 }
 
-// Runs the next event, unless it is after `end`. Returns whether it did.
+// Runs the next event, unless it is after `end`. Returns whether an event ran.
 bool World::step(MonoTime end) {
   if (judges_.violation() || scheduler_.steps() >= steps_max_ || !scheduler_.step(end)) {
     return false;

@@ -31,7 +31,7 @@ Traced trace(const Plan& plan) {
   return traced;
 }
 
-// For tests that count leaders, because a liveness trial may cost further ones.
+// Tests that count leaders turn the liveness trial off, because the trial may cause further elections.
 Plan without_trial(Plan plan) {
   plan.knobs.heals_quorum_first = false;
   return plan;

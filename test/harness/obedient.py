@@ -50,7 +50,7 @@ class Operator:
         raise Failure("the steps do not end")
 
     def trust_copies(self, paragraphs):
-        """Takes the step's first way if its condition holds, and returns whether it did."""
+        """Follows the advice to trust a copy if the directory was only moved. Returns whether any copy was trusted."""
         has_trusted = False
         while offer := re.match(r"\s*Only if the directory of server (\d+)", paragraphs[0]):
             command = paragraphs.pop(0).partition("\n        ")[2]

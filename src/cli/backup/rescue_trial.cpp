@@ -28,7 +28,7 @@ Result<Index> find_fatal_entry(const recovery::Environment& environment, recover
   if (child < 0 || ::waitpid(child, &status, 0) != child) {
     return failure(ErrorCode::io, "cannot try the log in a child process: " + std::generic_category().message(errno));
   }
-  // Any other end, such as a kill for lack of memory, says nothing about the entry.
+  // If the child ends in another way, such as a kill for lack of memory, the entry may not be the cause.
   const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   const bool has_crashed = signal == SIGABRT || signal == SIGSEGV || signal == SIGFPE || signal == SIGILL;
   return has_crashed ? record->abort.entry : Index{};

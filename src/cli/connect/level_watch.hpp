@@ -26,7 +26,8 @@ class LevelWatch {
   std::optional<std::uint32_t> before_;
 };
 
-// Returns what keeps the feature level from rising, as far as the session's server tells it in time.
+// Asks the session's server which members keep the feature level from rising. The list is empty if no answer comes in
+// time.
 [[nodiscard]] std::vector<formats::LevelLimit> read_level_limits(const zk::Client& session);
 
 }  // namespace quorate::cli

@@ -11,8 +11,8 @@
 
 namespace quorate::cli::status {
 
-// Returns the exit code: 1 if the cluster has no quorum, has one only with voters that other voters' files have
-// dropped, or the servers belong to different clusters.
+// Returns the exit code: 1 if the cluster has no quorum, if the quorum depends on voters that other voters'
+// configuration files no longer list, or if the servers belong to different clusters.
 [[nodiscard]] int run_status(const ConnectionOptions& connection, bool json);
 
 // Prints the members in `config`, the text of /zookeeper/config. Members without a client port in `config` are reached

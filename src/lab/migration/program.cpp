@@ -377,8 +377,8 @@ class SwitchRun {
     quorate_writes_ = 0;
   }
 
-  // I-407: a switch needs all of Quorate's servers. From the take-over on, a quorum must do, while each of the others
-  // is cut off in one direction or in both.
+  // I-407: a switch needs all of Quorate's servers. From the take-over on, a quorum must be enough, even while each
+  // other server is cut off in one direction or in both.
   void go_on_with_a_quorum() {
     if (!cluster().has_taken_over()) {
       return;

@@ -62,7 +62,8 @@ void ChangeDriver::on_configuration() {
     }
   }
   forget_returned();
-  // A request to join must not outlive the tombstone of its directory, which may be pruned.
+  // A removed directory's request to join is dropped now, because the tombstone that bars the directory may be pruned
+  // later.
   std::erase_if(candidates_, [this](const auto& each) {
     return std::ranges::binary_search(state_.configuration().removed,
                                       raft::RemovedMember{each.first, each.second.high, each.second.low});

@@ -23,8 +23,8 @@ const std::vector<QuorumSystem>& newest_voters(const RollCall::Answers& answers)
   return std::ranges::max_element(answers, {}, rank)->second->voters;
 }
 
-// Returns whether the connected servers are a quorum of the voters that any of them knows. The newest configuration
-// need not be the one that elects, because an election may still drop it.
+// Returns whether the connected servers are a quorum in the configuration of any connected server. Older configurations
+// count too, because a new leader may still discard the newest configuration.
 bool has_any_quorum(const RollCall::Answers& answers) {
   const auto is_connected_quorum = [&answers](const QuorumSystem& set) {
     std::vector<NodeId> connected = set.voters;

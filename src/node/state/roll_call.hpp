@@ -32,7 +32,7 @@ class RollCall {
  private:
   struct Voter {
     std::int64_t unanswered_us = 0;  // How long it has been connected without an answer.
-    std::int64_t preferred_us = 0;   // How long it has answered while some server could have been elected.
+    std::int64_t preferred_us = 0;   // How long this voter has answered while some server could have been elected.
   };
 
   // Returns the position that a candidate must reach because of this voter.
@@ -40,7 +40,7 @@ class RollCall {
 
   std::int64_t election_us_;
   std::int64_t age_us_ = 0;
-  std::map<NodeId, Voter> voters_;  // Nothing is forgotten, or a voter that comes and goes could renew its wait.
+  std::map<NodeId, Voter> voters_;  // Entries stay, so that a voter cannot reset its timers by reconnecting.
 };
 
 }  // namespace quorate::node

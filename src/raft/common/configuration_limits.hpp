@@ -1,6 +1,6 @@
 #pragma once
 
-// The limits of a configuration that its stored form has too. A leader appends no configuration that exceeds them.
+// A configuration that exceeds these limits cannot be stored, so a leader never appends such a configuration.
 
 #include <cstddef>
 

@@ -43,9 +43,9 @@ bool same_incarnation(const Member& member, const RemovedMember& removed) {
 // tombstones for one id, a new tombstone replaces the one with the lowest incarnation, which need not be the oldest.
 constexpr std::ptrdiff_t tombstones_a_server = 16;
 
-// Makes space for the tombstone of `member` among the earlier ones. `reserved` counts this one, and the others that the
-// same change adds. Tombstones have no age, so in a full list the member's random incarnation picks the one that goes.
-// Any fixed order would always drop some servers' tombstones first.
+// Makes space for the tombstone of `member` in `earlier`. `reserved` is the number of tombstones that the change adds,
+// including that of `member`. Tombstones do not record their age, so if the list is full, the member's random
+// incarnation selects the tombstone to drop. Any fixed order would always drop some servers' tombstones first.
 void make_space(std::vector<RemovedMember>& earlier, const Member& member, std::size_t reserved) {
   if (std::ranges::count(earlier, member.id, &RemovedMember::id) >= tombstones_a_server) {
     earlier.erase(std::ranges::find(earlier, member.id, &RemovedMember::id));
@@ -57,7 +57,8 @@ void make_space(std::vector<RemovedMember>& earlier, const Member& member, std::
 }
 
 // Returns the tombstones of `current`, and new ones for the data directories that `members` no longer has. A joint
-// configuration already has space for its leaving voters, because a leader of 0.6.0 may end it, and does not prune.
+// configuration already has space for the tombstones of its leaving voters, because a leader that runs release 0.6.0
+// may complete the change, and that release never drops tombstones.
 std::vector<RemovedMember> removed_after(const Configuration& current, const std::vector<Member>& members) {
   std::vector<RemovedMember> removed = current.removed;
   std::vector<RemovedMember> added;

@@ -111,7 +111,7 @@ TEST(Membership, a_joint_configuration_has_space_for_the_tombstones_of_its_leavi
   before.members.push_back(member(6, MemberRole::learner));
   const Configuration joint = first_step(before, configuration_of(0b00111).members);
   EXPECT_EQ(joint.removed.size(), tombstones_max - 2);
-  // A leader of 0.6.0 leaves no space.
+  // A leader that runs release 0.6.0 reserves no space for the tombstones.
   for (const Configuration& each :
        {joint, with_all_tombstones({.members = joint.members, .outgoing = joint.outgoing})}) {
     const Configuration after = after_joint(each);

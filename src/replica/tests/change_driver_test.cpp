@@ -7,7 +7,7 @@
 namespace quorate::replica {
 namespace {
 
-// The core's configuration has no tombstone, as after a later removal has pruned it.
+// The core's configuration has no tombstone for the removed directory, as if a later removal had pruned that tombstone.
 TEST(ChangeDriver, a_request_to_join_does_not_outlive_the_removal_of_its_directory) {
   for (const auto learn : {&node::ChangeDriver::on_configuration, &node::ChangeDriver::on_installed}) {
     testing::WritePath path;

@@ -16,8 +16,8 @@
 
 namespace quorate::replica {
 
-// The size at which a tree stops growing, whatever its memory limit is. The tree can number 256 GiB of znodes,
-// and a snapshot 2^26 ACLs. The margin is for fragmentation, and for the writes in flight.
+// The size at which a tree stops growing, whatever its memory limit is. The tree can address at most 256 GiB of
+// znodes, and a snapshot can hold at most 2^26 ACLs. The margin is for fragmentation, and for the writes in flight.
 struct TreeCapacity {
   std::size_t bytes_max = std::size_t{192} << 30U;
   std::size_t acls_max = std::size_t{1} << 25U;

@@ -309,7 +309,7 @@ bool ReplicatedMachine::execute(const node::Committed& committed) {
 void ReplicatedMachine::request_members(const node::Committed& committed) {
   node::AppliedState& applied = node_.state();
   node::ServerList wanted;
-  node::ServerList stored;  // The pending change is kept as text, which every member has to read again.
+  node::ServerList stored;  // The pending change is stored as text, so every member must be able to parse it.
   Result<std::string> outcome;
   if (!node::read_members(committed.body, wanted) || wanted.empty() ||
       !node::read_members(node::describe(wanted), stored)) {

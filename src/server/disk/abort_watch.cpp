@@ -39,7 +39,7 @@ AbortWatch::AbortWatch(const node::Node& node, const storage::DataDirectory& dir
     earlier_ = stored->abort;
     stored->start = own_.start;
     const host::AbortBytes bytes = host::encode_abort_record(*stored);
-    // If this fails, the doctor only overlooks the record until the next abort.
+    // If this write fails, the only harm is that the doctor overlooks the record until the next abort.
     (void)storage::write_whole_file(directory.disk(), directory.paths().data, host::abort_file_name,
                                     ByteView(bytes.data(), bytes.size()));
   } else if (stored) {
@@ -73,7 +73,7 @@ void AbortWatch::on_signal(int number, siginfo_t* info, void* /*context*/) {
     watch_of_thread->record();
   }
   ::sigaction(number, &former_actions.at(static_cast<std::size_t>(number)), nullptr);
-  // A faulting instruction runs again, and so raises its signal by itself.
+  // After a fault, the instruction runs again when the handler returns, and so raises the signal again.
   if (!is_fault) {
     (void)::raise(number);
   }
@@ -82,7 +82,7 @@ void AbortWatch::on_signal(int number, siginfo_t* info, void* /*context*/) {
 // This runs in a signal handler, so it allocates nothing and takes no lock.
 void AbortWatch::record() const {
   host::AbortRecord record = own_;
-  // The node counts an entry as applied before it executes it, and tells the core afterwards.
+  // The node counts an entry as applied before executing the entry, and tells the core afterwards.
   if (node_.applied() > node_.core().applied_index()) {
     record.abort = {.entry = node_.applied(), .work = AbortWork::applying};
   } else if (const auto& change = node_.state().pending_change()) {

@@ -20,13 +20,13 @@ class AbortWatch {
   // Runs a task on a thread that may wait for the disk.
   using Post = std::function<void(std::function<void()> task)>;
 
-  // It must be created on the thread that runs `node`, before that applies an entry.
+  // Create the AbortWatch on the thread that runs `node`, before the node applies an entry.
   AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::RowExchange& rows, Post post);
   ~AbortWatch();
   AbortWatch(const AbortWatch&) = delete;
   AbortWatch& operator=(const AbortWatch&) = delete;
 
-  // Call it between the iterations of the event loop.
+  // Call this between the iterations of the event loop.
   void turn() {
     if (earlier_.count > 0) [[unlikely]] {
       forget_if_past();
@@ -45,7 +45,7 @@ class AbortWatch {
   host::RowExchange& rows_;
   const Post post_;
   const std::string path_;
-  const host::AbortRecord own_;  // It has this start's fields, and no abort.
+  const host::AbortRecord own_;  // This record describes the running process, and names no abort.
   formats::Abort earlier_;
 };
 

@@ -32,7 +32,7 @@ class HistoryService {
   using Outcome = std::expected<zk::ChangePage, tree::Status>;
   using Receiver = std::move_only_function<void(Outcome)>;
 
-  // Call this before the start opens the log (H-313). See host::StartOptions::before_log.
+  // Call this before the starting server opens its log (H-313). See host::StartOptions::before_log.
   static void prepare_start(const HistoryConfig& config, const storage::DataDirectory& directory,
                             std::uint64_t last_run);
   // The replica must not have applied an entry yet. If history is off, files of earlier runs still expire.

@@ -54,7 +54,7 @@ void Conduct::begins(const raft::Core& core, bool may_lack_last, bool may_have_l
 void Conduct::ticks(const raft::Core& core, MonoTime now) {
   life_.began = life_.began.value_or(now);
   life_.tick = now;
-  // A server can give up the right to refuse votes, but only the world can grant it.
+  // A server may refuse votes only if the simulator has made it lose data, and only until the server's doubt ends.
   life_.may_have_lost = life_.may_have_lost && core.is_in_doubt();
   leader_.ticks(core, now);
 }

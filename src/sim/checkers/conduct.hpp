@@ -25,8 +25,8 @@ class Conduct {
 
   // ---- The lifetime of a process.
   // Call this when the process starts. `may_lack_last` is true if the log's last record may have been lost.
-  // Other log damage does not set that flag.
-  // `may_have_lost` is what the simulated world knows: the disk may lack something that was written to it.
+  // Other log damage does not set that flag. The simulator sets `may_have_lost` if the server's disk may have
+  // lost a write.
   void begins(const raft::Core& core, bool may_lack_last, bool may_have_lost);
   // Call this at each tick at which the server takes clients, which shows that it has caught up with a leader.
   void serves() { life_.has_served = true; }

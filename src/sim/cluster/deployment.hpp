@@ -45,7 +45,7 @@ struct Deployment {
   // A running process picks up changes to `listed` without a restart, even its own removal.
   bool is_reloaded = false;
   std::optional<QuorumGroups> groups = {};  // If it is unset, the file keeps those of Knobs::groups.
-  std::optional<raft::Timing> timing = {};  // If it is unset, the file keeps that of Knobs::timing.
+  std::optional<raft::Timing> timing = {};  // Without a value, the server's file uses Knobs::timing.
 };
 
 // All machines have the same configuration file until a supervisor edits it. The initial file does not list the spare

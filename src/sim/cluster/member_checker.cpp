@@ -132,7 +132,8 @@ void MemberChecker::note_staged(const node::Output& output) {
   for (const raft::Entry& entry : output.append) {
     around_.trace.append(id_, entry);
   }
-  // A sole voter's term reaches the disk before the entries that it writes with it, so these are two writes.
+  // A sole voter emits its new term and its first entries in one output, but storage writes the term first. The
+  // checkers are therefore told of two separate writes.
   const bool is_term_first = output.hard_state && core_.role() == raft::Role::leader && !output.append.empty();
   if (is_term_first) {
     around_.judges.staged(core_, *output.token, output.hard_state, {});

@@ -8,14 +8,14 @@
 
 namespace quorate::sim {
 
-// GapChecker checks that every gap in one machine's history has a cause that the manual lists (H-304). It is told what
-// has happened to the machine, and never sees the replay rules. Each cause explains the gaps up to some zxid. Crashes,
-// restarts, elections and changes of the members explain none.
+// GapChecker checks that every gap in one machine's history has a cause that the manual lists (H-304). The checker is
+// told what has happened to the machine, and never sees the replay rules. Each cause explains the gaps up to some zxid.
+// Crashes, restarts, elections and changes of the members explain no gap.
 class GapChecker {
  public:
   explicit GapChecker(Judges& judges) : judges_(judges) {}
 
-  // A start is about to open the log, with the history on or off.
+  // The starting server is about to open its log, with the history on or off.
   void prepared(std::uint64_t incarnation, bool is_off);
   // The process has loaded the snapshot at the zxid `snapshot`, and its log ends at `log_end`.
   void started(std::int64_t snapshot, std::int64_t log_end);
@@ -33,7 +33,8 @@ class GapChecker {
   Judges& judges_;
   std::uint64_t incarnation_ = 0;
   bool is_off_ = false;
-  // The server is new or has had the history off, and has not caught up with the history on since.
+  // This is true for a new server, and after a run with the history off, until the server catches up with the history
+  // on.
   bool is_restricted_ = true;
   std::int64_t log_end_ = 0;
   std::int64_t own_snapshot_ = 0;

@@ -24,7 +24,7 @@ JournalHost::JournalHost(HistoryStage& stage, Prng prng) : stage_(stage), prng_(
   recorder_config_.part_bytes = prng_.chance(1, 2) ? prng_.below(200) + 1 : recorder_config_.part_bytes;
   erasure_odds_ = prng_.chance(1, 6) ? 100 + prng_.below(400) : 0;
   is_off_at_times_ = prng_.chance(1, 3);
-  if (stage_.around.knobs.is_routine) {  // No limit, fault or setting may explain a gap.
+  if (stage_.around.knobs.is_routine) {  // Routine runs must have no gap, so every cause of gaps is off.
     journal_config_.age_ms_max = journal::JournalConfig().age_ms_max;
     journal_config_.bytes_max = journal::JournalConfig().bytes_max;
     recorder_config_.unwritten_bytes_max = history::RecorderConfig().unwritten_bytes_max;

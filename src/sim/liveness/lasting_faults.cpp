@@ -53,7 +53,8 @@ void LastingFaults::impose(Fate fate, Server& server) {
       server.set_speed(prng_.between(10, 50));
       return server.set_flush_lag(prng_.between(election_us / 10, 4 * election_us));
     case Fate::far:
-      // The server is either near enough to lead, or clearly too far away. In between, Raft has no stable leader.
+      // The delay is either short enough for the server to lead, or clearly too long. With a delay in between, Raft has
+      // no stable leader.
       return around_.network.set_lag(id, prng_.chance(2, 3) ? prng_.between(1, election_us / 8) : 3 * election_us);
     case Fate::erratic:
       return harass(server);

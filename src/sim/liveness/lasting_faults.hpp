@@ -11,8 +11,8 @@
 
 namespace quorate::sim {
 
-// LastingFaults keeps every server outside a core faulty (F-003). A fault that heals can hide a deadlock, because the
-// next restart or reconnection frees the cluster.
+// LastingFaults keeps all servers faulty except for a chosen quorum, the core (F-003). A fault that heals can hide a
+// deadlock, because the next restart or reconnection frees the cluster.
 class LastingFaults {
  public:
   using Servers = std::vector<std::unique_ptr<Server>>;
@@ -22,7 +22,7 @@ class LastingFaults {
 
   // Draws a fault for each server that is not in `core`. The nemesis must have healed its own faults.
   void begin(const MachineSet& core);
-  // Stops renewing the faults. Those that are in effect end with the next Nemesis::heal().
+  // Stops renewing the faults. The faults that are in effect end with the next Nemesis::heal().
   void end() { has_ended_ = true; }
 
  private:

@@ -49,7 +49,7 @@ void LivenessTrial::run() {
   drained_ = around_.network.empty_at();
   note_core();
   faults_.begin(core_);
-  // The first write may succeed before the others have noticed the faults, so a second one follows later.
+  // The first write may succeed before the others have noticed the faults, so a second write follows later.
   Outcome outcome = await_writes(served_.front());
   if (outcome == Outcome::served) {
     run_while(2 * knobs.timing.election_us, always);
@@ -92,7 +92,8 @@ void LivenessTrial::cut_power() {
   }
 }
 
-// Leaves most of the servers out that the core can do without. Returns nothing if the sound servers cannot go on.
+// Chooses a core of sound servers, with few more than a quorum needs. Returns nothing if even all sound servers
+// together cannot elect a leader and commit.
 std::optional<MachineSet> LivenessTrial::draw_core() {
   MachineSet core;
   std::vector<NodeId> order;

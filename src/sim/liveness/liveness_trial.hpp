@@ -23,7 +23,8 @@ namespace quorate::sim {
 class LivenessTrial {
  public:
   using Servers = std::vector<std::unique_ptr<Server>>;
-  // Runs the world's next event, unless that is after the given time or a rule is violated. Returns whether it did.
+  // Runs the world's next event, unless the event is after the given time or a rule is violated. Returns whether an
+  // event ran.
   using Step = std::function<bool(MonoTime)>;
 
   LivenessTrial(const Surroundings& around, const Servers& servers, Nemesis& nemesis, Workload& workload, Prng prng,

@@ -30,11 +30,12 @@ class Nemesis {
   // Ends all faults of machines and links.
   void heal();
   // Until the next heal(), operators only restart stopped servers, and not those in `off`. The servers may have no
-  // leader for reasons that the caller knows, so that is not taken for damage beyond repair.
+  // leader for reasons that the caller knows, so the operators do not treat a missing leader as damage beyond repair.
   void stand_back(const MachineSet& off) { left_off_ = off; }
   // Kills a server's process, or cuts its machine's power. It is restarted after `for_us`.
   void take_down(Server& server, bool power, std::int64_t for_us) { down(server, power, for_us); }
-  // Asks the leader for a change of the members or their groups, drawn from `seed`. Returns whether it has accepted.
+  // Asks the leader for a change of the members or their groups, drawn from `seed`. Returns whether the leader has
+  // accepted the change.
   bool change_quorums(std::uint64_t seed);
   // Returns whether this machine has a server of the cluster that operators keep running.
   [[nodiscard]] bool is_in_service(const Server& server) const {
@@ -136,7 +137,7 @@ class Nemesis {
   MachineSet relocated_;  // The machines that an operator has asked to move to their second host.
   bool is_healed_ = false;
   bool is_at_rest_ = false;
-  std::optional<MachineSet> left_off_;  // It is set while the operators stand back.
+  std::optional<MachineSet> left_off_;  // The servers that stay off. It has a value from stand_back() until heal().
   enum class Ruin : std::uint8_t { none, borne, entry_lost, majority_lost };
   Ruin ruin_ = Ruin::none;
   MonoTime led_{};  // The start of the leaderless period that watch_repairs() measures.

@@ -394,7 +394,8 @@ void draw_cluster(Prng& prng, Plan& plan) {
   draw_passing_faults(plan);
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
-  // More than half, because calm runs have none, and damage leaves some of the others without a sound quorum.
+  // The chance of a liveness trial is above one half, because calm runs have no trial, and damage leaves some other
+  // runs without a sound quorum.
   knobs.heals_quorum_first = !knobs.is_calm && Prng(plan.seed * 2 + 407'000'000'001).chance(5, 8);
   if (plan.profile == "members" || plan.seed % 3 == 0) {
     knobs.snapshot_part_bytes = 40;  // Tiny chunks make transfers slow enough for newer snapshots to interrupt them.
@@ -407,8 +408,8 @@ void draw_cluster(Prng& prng, Plan& plan) {
   }
 }
 
-// Seeds take the profiles in turn. `routine`, the last one, has no turn of its own, because that would change the run
-// of every seed that a test names. It takes three of four turns of `calm` instead.
+// Seeds take the profiles in turn. The last profile, `routine`, is not in the rotation, because adding it would change
+// the run of every seed that a test names. Instead, `routine` gets three of every four seeds of `calm`.
 std::string_view profile_of(std::uint64_t seed, bool may_be_routine) {
   const std::size_t turns = profiles().size() - 1;
   const std::string_view name = profiles()[seed % turns].name;

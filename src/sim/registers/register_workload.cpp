@@ -74,7 +74,7 @@ Reply RegisterWorkload::answer_to(const std::string& call, std::optional<Index> 
   };
 }
 
-// The mark is odd, so a follower forwards the write. Like the one of ask_all(), it changes nothing.
+// The mark is odd, so a follower forwards the write. Like the write in ask_all(), this write changes nothing.
 void RegisterWorkload::try_write(NodeId at, std::function<void()> on_success) {
   if (RegisterServer& server = *servers_[raw(at) - 1]; server.is_serving()) {
     const std::uint64_t mark = last_call_mark + 2 * probes_++ + 1;

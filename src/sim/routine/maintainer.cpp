@@ -51,9 +51,10 @@ void Maintainer::restart_at_once(const MachineSet& servers, bool moves) {
   }
 }
 
-// ---- Old clusters.
+// ---- Tasks that push counters to the limits that a very old cluster reaches.
 
-// A lineage holds 256 leaderships, so it overflows here or in one of the next tasks.
+// A server's lineage records at most 256 leaderships. This task changes the leader so often that the lineage overflows
+// now or in a later task.
 void Maintainer::grow_old() {
   const Surroundings& around = fleet_.around();
   const auto leaderships = static_cast<std::size_t>(prng_.between(250, 260));
@@ -83,7 +84,7 @@ void Maintainer::exhaust_counter() {
   fleet_.count("sequence counters at their limit");
 }
 
-// ---- Moved directories.
+// ---- Tasks that move data directories to new disks.
 
 void Maintainer::move_disks() {
   const NodeId absent = prng_.chance(1, 4) ? draw_absentee() : NodeId{};
@@ -108,8 +109,9 @@ void Maintainer::move_disks() {
   }
 }
 
-// beside a dead voter, copies may wait if the other voters are no quorum without them. Only then does the
-// operator take the step that their logs name, and service is due after it.
+// while a voter is down, servers with copied directories may withhold their votes if the other voters are not a
+// quorum by themselves. Only then does the operator create the file `trust-copy`, and afterwards the cluster must
+// serve.
 void Maintainer::move_beside(NodeId absent, const MachineSet& moved) {
   constexpr std::int64_t patience_timeouts = 6;
   fleet_.count("moves of directories beside a dead member");
@@ -131,7 +133,7 @@ void Maintainer::move_beside(NodeId absent, const MachineSet& moved) {
   fleet_.start(absent);
 }
 
-// ---- Restarts.
+// ---- Tasks that restart servers.
 
 void Maintainer::restart_all() {
   if (prng_.chance(1, 2)) {
@@ -149,7 +151,7 @@ void Maintainer::restart_all() {
   }
 }
 
-// Brings all members to the newest release, unless they have it.
+// Upgrades the members to the newest release, unless they already run that release.
 void Maintainer::upgrade() {
   if (fleet_.at(NodeId{1}).version() < formats::known_feature_level()) {
     fleet_.install(formats::known_feature_level());
@@ -158,7 +160,8 @@ void Maintainer::upgrade() {
   }
 }
 
-// The others crash when their logs have the new leader's first entries, and their journals may not.
+// The leader dies. The other servers crash once the new leader's first entries are in their logs, but perhaps not yet
+// in their journals.
 void Maintainer::outage() {
   constexpr std::int64_t survival_us_max = 300'000;
   const Fleet::Stop how = prng_.chance(1, 2) ? Fleet::Stop::kill : Fleet::Stop::power;
@@ -188,10 +191,10 @@ void Maintainer::mistype() {
   fleet_.restart(id, draw_stop(prng_));
 }
 
-// ---- The first rule.
+// ---- The task that revokes a login while a member is down.
 
-// The first rule raises the feature level, which every member supports. In half of the cases the others have restarted
-// since they last heard the absent member say so.
+// Revoking a login creates the cluster's first access rule, which needs a higher feature level. The absent member has
+// reported that it supports this level. In half of the runs the other members restart, and must remember that report.
 void Maintainer::revoke() {
   constexpr std::int64_t usual_life_us = 2'000'000;
   upgrade();

@@ -8,7 +8,7 @@
 
 namespace quorate::sim {
 
-// An object carries out one task.
+// Each Maintainer carries out one task.
 class Maintainer {
  public:
   // `session` is null in the program `registers`.

@@ -111,7 +111,7 @@ void OperatorSession::demand(std::string_view what, wire::Opcode opcode, const s
   }
 }
 
-// If the request is lost, the session expires, which the end of the run waits for.
+// If the request to close the session is lost, the session expires. The run waits for that expiry before it ends.
 void OperatorSession::close() {
   is_closing_ = true;
   if (is_connected_) {

@@ -18,10 +18,10 @@ class OperatorSession final : public ClientEnd {
  public:
   OperatorSession(Fleet& fleet, std::vector<ReplicaServer*> servers, Prng prng);
 
-  // Sends a request and waits for its status. It sends the request again if the connection is lost first. Returns
+  // Sends a request and waits for its status. The request is sent again if the connection is lost first. Returns
   // nothing if there is no reply in time.
   std::optional<tree::Status> call(wire::Opcode opcode, const std::string& body);
-  // Makes a call that must succeed (I-417). `what` names it in the violation.
+  // Makes a call that must succeed (I-417). `what` names the call in the report of a violation.
   void demand(std::string_view what, wire::Opcode opcode, const std::string& body);
   void close();
 

@@ -93,9 +93,10 @@ void Resizer::rehost() {
   }
 }
 
-// ---- Single steps.
+// ---- Steps that several procedures share.
 
-// Returns a remaining member whose file the operator overlooks at first. In most changes there is none.
+// Returns a remaining member whose configuration file the operator forgets to edit at first. In most changes no file is
+// forgotten, and the result is 0.
 NodeId Resizer::draw_forgotten() {
   return kept_.size() > 0 && prng_.chance(1, 3) ? fleet_.in_some_order(kept_, prng_).front() : NodeId{};
 }
@@ -114,14 +115,15 @@ void Resizer::switch_off(NodeId id) {
   fleet_.stop(id, Fleet::Stop::power);
 }
 
-// A forgotten file may hold up the change, but not the service of the members that stay.
+// A configuration file that the operator has forgotten to edit may delay the change, but the remaining members must
+// still serve.
 void Resizer::serve_with_forgotten_file() {
   fleet_.count("changes of the members with a forgotten file");
   fleet_.wait(2 * pause_us_max);
   checker_.expect_service(kept_);
 }
 
-// ---- The ways.
+// ---- The procedures that docs/membership.md gives for changing the members.
 
 void Resizer::by_restarts() {
   fleet_.count("changes of the members by restarts");
@@ -177,7 +179,8 @@ void Resizer::by_restarts_in_two_rounds() {
 void Resizer::by_reloading() {
   fleet_.count("changes of the members by reloaded lines");
   const NodeId forgotten = removed_.size() < before_.voters() ? draw_forgotten() : NodeId{};
-  // A new server learns of its admission from a member that it lists, so it starts with the old lines too.
+  // A new server learns of its admission only from a member that its file lists, so the file starts with the old server
+  // lines too.
   Layout both = before_;
   for (const NodeId id : fleet_.ids_of(added_)) {
     both.members.insert(id);
@@ -227,8 +230,8 @@ void Resizer::by_reconfig() {
   }
 }
 
-// The outcome is checked by the members that the cluster has afterwards, because the reply may be lost together with a
-// removed server.
+// The operator ignores the reply, which may be lost if the change removes the server that was asked. The cluster's
+// members are checked afterwards instead.
 void Resizer::request_change() {
   std::vector<raft::Member> target;
   std::string lines;

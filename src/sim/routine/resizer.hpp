@@ -1,7 +1,7 @@
 #pragma once
 
 // Changes the members in the ways that docs/membership.md describes: by edited files and restarts, by reloaded server
-// lines, and by reconfig. Steps that the manual allows in any order are taken in a random one.
+// lines, and by reconfig. Steps that the manual allows in any order are taken in a random order.
 
 #include <optional>
 
@@ -11,7 +11,7 @@
 
 namespace quorate::sim {
 
-// An object carries out one change.
+// Each Resizer carries out one change.
 class Resizer {
  public:
   // `session` is null in the program `registers`.
@@ -20,7 +20,7 @@ class Resizer {
 
   // Adds up to two members, and removes a minority of the voters or some observers.
   void resize();
-  // Replaces all voters by three new machines. The old ones are switched off with the files that they have then.
+  // Replaces all voters by three new machines. The old machines are switched off without a further edit of their files.
   void rehost();
 
  private:

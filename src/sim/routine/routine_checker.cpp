@@ -93,7 +93,8 @@ void RoutineChecker::check_resyncs() {
   }
 }
 
-// The history's own checkers see each page, and accept no gap that a restart or a move has left (H-304).
+// Reading the history passes each page to the history's checkers, which report any gap that a restart or a move has
+// left (H-304).
 void RoutineChecker::check_history(NodeId id) {
   const auto* const server = dynamic_cast<const ReplicaServer*>(&fleet_.at(id));
   if (!fleet_.has_failed() && server != nullptr && server->keeps_history()) {
@@ -101,7 +102,8 @@ void RoutineChecker::check_history(NodeId id) {
   }
 }
 
-// I-415: a mistyped timeout is below half of the right one, so only a lease of the full length reaches this far.
+// I-415: a mistyped election timeout is less than half of the correct timeout, so a lease that the mistake still
+// shortens fails this check.
 void RoutineChecker::check_lease() {
   const Surroundings& around = fleet_.around();
   const auto holds_lease = [&] {
@@ -116,7 +118,7 @@ void RoutineChecker::check_lease() {
 }
 
 // Describes the doctor's step, or returns an empty string if there is none. The doctor goes by the server lines that a
-// server has loaded, so this asks one whose lines are current.
+// server has loaded, so this function asks a server whose lines are current.
 std::string RoutineChecker::ask_doctor() {
   constexpr std::int64_t answers_us = 300'000;
   const Fleet::Ids members = fleet_.ids_of(fleet_.layout().members);
@@ -130,8 +132,8 @@ std::string RoutineChecker::ask_doctor() {
   server.ask_for_rows();
   fleet_.wait(answers_us);
   host::ServerRows rows = server.rows();
-  // A member sends no row to a server that its own file does not list yet. The doctor then sees in its survey of the
-  // members, which is not simulated, that this one serves.
+  // A member sends no row to a server that the member's file does not list yet. The real doctor learns from its survey
+  // that such a member serves, but the survey is not simulated.
   const host::ServerRow own = *std::ranges::find(rows, *asked, &host::ServerRow::server);
   for (host::ServerRow& row : rows) {
     const Server& other = fleet_.at(row.server);

@@ -1,7 +1,7 @@
 #pragma once
 
-// Checks what must hold after each routine task (I-411 to I-416). What is due follows from what the operator has done,
-// and never from a server's own reason to wait, so none of these rules has an excuse.
+// Checks what must hold after each routine task (I-411 to I-416). The expectations depend only on what the operator has
+// done, and never on the reason that a server gives for waiting. These rules therefore have no exceptions.
 
 #include <cstdint>
 #include <string>
@@ -17,7 +17,7 @@ class RoutineChecker {
   // Waits until a new write has reached these servers and they take clients. Returns false if that takes longer than
   // the given number of election timeouts.
   bool serves_within(std::int64_t timeouts, const MachineSet& servers);
-  // Requires that, within the time of I-411.
+  // Requires that these servers serve within the time that I-411 allows.
   void expect_service(const MachineSet& servers);
   // Requires that the cluster has exactly the members of `layout`, and that all of them serve.
   void expect_members(const Layout& layout);

@@ -27,7 +27,7 @@ std::unique_ptr<Server> RoutineWorkload::make_server(NodeId id, raft::Configurat
 void RoutineWorkload::operate(const std::function<void(std::int64_t)>& run_for) {
   const Surroundings& around = fleet_.around();
   list_goals();
-  // All machines begin with one release, which must know the ids of the members that were removed earlier.
+  // All machines begin with one release, which must support the large ids of the members that were removed earlier.
   fleet_.install(std::max(fleet_.at(NodeId{1}).version(), formats::extended_ids_level));
   fleet_.begin(run_for);
   if (!replicas_.empty()) {
@@ -75,7 +75,8 @@ void RoutineWorkload::carry_out(const Fault& task) {
   }
 }
 
-// A campaign misses a goal only if some run has listed it.
+// Lists the coverage goals of this profile, because a campaign can only report a goal as missed if some run has listed
+// that goal.
 void RoutineWorkload::list_goals() {
   for (const char* const goal :
        {"moves of directories in turn", "moves of several directories at once",

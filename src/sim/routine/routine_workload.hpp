@@ -50,8 +50,8 @@ class RoutineWorkload final : public Workload {
   std::unique_ptr<Workload> program_;
   Fleet fleet_;
   RoutineChecker checker_{fleet_};
-  std::vector<ReplicaServer*> replicas_;    // It is empty in the program `registers`.
-  std::optional<OperatorSession> session_;  // It exists if there are replicas.
+  std::vector<ReplicaServer*> replicas_;    // The list is empty in the program `registers`.
+  std::optional<OperatorSession> session_;  // The session exists only if there are replicas.
 };
 
 }  // namespace quorate::sim

@@ -314,8 +314,9 @@ TEST_F(StartTable, a_guarded_standalone_server_starts_empty_only_with_the_file_i
   EXPECT_TRUE(start());
 }
 
-// R-124, I-104. A sole voter writes its vote and its first entry in one flush. If a start without the log's volume did
-// not know of that term, it would lead the term again, and the two logs would have different entries at one position.
+// R-124, I-104. A sole voter writes its vote and its first entry in one flush. If the server started without the log's
+// volume and did not know of that term, the server would lead the term again, and the two logs would have different
+// entries at one position.
 TEST_F(StartTable, a_start_without_the_log_knows_every_term_in_which_the_server_wrote_entries_as_leader) {
   const raft::Configuration members = list(3);
   peers.cluster = cluster_of(members);

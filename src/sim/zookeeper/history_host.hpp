@@ -11,7 +11,7 @@ class HistoryHost {
  public:
   virtual ~HistoryHost() = default;
 
-  // Called before a start opens the log. See host::StartOptions::before_log.
+  // Called before the starting server opens its log. See host::StartOptions::before_log.
   virtual void prepare(const storage::Identity& identity, std::uint64_t last_run) = 0;
   // Called when a process starts, before it applies any entry after its snapshot.
   virtual void start(replica::Replica& replica, const formats::StreamId& process) = 0;

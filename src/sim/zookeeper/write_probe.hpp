@@ -15,7 +15,7 @@
 namespace quorate::sim {
 
 // A client that opens a session at one server, makes one write and leaves, to show that the server takes writes
-// (I-407). It deletes a znode that does not exist. That goes through the log like any write, and changes nothing.
+// (I-407). It deletes a znode that does not exist. The delete goes through the log like any write, and changes nothing.
 class WriteProbe final : public ClientEnd {
  public:
   WriteProbe(ReplicaServer& server, std::function<void()> on_success) {
@@ -61,7 +61,7 @@ class WriteProbes {
   }
 
  private:
-  std::map<NodeId, std::list<WriteProbe>> probes_;  // A server may still refer to one that has had its reply.
+  std::map<NodeId, std::list<WriteProbe>> probes_;  // Finished probes stay, as a server may still refer to them.
 };
 
 }  // namespace quorate::sim

@@ -18,8 +18,9 @@ std::unexpected<Error> final_unless_full(const Error& error) {
 
 // A sole voter leads at once, so one flush has both its vote and the first entries of its term. If those entries
 // reached the log before the term reached the mark, a start that cannot see the log would lead the same term again,
-// with other entries. This therefore moves the flush's write of the mark ahead of the log's. The configuration
-// goes with it, because the mark only needs an upper bound on the position of the newest one.
+// with other entries. This function therefore writes the mark before the log is written. The same write may
+// record the configuration early, because the mark only needs an upper bound on the position of the newest
+// configuration.
 Result<void> record_own_term(DataDirectory& directory, const raft::HardState& hard_state, Staged& staged) {
   const bool begins_own_term = hard_state != staged.mark.hard_state && hard_state.vote == directory.identity().node &&
                                !staged.batches.empty() && staged.batches.back().term == hard_state.term;

@@ -36,7 +36,7 @@ class ReadExecutor {
   [[nodiscard]] tree::WatchTable& watches() { return watches_; }
   [[nodiscard]] KeeperTree& view() { return view_; }
   void set_level_limits(const SharedLevelLimits& limits) {
-    if (level_limits_ != limits) {  // The client loops share the list, and so would contend for its counter.
+    if (level_limits_ != limits) {  // Needless copies would make threads contend for the reference count.
       level_limits_ = limits;
     }
   }
