@@ -117,7 +117,7 @@ Loop::~Loop() {
 }
 
 ExitCode Loop::run(LoopLink& link) {
-  AbortWatch aborts(replica_.node(), storage_.directory(), *config_.cluster.rows,
+  AbortWatch aborts(replica_.node(), storage_.directory(), config_.cluster.rows.get(),
                     [this](std::function<void()> task) { storage_.post(std::move(task)); });
   if (begin_service()) {
     link.attach(view());

@@ -24,7 +24,7 @@ std::array<struct sigaction, NSIG> former_actions{};
 
 }  // namespace
 
-AbortWatch::AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::RowExchange& rows,
+AbortWatch::AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::RowExchange* rows,
                        Post post)
     : node_(node),
       directory_(directory),
@@ -119,8 +119,11 @@ void AbortWatch::forget() {
 }
 
 void AbortWatch::publish() {
-  if (formats::ServerRow row = rows_.own(); std::exchange(row.abort, earlier_) != earlier_) {
-    rows_.set_own(std::move(row));
+  if (rows_ == nullptr) {
+    return;
+  }
+  if (formats::ServerRow row = rows_->own(); std::exchange(row.abort, earlier_) != earlier_) {
+    rows_->set_own(std::move(row));
   }
 }
 
