@@ -222,8 +222,7 @@ def image_from_alone(options):
         first.start()
         synced(first).set("/", b"written")  # Otherwise the directory would count as empty.
         first.stop()
-        image = first.data.rename(first.home / "image")  # The very files: the server goes on with the copy.
-        subprocess.run(["cp", "-a", image, first.data], check=True)
+        image = shutil.copytree(first.data, first.home / "image")
         first.settings.update(lines)
         for member in cluster:
             member.launch()
@@ -234,8 +233,11 @@ def image_from_alone(options):
         synced(second).close_session()
         for member in cluster:
             member.kill()
-        shutil.rmtree(first.data)
-        image.rename(first.data)
+        # A snapshot keeps the creation times, so the directory and its identity file are overwritten in place.
+        for path in first.data.rglob("*"):
+            if path.is_file() and path.name != "identity":
+                path.unlink()
+        shutil.copytree(image, first.data, dirs_exist_ok=True)
         second.launch()
         waiting.until(lambda: second.log_tail(999).count("data in") == 2, 30, "the second one runs")
         first.launch()
