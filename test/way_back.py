@@ -66,7 +66,7 @@ def the_first_rule_with_a_member_away(options):
         knowing, forgetful, away = cluster
         for member in cluster:
             file = member.data / "member-levels"
-            waiting.until(lambda: file.exists() and file.stat().st_size == 28 + 2 * 26, 20, "both reports are stored")
+            waiting.until(lambda: file.exists() and file.stat().st_size == 28 + 2 * 34, 20, "both reports are stored")
         for member in cluster:
             member.kill()
         (forgetful.data / "member-levels").write_bytes(b"damaged")
