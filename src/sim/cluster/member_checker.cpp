@@ -33,8 +33,9 @@ void MemberChecker::before_link_event(const host::LinkEvent& event) {
 void MemberChecker::before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) {
   heard_at_[raw(from)] = around_.scheduler.now();
   const auto* const to_core = std::get_if<raft::Message>(&message);
-  is_raft_message_ = to_core != nullptr;
-  if (to_core != nullptr) {
+  // A server that has found its state wrong drops the remaining messages of that turn unread.
+  is_raft_message_ = to_core != nullptr && !subject_.node.has_diverged();
+  if (is_raft_message_) {
     check_sender(from, *to_core);
     ++subject_.counters.messages[std::to_underlying(core_.role())][to_core->index()];
     subject_.conduct.hears(core_, from, *to_core, now);
