@@ -54,9 +54,9 @@ void HolderDeadline::move_to(const DeadlineTimes& times) {
   }
 }
 
-void HolderDeadline::schedule_beat() {
+void HolderDeadline::schedule_beat(std::int64_t delay_us) {
   scope_.cancel(beat_timer_);
-  beat_timer_ = scope_.at(after_us(scope_.session().now(), sixth_of_timeout_us(scope_.session())), [this] { beat(); });
+  beat_timer_ = scope_.at(after_us(scope_.session().now(), delay_us), [this] { beat(); });
 }
 
 void HolderDeadline::beat() {
@@ -65,7 +65,7 @@ void HolderDeadline::beat() {
     return;
   }
   const std::int64_t sixth_us = sixth_of_timeout_us(session);
-  schedule_beat();
+  schedule_beat(sixth_us);
   // Switch servers if a sync goes unanswered. A server that is cut off from the leader disconnects its clients only
   // after half the session timeout, which is too late.
   if (unanswered_since_ && elapsed_us(*unanswered_since_, session.now()) >= sixth_us &&
@@ -86,12 +86,18 @@ void HolderDeadline::send_sync() {
     return;  // reconnected() will send the sync.
   }
   unanswered_since_ = unanswered_since_.value_or(scope_.session().now());
-  auto on_reply = [this](const zk::Result<Synced>& synced) {
+  auto on_reply = [this, asked_at = scope_.session().now()](const zk::Result<Synced>& synced) {
     unanswered_since_.reset();
-    if (synced) {
-      confirmed_ = std::max(confirmed_, synced->sent_at);
-      move_to(deadline_after_sync(scope_.session(), confirmed_));
+    if (!synced) {
+      return;
     }
+    // Just after an idle period, such as the wait for the lock, a sync counts from an earlier time (G-2). That lasts
+    // for an eighth of the timeout, so the next sync must not wait for a whole beat.
+    if (synced->sent_at < asked_at) {
+      schedule_beat(sixth_of_timeout_us(scope_.session()) / 4);
+    }
+    confirmed_ = std::max(confirmed_, synced->sent_at);
+    move_to(deadline_after_sync(scope_.session(), confirmed_));
   };
   scope_.sync("/", std::move(on_reply), {.timeout = scope_.session().timeout(), .session_id = session_id_});
 }
@@ -99,7 +105,7 @@ void HolderDeadline::send_sync() {
 // The new server may have granted a different timeout. A shorter one applies immediately, and a longer one only after
 // the next answered sync.
 void HolderDeadline::reconnected() {
-  schedule_beat();
+  schedule_beat(sixth_of_timeout_us(scope_.session()));
   send_sync();
   if (const DeadlineTimes times = deadline_after_sync(scope_.session(), confirmed_); times.stop_at < times_.stop_at) {
     move_to(times);

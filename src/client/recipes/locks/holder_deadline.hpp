@@ -47,7 +47,7 @@ class HolderDeadline {
  private:
   void set(const DeadlineTimes& times);
   void move_to(const DeadlineTimes& times);
-  void schedule_beat();
+  void schedule_beat(std::int64_t delay_us);
   void beat();
   void send_sync();
   void reconnected();

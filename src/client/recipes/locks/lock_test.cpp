@@ -132,6 +132,24 @@ TEST_F(LockTest, AHolderSyncsSixTimesATimeoutAndReportsEachDeadline) {
   EXPECT_TRUE(a.warnings.empty());
 }
 
+// G-2, G-5. The waits end at every point between two pings.
+TEST_F(LockTest, AHolderThatHasWaitedIsNotWarnedAndKeepsItsMargin) {
+  for (std::int64_t wait_ms = 3400; wait_ms < 6800; wait_ms += 200) {
+    Contender waiter(bed.connect(), "/l");
+    line_up(bed, a, waiter);
+    bed.advance(zk::Duration(wait_ms));
+    a.lock->release();
+    ASSERT_TRUE(gets(waiter));
+    for (int step = 0; step < 50; ++step) {
+      bed.advance(zk::Duration(100));
+      ASSERT_GE(waiter.lock->held().value().deadline.stop_at, after_ms(bed.now(), 2400)) << wait_ms;
+    }
+    EXPECT_TRUE(waiter.warnings.empty()) << wait_ms;
+    waiter.lock->release();
+    ASSERT_TRUE(empties());
+  }
+}
+
 // G-2
 TEST_F(LockTest, TheDeadlineCountsFromTheSendingOfASyncAndNotFromItsAnswer) {
   line_up(bed, a);
