@@ -124,7 +124,8 @@ std::optional<Caller> ControlPort::accept() {
 Result<std::string> ask(const std::string& directory, const Order& order) {
   const Result<Name> name = name_of(directory);  // Fails if the directory does not exist.
   const net::Descriptor socket = open_socket(0);
-  limit_waits(socket, order.verb == Verb::status ? answer_s : ending_s);
+  const time_t serving_s = ends_fault(order.verb) ? service_wait_ms / 1000 : 0;
+  limit_waits(socket, order.verb == Verb::status ? answer_s : ending_s + serving_s);
   const int error = !name ? ENOENT : ::connect(socket.number(), name->data(), name->bytes) == 0 ? 0 : errno;
   if (error == EAGAIN) {  // The listen backlog is full.
     return trouble_with(directory, error);

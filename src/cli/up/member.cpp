@@ -171,8 +171,8 @@ void Member::take_probe() {
   has_served_ = has_served_ || serves();
 }
 
-std::optional<std::int64_t> Member::ask(server::FaultQuestion::Kind kind, std::int64_t session) {
-  return child_ && state_ == State::running ? child_->ask({.kind = kind, .value = session}) : 0;
+std::optional<std::int64_t> Member::ask(server::FaultQuestion::Kind kind, std::int64_t value) {
+  return child_ && state_ == State::running ? child_->ask({.kind = kind, .value = value}) : 0;
 }
 
 bool Member::serves() const {

@@ -47,13 +47,14 @@ class Member {
   void take_probe();
   // Asks the server on the control channel. The answer is 0 if the server is paused or not running, and nullopt if it
   // is too slow.
-  [[nodiscard]] std::optional<std::int64_t> ask(server::FaultQuestion::Kind kind, std::int64_t session = 0);
+  [[nodiscard]] std::optional<std::int64_t> ask(server::FaultQuestion::Kind kind, std::int64_t value = 0);
   // Sends the next status probe when it is due, and kills a server that takes too long to stop.
   void tick(MonoTime now);
   [[nodiscard]] MonoTime next_tick() const { return next_tick_; }
 
   [[nodiscard]] const Place& place() const { return place_; }
   [[nodiscard]] bool is_running() const { return child_.has_value(); }
+  [[nodiscard]] bool is_paused() const { return child_ && state_ == State::paused; }
   // Returns the shell-style exit code if the server failed to start or ended unexpectedly, and otherwise 0.
   [[nodiscard]] int failure_code() const { return child_ ? 0 : failure_code_; }
   [[nodiscard]] Row row() const;

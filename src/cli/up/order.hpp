@@ -24,7 +24,7 @@ struct VerbInfo {
 };
 
 inline constexpr std::array<VerbInfo, 12> verbs{{
-    {Verb::start, "start", 0, "Start a server that is not running", Target::servers},
+    {Verb::start, "start", 0, "Start a server that is not running, and wait until it serves", Target::servers},
     {Verb::stop, "stop", 's', "Stop a server cleanly, as SIGTERM does"},
     {Verb::kill, "kill", 'k', "Kill a server, as in a crash (SIGKILL)"},
     {Verb::pause, "pause", 'p', "Pause a server, as on a stalled machine (SIGSTOP)"},
@@ -38,6 +38,12 @@ inline constexpr std::array<VerbInfo, 12> verbs{{
      Target::session},
     {Verb::status, "status", 0, "Show all servers", Target::nothing},
 }};
+
+// Whether the verb ends a fault. Its command then returns when the servers serve, or fails after `service_wait_ms`.
+[[nodiscard]] constexpr bool ends_fault(Verb verb) {
+  return verb == Verb::start || verb == Verb::restart || verb == Verb::unpause || verb == Verb::heal;
+}
+inline constexpr std::int64_t service_wait_ms = 60'000;
 
 struct Order {
   static constexpr int leader = -1;

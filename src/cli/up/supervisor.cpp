@@ -33,6 +33,10 @@ void watch(net::Poller& poller, int descriptor, std::uint64_t tag) {
   (void)poller.add(descriptor, net::Interest::input_level, net::Tag{tag});
 }
 
+Outcome stopping_refusal() {
+  return {.kind = Outcome::Kind::refused, .text = "all servers are being stopped"};
+}
+
 }  // namespace
 
 Supervisor::Supervisor(const Layout& layout, const Fixture& fixture, net::SignalReader& signals, ControlPort& control,
@@ -78,10 +82,12 @@ int Supervisor::run() {
     }
     for (std::optional<Waiting>& waiting : callers_) {
       attempt(waiting, now);
+      await_service(waiting, now);
     }
     await_readiness(now);
-    const bool repeats =
-        ready_by_ || std::ranges::any_of(callers_, [](const auto& each) { return each && each->order; });
+    const bool repeats = ready_by_ || std::ranges::any_of(callers_, [](const auto& each) {
+                           return each && (each->order || each->service);
+                         });
     show();
     poller_.wait(now, repeats ? after_ms(now, repeat_order_ms) : next, reports);
     now = net::monotonic_now();
@@ -140,7 +146,7 @@ void Supervisor::take(const net::Ready& report, MonoTime now) {
   } else if (tag >= probe_tags) {
     members_[tag - probe_tags].take_probe();
   } else if (tag >= process_tags) {
-    take_end(members_[tag - process_tags]);
+    take_end(members_[tag - process_tags], now);
   } else if (tag == signal_tag) {
     take_signal(now);
   } else if (tag == keyboard_tag) {
@@ -231,7 +237,8 @@ void Supervisor::take_question(std::size_t position, MonoTime now) {
     return;
   }
   const std::optional<Order> order = parse_order(*question);
-  if (!order || waiting->server != 0 || waiting->order) {  // The caller has disconnected, or sent something invalid.
+  // The caller has disconnected, or sent something invalid.
+  if (!order || waiting->server != 0 || waiting->order || waiting->service) {
     waiting.reset();
     return;
   }
@@ -244,8 +251,7 @@ void Supervisor::attempt(std::optional<Waiting>& waiting, MonoTime now) {
     return;
   }
   Order order = *waiting->order;
-  const Outcome outcome = is_stopping_
-                              ? Outcome{.kind = Outcome::Kind::refused, .text = "all servers are being stopped"}
+  const Outcome outcome = is_stopping_         ? stopping_refusal()
                           : order.session != 0 ? faults_.disturb(order, members_, waiting->has_begun)
                                                : obey(order, now);
   if (outcome.kind == Outcome::Kind::again && now < waiting->deadline) {
@@ -259,8 +265,24 @@ void Supervisor::attempt(std::optional<Waiting>& waiting, MonoTime now) {
   if (order.verb != Verb::status && outcome.kind == Outcome::Kind::done) {
     screen_.say(outcome.text + "\n");
   }
+  if (outcome.kind == Outcome::Kind::done && ends_fault(order.verb)) {
+    waiting->service.emplace(order.server, outcome.text, now);
+    waiting->order.reset();
+    return;
+  }
   waiting->caller.answer(outcome.kind == Outcome::Kind::done, outcome.text);
   waiting.reset();
+}
+
+void Supervisor::await_service(std::optional<Waiting>& waiting, MonoTime now) {
+  if (!waiting || !waiting->service) {
+    return;
+  }
+  const Outcome outcome = is_stopping_ ? stopping_refusal() : waiting->service->check(members_, faults_, now);
+  if (outcome.kind != Outcome::Kind::again) {
+    waiting->caller.answer(outcome.kind == Outcome::Kind::done, outcome.text);
+    waiting.reset();
+  }
 }
 
 Outcome Supervisor::obey(Order& order, MonoTime now) {
@@ -302,7 +324,7 @@ Outcome Supervisor::obey_at(Member& member, Verb verb, MonoTime now) {
                                                  : member.obey(verb, now);
 }
 
-void Supervisor::take_end(Member& member) {
+void Supervisor::take_end(Member& member, MonoTime now) {
   const std::string words = member.take_end();
   if (member.failure_code() != 0) {
     report_failure(words, member.failure_code());
@@ -310,8 +332,14 @@ void Supervisor::take_end(Member& member) {
     screen_.say(words + "\n");
   }
   for (std::optional<Waiting>& waiting : callers_) {
-    if (waiting && waiting->server == member.place().number) {
-      waiting->caller.answer(true, words);
+    if (!waiting) {
+      continue;
+    }
+    const bool has_awaited_end = waiting->server == member.place().number;
+    if (has_awaited_end && member.is_running()) {  // It has been restarted.
+      waiting->service.emplace(std::exchange(waiting->server, 0), words, now);
+    } else if (has_awaited_end || (waiting->service && waiting->service->names(member) && !member.is_running())) {
+      waiting->caller.answer(has_awaited_end, words);
       waiting.reset();
     }
   }

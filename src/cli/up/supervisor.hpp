@@ -12,6 +12,7 @@
 #include "cli/up/helper_process.hpp"
 #include "cli/up/member.hpp"
 #include "cli/up/order.hpp"
+#include "cli/up/service_wait.hpp"
 #include "cli/up/terminal.hpp"
 #include "net/poller.hpp"
 #include "net/signal_reader.hpp"
@@ -31,12 +32,14 @@ class Supervisor {
 
  private:
   // A connection on the control socket. A nonzero `server` means that the reply is held until that server has exited.
+  // With `service`, it is held until the servers serve.
   struct Waiting {
     Caller caller;
     int server = 0;
     std::optional<Order> order = {};  // It is repeated until `deadline` while its outcome is `again`.
     MonoTime deadline{};
     bool has_begun = false;  // See Faults::disturb().
+    std::optional<ServiceWait> service = {};
   };
 
   void take(const net::Ready& report, MonoTime now);
@@ -44,7 +47,7 @@ class Supervisor {
   void take_keys(MonoTime now);
   void take_caller();
   void take_question(std::size_t position, MonoTime now);
-  void take_end(Member& member);
+  void take_end(Member& member, MonoTime now);
   void stop_all(MonoTime now);
   void show();
   void say_changes(const std::vector<Row>& rows);
@@ -52,6 +55,7 @@ class Supervisor {
   // Prints the message. If a fixture is not ready yet, it stops the cluster and exits with `code`.
   void report_failure(const std::string& message, int code);
   void attempt(std::optional<Waiting>& waiting, MonoTime now);
+  void await_service(std::optional<Waiting>& waiting, MonoTime now);
   // Replaces Order::leader by that server's id.
   Outcome obey(Order& order, MonoTime now);
   Outcome obey_at(Member& member, Verb verb, MonoTime now);

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <thread>
 
@@ -21,7 +24,11 @@ class UpChannel {
 
  private:
   void answer_questions(LoopLink& loop) const;
+  [[nodiscard]] bool is_confirmed(LoopLink& loop, std::int64_t asked_at) const;
 
+  const std::size_t listed_servers_;
+  // The value of the latest question `serves_since` whose read barrier has passed. The main loop sets it.
+  const std::shared_ptr<std::atomic<std::int64_t>> confirmed_ = std::make_shared<std::atomic<std::int64_t>>(0);
   std::shared_ptr<net::Descriptor> socket_;
   std::thread thread_;
 };

@@ -28,11 +28,22 @@ struct FaultSwitches {
 
 // A question of `quorate up` on the socket. The answer is the same packet with the result in `value`, where 0 means no.
 struct FaultQuestion {
-  enum class Kind : std::int64_t { is_ready, led_term, has_session, drop_session, end_session };
+  enum class Kind : std::int64_t {
+    is_ready,
+    led_term,
+    has_session,
+    drop_session,
+    end_session,
+    // Whether the server is ready, and a leader has confirmed that since the question was first asked with this value.
+    // The value is a time on the clock of `quorate up`. Repeat the question until the answer is yes.
+    serves_since,
+    // Whether the server cannot serve with the help of these servers alone. Bit n of the value stands for server n.
+    lacks_quorum,
+  };
 
   Kind kind = Kind::is_ready;
   std::int64_t serial = 0;
-  std::int64_t value = 0;  // The id of the session that it is about.
+  std::int64_t value = 0;  // The id of the session that it is about, unless its kind says otherwise.
 };
 
 }  // namespace quorate::server
