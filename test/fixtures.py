@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`quorate up` as a test fixture, and the examples of docs/testing.md (W-401, W-402)."""
+"""`quorate up` as a test fixture, and the examples of docs/testing.md (W-401 to W-403)."""
 
 import concurrent.futures
 import contextlib
@@ -18,30 +18,48 @@ JARS = ":".join(f"/usr/share/java/{name}.jar" for name in (
     "opentest4j-reporting-schema picocli apiguardian-api").split())
 
 
-def example(options, language, files, script, *phrases):
+def example(options, language, files, script, phrases, hang):
+    """`hang` is a line of the test, and what to put before it so that the test creates the file `hangs` and stops."""
     fixture, test = manual.blocks(manual.page("testing.md", {}), language)
-    check(fixture.count("\n") <= 20, "the fixture has more than 20 lines")
+    check(fixture.count("\n") <= 21, "the fixture has more than 21 lines")
     with workplace(options) as (folder, variables):
-        for name, text in zip(files, (test, fixture)):
-            with open(folder / name, "a") as file:
-                file.write(text)
+        def write(test_text):
+            for name in files:
+                (folder / name).write_text("")
+            for name, text in zip(files, (test_text, fixture)):
+                with open(folder / name, "a") as file:
+                    file.write(text)
+
+        write(test)
         done = subprocess.run(script, shell=True, cwd=folder, env=variables, capture_output=True, text=True)
         check(all(each in done.stdout for each in phrases), done.stdout + done.stderr)
         same(leftovers(folder), [], "what is left")
+        write(test.replace(hang[0], hang[1] + hang[0]))
+        with subprocess.Popen(script, shell=True, cwd=folder, env=variables, stdout=subprocess.DEVNULL) as runner:
+            try:
+                waiting.until((folder / "hangs").exists, 120, "the test hangs")
+                check(len(leftovers(folder)) >= 6, "the cluster is not seen")
+            finally:
+                runner.kill()
+        waiting.until(lambda: not leftovers(folder), 30, "a killed runner leaves nothing")
 
 
 def with_pytest(options):
-    example(options, "python", ("test_lock.py", "conftest.py"), "/usr/bin/python3 -m pytest -v",
-            "[naive_lock] FAILED", "assert False", "[correct_lock] PASSED")
+    example(options, "python", ("test_lock.py", "conftest.py"), "exec /usr/bin/python3 -m pytest -v",
+            ("[naive_lock] FAILED", "assert False", "[correct_lock] PASSED"),
+            ("zk.start()", 'open("hangs", "w"); __import__("signal").pause(); '))
 
 
 def with_junit(options):
     example(options, "java", ("ExpiryTest.java", "WithCluster.java"), f"javac -cp {JARS} *.java && "
-            f"java -cp .:{JARS} org.junit.platform.console.ConsoleLauncher -c ExpiryTest", " 1 tests successful")
+            f"exec java -cp .:{JARS} org.junit.platform.console.ConsoleLauncher -c ExpiryTest", [" 1 tests successful"],
+            ("var expired =", 'new java.io.File("hangs").createNewFile(); new CountDownLatch(1).await(); '))
 
 
 def with_go(options):
-    example(options, "go", ["app_test.go"] * 2, "GO111MODULE=off GOPATH=/usr/share/gocode go test -v", "--- PASS")
+    example(options, "go", ["app_test.go"] * 2,
+            "GO111MODULE=off GOPATH=/usr/share/gocode go test -c -o app && exec ./app -test.v -test.timeout=10m",
+            ["--- PASS"], ("conn, _, _ :=", 'os.Create("hangs"); <-make(chan int); '))
 
 
 def leftovers(folder):
@@ -116,11 +134,35 @@ def faults_of_the_leader(options):
                 check("cut off" in up.run("up", "status"), "the table does not show the cut")
                 up.post("znode/create", at=old, error="Unavailable", **write)
             same(up.run("up", remedy, "all").split()[1], str(old), "the server")
+            serves(up, old)
 
-            def is_back():
-                with contextlib.suppress(ConnectionError):
-                    return "zxid" in up.send("znode/create", write, at=old)
-            waiting.until(is_back, 60, "it is back")
+
+def serves(up, server):
+    """The first request succeeds, on both ports."""
+    up.post("znode/create", at=server, path="/after-", mode="sequential")
+    same(up.client(server).create("/after-", flags=2).error, 0, f"a write at server {server}")
+
+
+def the_end_of_a_fault_is_awaited(options):
+    """W-403"""
+    with Fixture(options) as up:
+        for fault, remedy in (("kill", "start"), ("pause", "unpause"), ("cut", "heal"), ("kill", "restart")):
+            old = int(up.run("up", fault, "leader").split()[1])
+            up.run("up", remedy, old)
+            serves(up, old)
+        up.run("up", "restart", 1)
+        serves(up, 1)
+        for server in (1, 2, 3):
+            up.run("up", "kill", server)
+        up.run("up", "cut", 3)
+        for server in (1, 3):
+            check("reaches no quorum" in up.run("up", "start", server), "it is not said that the server is alone")
+        up.run("up", "heal")
+        serves(up, 1)
+        serves(up, 3)
+        with open(up.directory / "server2/zoo.cfg", "a") as file:
+            file.write("tickTime=x\n")
+        check("ended with code 2" in up.run("up", "start", 2, code=1), "a failed start is not reported")
 
 
 def durations_and_hints(options):
@@ -139,6 +181,7 @@ if __name__ == "__main__":
     given = parser.parse_args()
     report = cases.Report(given.only)
     for case in [with_go] if given.go else (with_pytest, with_junit, exit_codes, killed, twenty_side_by_side,
-                                            faults_of_a_session, faults_of_the_leader, durations_and_hints):
+                                            faults_of_a_session, faults_of_the_leader, the_end_of_a_fault_is_awaited,
+                                            durations_and_hints):
         report.run(case.__name__.replace("_", " "), case, given)
     report.finish()
