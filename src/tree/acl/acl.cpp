@@ -237,6 +237,17 @@ std::uint64_t AclTable::content_hash(AclId id) const {
   return list(id).hash;
 }
 
+bool AclTable::names_digest_id(std::string_view id) const {
+  const auto found = digest_uses_.lower_bound({id, open_acl});
+  return found != digest_uses_.end() && found->first == id;
+}
+
+bool AclTable::names_digest_user(std::string_view user) const {
+  const std::string prefix = std::string(user) + ':';
+  const auto found = digest_uses_.lower_bound({prefix, open_acl});
+  return found != digest_uses_.end() && found->first.starts_with(prefix);
+}
+
 bool AclTable::allows_open(std::int32_t wanted, CredentialsView credentials) {
   return (wanted & permission::all) != 0 || is_super(credentials);
 }
@@ -324,7 +335,8 @@ constexpr std::size_t map_element = 4 * sizeof(void*) + sizeof(std::pair<std::st
 
 std::size_t AclTable::live_bytes() const {
   constexpr std::size_t entries_usual = 2;
-  return text_bytes_ + by_text_.size() * (map_element + sizeof(List) + entries_usual * sizeof(AclEntry));
+  return text_bytes_ + by_text_.size() * (map_element + sizeof(List) + entries_usual * sizeof(AclEntry)) +
+         digest_uses_.size() * map_element;
 }
 
 std::size_t AclTable::bytes() const {
@@ -334,8 +346,9 @@ std::size_t AclTable::bytes() const {
                               : sizeof(List) + (one->entries.capacity() * sizeof(AclEntry)) +
                                     (one->networks.capacity() * sizeof(AddressPrefix));
   }
-  return entries + text_bytes_ + (by_text_.size() * map_element) + (lists_.capacity() * sizeof(lists_[0])) +
-         ((free_.capacity() + frozen_free_.capacity()) * sizeof(AclId)) + scratch_.capacity();
+  return entries + text_bytes_ + ((by_text_.size() + digest_uses_.size()) * map_element) +
+         (lists_.capacity() * sizeof(lists_[0])) + ((free_.capacity() + frozen_free_.capacity()) * sizeof(AclId)) +
+         scratch_.capacity();
 }
 
 const AclTable::List& AclTable::list(AclId id) const {
@@ -377,6 +390,9 @@ void AclTable::place(AclId id, AclView acl) {
       // An unparsable id becomes the default prefix, which matches no address.
       created->networks.push_back(parse_address_prefix(name).value_or(AddressPrefix{}));
     }
+    if (scheme == "digest") {
+      digest_uses_.emplace(name, id);
+    }
     created->anyone |= is_world_anyone(entry.identity) ? entry.permissions : 0;
   }
   const std::size_t slot = std::to_underlying(id);
@@ -392,6 +408,11 @@ void AclTable::place(AclId id, AclView acl) {
 void AclTable::forget(AclId id) {
   ensure(id != open_acl, "the open ACL never goes away");
   std::unique_ptr<List>& slot = lists_[std::to_underlying(id)];
+  for (const AclEntry& entry : slot->entries) {
+    if (entry.identity.scheme == "digest") {
+      digest_uses_.erase({entry.identity.id, id});
+    }
+  }
   by_text_.erase(std::string_view{slot->text.get(), slot->text_bytes});
   text_bytes_ -= slot->text_bytes;
   slot.reset();

@@ -7,8 +7,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "tree/acl/address.hpp"
@@ -48,6 +50,11 @@ class AclTable {
     return id == open_acl ? allows_open(wanted, credentials) : allows_listed(id, wanted, credentials);
   }
 
+  // Returns whether any ACL has a digest entry with this id, which is "user:hash". The time is logarithmic.
+  [[nodiscard]] bool names_digest_id(std::string_view id) const;
+  // The same for an entry of this user with any hash.
+  [[nodiscard]] bool names_digest_user(std::string_view user) const;
+
   // Hash of the list's contents, equal on every replica; the digest uses it in place of the id.
   [[nodiscard]] std::uint64_t content_hash(AclId id) const;
   // Returns false if the ACL's bytes no longer match its content hash. An unused id counts as intact.
@@ -85,6 +92,9 @@ class AclTable {
     std::int32_t anyone = 0;  // The union of world:anyone's permissions.
   };
 
+  // The id of a digest entry, as a view into its list, and that list's id.
+  using DigestUse = std::pair<std::string_view, AclId>;
+
   [[nodiscard]] static bool allows_open(std::int32_t wanted, CredentialsView credentials);
   [[nodiscard]] bool allows_listed(AclId id, std::int32_t wanted, CredentialsView credentials) const;
   [[nodiscard]] static bool admits(const List& rules, std::int32_t wanted, const Identity& credential);
@@ -95,6 +105,7 @@ class AclTable {
 
   std::vector<std::unique_ptr<List>> lists_;   // By id; null where the id is free.
   std::map<std::string_view, AclId> by_text_;  // A tree, so that crafted ACLs cannot cause hash collisions.
+  std::set<DigestUse> digest_uses_;
   std::vector<AclId> free_;
   std::vector<AclId> frozen_free_;
   std::string scratch_;  // The encoding of the list that is looked up.

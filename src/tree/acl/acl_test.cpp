@@ -357,6 +357,22 @@ TEST(acl, a_snapshot_that_contradicts_itself_is_refused) {
   EXPECT_FALSE(table.restore(AclId{0xFFFFFFFF}, other));
 }
 
+TEST(acl, a_digest_id_is_named_until_its_last_list_goes) {
+  const std::vector<AclEntry> twice = {entry(1, "digest", "ann:x"), entry(2, "digest", "ann:x")};
+  const std::vector<AclEntry> mixed = {entry(1, "sasl", "bob:y"), entry(1, "digest", "ann:x")};
+  AclTable table;
+  ASSERT_TRUE(table.restore(AclId{3}, twice));
+  table.retain(AclId{3});
+  table.finish_restore();
+  const AclId other = table.intern(mixed);
+  EXPECT_FALSE(table.names_digest_id("ann:") || table.names_digest_id("ann:xy") || table.names_digest_id("bob:y"));
+  EXPECT_FALSE(table.names_digest_user("an") || table.names_digest_user("anna") || table.names_digest_user("bob"));
+  table.release(AclId{3});
+  EXPECT_TRUE(table.names_digest_id("ann:x") && table.names_digest_user("ann"));
+  table.release(other);
+  EXPECT_FALSE(table.names_digest_id("ann:x") || table.names_digest_user("ann"));
+}
+
 // The dumb twin: a count for each list.
 TEST(acl, users_are_counted_right_under_random_use) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
