@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "net/clock.hpp"
 #include "net/tls/session.hpp"
 
 namespace quorate::net::http {
@@ -200,6 +201,9 @@ void Connection::hand_over(RequestParser& parser) {
   request.client_subject = client_subject_;
   request.client_chain = client_chain_;
   wants_interim_answers_ = request.header("prefer") == "processing";
+  if (port_.challenges) {
+    challenges_ = port_.challenges(request);
+  }
   signals_->has_progressed = false;
   enter(Phase::handling, limits_.answer_ms);
   port_.handler(request, owner_.responder_for(*this));
@@ -232,7 +236,12 @@ void Connection::begin_response(Response response) {
   } else if (may_have_body && uses_chunks_) {
     framing = "Transfer-Encoding: chunked\r\n";
   }
-  output_ += format_head(response, framing, keeps_alive_);
+  if (response.status == 401) {
+    for (const std::string_view challenge : challenges_) {
+      response.headers.push_back({.name = "WWW-Authenticate", .value = std::string(challenge)});
+    }
+  }
+  output_ += format_head(response, framing, keeps_alive_, wall_now());
   if (may_have_body && wants_body_ && response.stream) {
     body_stream_ = std::move(response.stream);
   } else if (may_have_body && wants_body_) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -123,6 +124,7 @@ class Connection {
   std::size_t discarded_bytes_ = 0;
   std::size_t request_bytes_ = 0;  // The bytes of the current request that the parser has consumed.
   const std::shared_ptr<RequestSignals> signals_ = std::make_shared<RequestSignals>();
+  std::span<const std::string_view> challenges_;  // For a response with status 401 to the current request.
   bool wants_interim_answers_ = false;
   bool is_refunded_ = false;
 };

@@ -11,6 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/ids.hpp"
+
 namespace quorate::net::http {
 
 // A header or a query parameter.
@@ -71,8 +73,9 @@ struct Response {
 [[nodiscard]] Response json_response(int status, std::string json);
 
 // The status line and headers, up to and including the empty line. `framing` is a complete Content-Length or
-// Transfer-Encoding line, or empty.
-[[nodiscard]] std::string format_head(const Response& response, std::string_view framing, bool keeps_alive);
+// Transfer-Encoding line, or empty. `now` is for the header Date.
+[[nodiscard]] std::string format_head(const Response& response, std::string_view framing, bool keeps_alive,
+                                      WallTime now);
 
 // Thread-safe flags that a connection shares with the responders to its requests.
 struct RequestSignals {

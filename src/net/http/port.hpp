@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <span>
+#include <string_view>
 
 #include "net/http/message.hpp"
 #include "net/tls/context.hpp"
@@ -21,6 +23,9 @@ struct Port {
   std::function<tls::ContextPtr()> tls_context = {};  // Called for each connection. If unset, the port has no TLS.
   bool also_plaintext = false;  // A TLS port also accepts plaintext, which is detected from the first byte.
   std::function<Traffic(const Request&)> classify = {};  // If it is unset, all requests are ordinary.
+  // Returns the values of WWW-Authenticate, which every response with status 401 needs (RFC 9110, section 15.5.2). They
+  // must outlive the service.
+  std::function<std::span<const std::string_view>(const Request&)> challenges = {};
 };
 
 }  // namespace quorate::net::http

@@ -38,7 +38,7 @@ void Router::route(const Request& request, const Responder& responder) const {
     if (match_rank(each.path, request.path) != best) {
       continue;
     }
-    if (each.method == request.method || (each.method == "GET" && request.method == "HEAD")) {
+    if (each.method == request.method || each.method == "*" || (each.method == "GET" && request.method == "HEAD")) {
       each.handler(request, responder);
       return;
     }

@@ -12,7 +12,7 @@ namespace quorate::net::http {
 class Router {
  public:
   // A `path` that ends in '*' matches every path with that prefix. An exact match wins, then the longest prefix. A GET
-  // route also serves HEAD.
+  // route also serves HEAD. The method "*" matches every method, and its handler answers 405 by itself.
   void add(std::string method, std::string path, Handler handler);
 
   // Answers 404 if no route matches the path, and 405 if no matching route accepts the method.

@@ -35,8 +35,8 @@ void route(const Request& request) {
   int answers = 0;
   router.route(request, Responder([&answers](const Response& response) {
                  ++answers;
-                 const std::string head = format_head(response, "", true);
-                 ensure(static_cast<std::size_t>(std::ranges::count(head, '\n')) == 5 + response.headers.size(),
+                 const std::string head = format_head(response, "", true, WallTime{});
+                 ensure(static_cast<std::size_t>(std::ranges::count(head, '\n')) == 6 + response.headers.size(),
                         "input cannot add a header");
                  ensure(response.status != 503, "the router answers by itself");
                }));

@@ -99,6 +99,11 @@ TEST_F(HttpService, pipelined_requests_are_answered_in_order_on_one_connection) 
   EXPECT_EQ(complaints_, 0);
 }
 
+TEST(HttpHead, has_the_date_in_the_form_of_rfc_9110) {
+  EXPECT_THAT(format_head({}, "", true, WallTime{784'111'777'999}),
+              HasSubstr("\r\nDate: Sun, 06 Nov 1994 08:49:37 GMT\r\n"));
+}
+
 TEST_F(HttpService, a_client_that_expects_100_is_told_to_continue) {
   start();
   RawHttpClient client(address_);
