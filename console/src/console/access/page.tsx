@@ -12,15 +12,8 @@ import { ErrorNotice } from "../shell/widgets";
 const KIND_NAMES = { revoked: "Revoked", operator: "Operator", closed: "Closed", read: "May read", write: "May write" };
 const ROWS_MAX = 500;
 
-interface Rule {
-  kind: keyof typeof KIND_NAMES;
-  identity: string | null;
-  path: string | null;
-  certificate: string | null;
-}
-
 function Decision({ identity, path }: { identity: string; path: string }): JSX.Element {
-  const { data, error } = usePoll<{ read: boolean; write: boolean; reason: string }>("access/check", { identity, path }, 5000);
+  const { data, error } = usePoll("access/check", { identity, path }, 5000);
   if (!data) return <ErrorNotice error={error} />;
   return (
     <p role="status">
@@ -31,7 +24,7 @@ function Decision({ identity, path }: { identity: string; path: string }): JSX.E
 }
 
 function Rules(): JSX.Element {
-  const { data, error } = usePoll<{ rules: Rule[] }>("access", {}, ({ rules }) => 5000 + rules.length);
+  const { data, error } = usePoll("access", {}, ({ rules }) => 5000 + rules.length);
   const [filter, setFilter] = useState("");
   if (!data) return <ErrorNotice error={error} />;
   if (data.rules.length === 0) return <p class="card empty">There are no rules, so only ACLs protect the znodes.</p>;

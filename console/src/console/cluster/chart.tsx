@@ -13,7 +13,7 @@ const FONT = "11px Inter, system-ui, sans-serif";
 
 export interface ChartProps {
   title: string;
-  members: string[];
+  members: (string | null)[];
   seconds: number[];
   /** For each member, a value for each second; null where there is none. */
   lines: (number | null)[][];

@@ -4,22 +4,15 @@ import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { ErrorNotice } from "../shell/widgets";
-import { type Surveyed, Time } from "./survey";
+import { Time } from "./survey";
 
 /** The server looks at every znode for them. */
 const POLL_MS = 60_000;
 const TONES: Record<string, string> = { critical: "bad", warning: "warn" };
 
-interface Finding {
-  id: string;
-  severity: string;
-  problem: string;
-  next_step: string;
-}
-
 /** They are read again when `state` changes. */
 export function Findings({ state }: { state: string }): JSX.Element {
-  const { data, error, reload } = usePoll<Surveyed & { findings: Finding[] }>("doctor", {}, POLL_MS);
+  const { data, error, reload } = usePoll("doctor", {}, POLL_MS);
   const known = useRef(state);
   useEffect(() => {
     if (known.current !== state) reload();

@@ -2,14 +2,14 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { get } from "../shell/api";
-import type { Cluster, Load, Measure } from "./model";
+import type { Cluster, Load, Measure, Member } from "./model";
 
 export const SECONDS_KEPT = 300;
 
 /** By member and second: the columns that have that second, and its row in them. */
-export type History = Map<string, Map<number, { load: Load; row: number }>>;
+export type History = Map<Member["id"], Map<number, { load: Load; row: number }>>;
 
-export const valueAt = (history: History, member: string, second: number, measure: Measure): number | undefined => {
+export const valueAt = (history: History, member: Member["id"], second: number, measure: Measure): number | undefined => {
   const point = history.get(member)?.get(second);
   return point?.load[measure][point.row];
 };
@@ -36,7 +36,7 @@ export function useHistory(cluster: Cluster): History {
     const redraw = (): void => setRevision((revision) => revision + 1);
     if (!absorb(history, cluster)) {
       // If this fails the chart has a gap, and the poll reports why.
-      get<Cluster>("cluster", { seconds: SECONDS_KEPT }).then((whole) => absorb(history, whole)).then(redraw, redraw);
+      get("cluster", { seconds: SECONDS_KEPT }).then((whole) => absorb(history, whole)).then(redraw, redraw);
     }
     redraw();
   }, [cluster]);

@@ -54,22 +54,22 @@ export function Members({ cluster, onChange }: { cluster: Cluster; onChange: () 
       untitled: true,
       cell: (member) =>
         mayLead(member) && (
-          <button aria-label={`Make leader: server ${member.id}`} onClick={() => withLogin(() => setSuccessor(member.id))}>
+          <button aria-label={`Make leader: server ${member.id}`} onClick={() => withLogin(() => setSuccessor(member.id ?? undefined))}>
             Make leader
           </button>
         ),
     },
   ];
-  const transfer = async (): Promise<void> => {
-    await post("leader/transfer", { server: successor });
+  const transfer = async (server: string): Promise<void> => {
+    await post("leader/transfer", { server });
     setSuccessor(undefined);
     onChange();
   };
   return (
     <section class="card members">
-      <FoldingTable label="Members" columns={columns} rows={cluster.members} id={(member) => member.id} />
+      <FoldingTable label="Members" columns={columns} rows={cluster.members} id={(member) => String(member.id)} />
       {successor !== undefined && (
-        <Dialog title={`Make server ${successor} the leader?`} action="Transfer leadership" onSubmit={transfer} onClose={() => setSuccessor(undefined)}>
+        <Dialog title={`Make server ${successor} the leader?`} action="Transfer leadership" onSubmit={() => transfer(successor)} onClose={() => setSuccessor(undefined)}>
           <p>Writes pause while the leader hands over. Clients stay connected, and no write is lost.</p>
         </Dialog>
       )}

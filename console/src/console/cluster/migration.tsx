@@ -1,20 +1,12 @@
 // The state of a live migration from ZooKeeper, on the Cluster page. It is absent on a server without migration.source.
 
 import type { JSX } from "preact";
-import { usePoll } from "../shell/api";
+import { type Schema, usePoll } from "../shell/api";
 import { count, duration } from "../shell/format";
 import type { Cluster } from "./model";
 import { Figure, NONE, Time } from "./survey";
 
-/** The answer of /api/v1/migration. Only the leader has `link`. */
-interface Migration {
-  phase: "none" | "copying" | "following" | "switching" | "done";
-  zxid: string;
-  blocked: boolean;
-  switched_ms: number;
-  comparison: { time_ms: number; zxid: string; identical: boolean } | null;
-  link: { zookeeper: string | null; lag_transactions: number; lag_ms: number; copy_percent: number | null; old_leader: string | null } | null;
-}
+type Migration = Schema<"Migration">;
 
 const SEE_STATUS = "Run quorate migrate status for the cause.";
 
@@ -35,7 +27,7 @@ function Lag({ link, cluster }: Pick<Migration, "link"> & { cluster: Cluster }):
 }
 
 export function MigrationPanel({ cluster }: { cluster: Cluster }): JSX.Element | null {
-  const { data } = usePoll<Migration | { phase: null }>("migration", {}, ({ phase }) => (phase === null ? Infinity : 1000));
+  const { data } = usePoll("migration", {}, ({ phase }) => (phase === null ? Infinity : 1000));
   if (!data?.phase) return null;
   const [title, tone, text] = headline(data);
   const { link, comparison } = data;
@@ -54,7 +46,7 @@ export function MigrationPanel({ cluster }: { cluster: Cluster }): JSX.Element |
           <Figure label="Last zxid">{data.zxid}</Figure>
           <Figure label="Last comparison">{comparison ? (comparison.identical ? "Identical" : "Different") : "None yet"}</Figure>
           <Figure label="Compared at">
-            <Time ms={comparison?.time_ms ?? null} />
+            <Time ms={comparison?.time_ms} />
           </Figure>
         </dl>
       )}

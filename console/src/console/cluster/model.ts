@@ -1,61 +1,14 @@
 // The answers of /api/v1/cluster and /api/v1/leader/changes.
 
-import type { Surveyed } from "./survey";
+import type { Schema } from "../shell/api";
 
-export type Measure = `${"read" | "write" | "flush"}_${"rate" | "p50_us" | "p99_us"}`;
+export type Cluster = Schema<"Cluster">;
+export type Member = Schema<"Member">;
+export type LeaderChange = Schema<"LeaderChange">;
+export type Outage = Schema<"Outage">;
 /** Columns of equal length, with one row for each second. */
-export type Load = Record<Measure | "second", number[]>;
-
-export interface Member {
-  id: string;
-  address: string | null;
-  console_url: string | null;
-  voter: boolean;
-  status: "up" | "down" | "not_answering" | "older_release";
-  role: string | null;
-  problem: string | null;
-  link_error: string | null;
-  lag: string | null;
-  report: {
-    version: string;
-    term: string;
-    commit_index: string;
-    applied_index: string;
-    uptime_ms: number;
-    connections: number;
-    watches: number;
-    znodes: number;
-    sessions: number;
-    flush_p50_us: number | null;
-    flush_p99_us: number | null;
-    load: Load;
-  } | null;
-}
-
-export interface Cluster extends Surveyed {
-  state: "healthy" | "degraded" | "electing" | "no_quorum";
-  summary: string;
-  leader: string | null;
-  term: string;
-  members: Member[];
-}
-
-export interface LeaderChange {
-  term: string;
-  leader: string;
-  previous_leader: string | null;
-  time_ms: number | null;
-  leaderless_ms: number | null;
-  cause: string;
-  reason: string;
-}
-
-export interface Outage {
-  began_ms: number;
-  ended_ms: number | null;
-  length_ms: number;
-  reason: string;
-}
+export type Load = Schema<"Load">;
+export type Measure = Exclude<keyof Load, "second">;
 
 /** The CSS variable of the color that stands for the member at this position. */
 export const colorOf = (position: number): string => `--member-${position % 7}`;

@@ -88,7 +88,7 @@ function Charts({ cluster, changes }: { cluster: Cluster; changes: LeaderChange[
   const marks = changes.flatMap((change) => (change.time_ms === null ? [] : change.time_ms / 1000));
   const chart = (title: string, measure: Measure, format: (value: number) => string, rate?: Measure): JSX.Element => {
     // A second without requests has no latency.
-    const at = (id: string, second: number): number | null =>
+    const at = (id: string | null, second: number): number | null =>
       rate && !valueAt(history, id, second, rate) ? null : (valueAt(history, id, second, measure) ?? null);
     const lines = members.map((id) => seconds.map((second) => at(id, second)));
     return <Chart {...{ title, members, seconds, lines, marks, format }} />;
@@ -125,8 +125,8 @@ function OtherConsoles({ cluster }: { cluster: Cluster }): JSX.Element {
 }
 
 export function ClusterPage(): JSX.Element {
-  const { data: cluster, error, reload } = usePoll<Cluster>("cluster", { seconds: 4 }, POLL_MS);
-  const leaders = usePoll<{ changes: LeaderChange[]; outages: Outage[] }>("leader/changes", {}, 10_000);
+  const { data: cluster, error, reload } = usePoll("cluster", { seconds: 4 }, POLL_MS);
+  const leaders = usePoll("leader/changes", {}, 10_000);
   // A member that comes back may know a better reason.
   useEffect(leaders.reload, [cluster?.state, cluster?.term, cluster?.leader, cluster?.unreachable.join()]);
   if (!cluster) return error ? <ErrorNotice error={error} /> : <p class="empty">Asking the members…</p>;

@@ -1,22 +1,13 @@
 // What the pages share whose data comes from all members: Cluster, Sessions and Traffic.
 
 import type { ComponentChildren, JSX } from "preact";
+import type { Schema } from "../shell/api";
 import { count, dateTime } from "../shell/format";
 import { visibleName } from "../shell/visible";
 import "./survey.css";
 
-export interface Surveyed {
-  /** The member that answered. */
-  server: string;
-  time_ms: number;
-  unreachable: string[];
-}
-
-export interface Client {
-  address: string | null;
-  /** Null if the login may not see them. */
-  identities: string[] | null;
-}
+type Surveyed = Pick<Schema<"Cluster">, "unreachable">;
+type Client = Pick<Schema<"Session">, "address" | "identities">;
 
 export const NONE = "–";
 
@@ -33,8 +24,8 @@ export function latency(us: number): string {
 }
 
 /** The time of day, with the date if that is not today. */
-export function Time({ ms }: { ms: number | null }): JSX.Element {
-  if (ms === null) return <>{NONE}</>;
+export function Time({ ms }: { ms?: number | null }): JSX.Element {
+  if (ms == null) return <>{NONE}</>;
   const [day, time] = dateTime(ms).split(" ");
   return <time title={dateTime(ms)}>{dateTime(Date.now()).startsWith(`${day} `) ? time : dateTime(ms)}</time>;
 }

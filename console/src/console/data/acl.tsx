@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { type ApiError, asApiError, get } from "../shell/api";
+import { type ApiError, asApiError, get, type Schema } from "../shell/api";
 import { counted } from "../shell/format";
 import { useLogin } from "../shell/login";
 import { visibleName } from "../shell/visible";
@@ -127,32 +127,33 @@ function ReviewView({ review }: { review: Review }): JSX.Element {
 export function AclDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
   const change = useChange();
   const { path } = znode;
-  const [base, setBase] = useState<Pick<Znode, "acl" | "stat">>();
+  const [base, setBase] = useState<Schema<"WholeAcl">>();
   const [error, setError] = useState<ApiError>();
   const [rows, setRows] = useState<Row[]>([]);
   const [recursive, setRecursive] = useState(false);
   const [review, setReview] = useState<Review>();
   const [isConfirmed, setConfirmed] = useState(false);
   useEffect(() => {
-    get<Pick<Znode, "acl" | "stat">>("acl", { path }).then(
+    get("acl", { path }).then(
       (answer) => (setBase(answer), setRows(answer.acl.map(rowOf))),
       (thrown) => setError(asApiError(thrown)),
     );
   }, []);
   const entryOf = async ({ scheme, permissions, ...row }: Row): Promise<AclEntry> => {
     if (scheme !== "digest") return { scheme, permissions, id: { world: "anyone", auth: "" }[scheme] ?? row.id };
-    const id = row.password === "" ? row.stored! : (await change<{ id: string }>("acl/digest", { user: row.id, password: row.password })).id;
+    const id = row.password === "" ? row.stored! : (await change("acl/digest", { user: row.id, password: row.password })).id;
     return { scheme, permissions, id };
   };
   const textOf = (entries: AclEntry[]): string => entries.map(aclText).join("\n");
   const submit = async (): Promise<void> => {
+    if (!base) return;
     if (!review) {
       const entries: AclEntry[] = [];
       for (const row of rows) entries.push(await entryOf(row));
       setConfirmed(false);
-      return setReview({ entries, ...(await change<{ granted: Permission[] }>("acl/preview", { acl: textOf(entries) })) });
+      return setReview({ entries, ...(await change("acl/preview", { acl: textOf(entries) })) });
     }
-    const { changes } = await change<{ changes: number }>("znode/acl", { path, acl: textOf(review.entries), version: base?.stat.aversion, czxid: base?.stat.czxid, recursive });
+    const { changes } = await change("znode/acl", { path, acl: textOf(review.entries), version: base.stat.aversion, czxid: base.stat.czxid, recursive });
     onDone(`Changed the ACL of ${changes === 1 ? visibleName(path) : `${visibleName(path)} and ${counted(changes - 1, "descendant")}`}.`, path);
   };
   const descendants = znode.descendants ?? znode.stat.num_children;

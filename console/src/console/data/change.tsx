@@ -2,28 +2,16 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
+import type { Schema } from "../shell/api";
 import { bytes, count } from "../shell/format";
 import { aclText } from "./details";
 import { Diff } from "./diff";
 import { bytesOf } from "./encoding";
 import type { Znode } from "./znode";
 
-export type Image = Pick<Znode, "data" | "data_hex" | "data_null" | "data_truncated" | "acl" | "kind"> & { data_length: number; counter: number };
-
-type Piece = Pick<Znode, "data" | "data_hex"> & { offset: number };
-type Entries = Pick<Znode, "acl" | "acl_entries">;
-
-/** Null where there is no znode. */
-export interface Sides {
-  before: Image | null;
-  after: Image | null;
-  /** Only if a value is cut off. */
-  differences?: { before: Piece; after: Piece }[];
-  more_differences?: boolean;
-  /** Only if the ACLs differ. */
-  acl_removed?: Entries;
-  acl_added?: Entries;
-}
+/** What a change and a step of an undo have in common. A side is null where there is no znode. */
+type Sides = Pick<Schema<"Change">, keyof Schema<"UndoAction"> & keyof Schema<"Change">>;
+type Entries = NonNullable<Sides["acl_added"]>;
 
 const NOTHING = new Uint8Array();
 const WHOLE_ACL_ENTRIES_MAX = 3;

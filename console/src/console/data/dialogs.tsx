@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { ApiError, asApiError, get, post } from "../shell/api";
+import { ApiError, asApiError, type Body, get, post } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { useLogin } from "../shell/login";
 import { visibleName } from "../shell/visible";
@@ -24,7 +24,7 @@ export interface ChangeProps {
 export function useChange(): typeof post {
   const { askForLogin } = useLogin();
   return (route, body) =>
-    post<never>(route, body).catch((error) => {
+    post(route, body).catch((error) => {
       if (asApiError(error).status === 401) askForLogin();
       throw error;
     });
@@ -46,12 +46,12 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
   const save = async (): Promise<void> => {
     if (!isReviewing || !after) return setReviewing(true);
     try {
-      const saved = await change<Pick<Znode, "stat">>("znode/set", { path, version: stat.version, czxid: stat.czxid, data_hex: toHex(after) });
+      const saved = await change("znode/set", { path, version: stat.version, czxid: stat.czxid, data_hex: toHex(after) });
       onDone(`Saved ${visibleName(path)} as version ${saved.stat.version}.`, path);
     } catch (error) {
       const { code } = asApiError(error);
       if (code !== "BadVersion" && code !== "Recreated") throw error;
-      const current = await get<Znode>("znode", { path });
+      const current = await get("znode", { path });
       setBase(current);
       const what = code === "Recreated" ? "deleted this znode and created it again" : "changed this znode";
       throw new ApiError(409, code, `Not saved: somebody else has ${what}. The diff now shows what you would overwrite in version ${current.stat.version}.`);
@@ -84,12 +84,12 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
   );
 }
 
-function Choice(props: { label: string; options: Record<string, string>; onChange: (value: string) => void }): JSX.Element {
+function Choice<T extends string>(props: { label: string; options: Record<T, string>; onChange: (value: T) => void }): JSX.Element {
   return (
     <label class="field spacer">
       {props.label}
-      <select onChange={(event) => props.onChange(event.currentTarget.value)}>
-        {Object.entries(props.options).map(([value, words]) => (
+      <select onChange={(event) => props.onChange(event.currentTarget.value as T)}>
+        {Object.entries<string>(props.options).map(([value, words]) => (
           <option value={value}>{words}</option>
         ))}
       </select>
@@ -101,11 +101,11 @@ export function CreateDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
   const change = useChange();
   const [name, setName] = useState("");
   const [draft, setDraft] = useState(() => draftOf(new Uint8Array()));
-  const [mode, setMode] = useState("persistent");
-  const [acl, setAcl] = useState("parent");
+  const [mode, setMode] = useState<Body<"znode/create">["mode"]>("persistent");
+  const [acl, setAcl] = useState<Body<"znode/create">["acl"]>("parent");
   const value = valueOf(draft);
   const create = async (): Promise<void> => {
-    const { path } = await change<{ path: string }>("znode/create", { path: childPath(znode.path, name), data_hex: value && toHex(value), mode, acl });
+    const { path } = await change("znode/create", { path: childPath(znode.path, name), data_hex: value && toHex(value), mode, acl });
     onDone(`Created ${visibleName(path)}.`, path);
   };
   return (
@@ -117,8 +117,8 @@ export function CreateDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
       <InvisibleNotice name={name} />
       <Editor draft={draft} rows={5} onChange={setDraft} />
       <div class="row">
-        <Choice label="Kind" options={{ persistent: "Persistent", sequential: "Sequential", container: "Container" }} onChange={setMode} />
-        <Choice label="Access" options={{ parent: "Same as the parent", creator: "Only my login", open: "Anyone" }} onChange={setAcl} />
+        <Choice label="Kind" options={{ persistent: "Persistent", sequential: "Sequential", container: "Container" }} onChange={(chosen) => setMode(chosen)} />
+        <Choice label="Access" options={{ parent: "Same as the parent", creator: "Only my login", open: "Anyone" }} onChange={(chosen) => setAcl(chosen)} />
       </div>
     </Dialog>
   );
@@ -134,7 +134,7 @@ export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
   useEffect(() => () => void (isOpen.current = false), []);
   const remove = async (): Promise<void> => {
     for (let total = deleted; isOpen.current; ) {
-      const step = await change<{ deleted: number; done: boolean }>("znode/delete", { path, version: stat.version, czxid: stat.czxid, descendants: descendants - total });
+      const step = await change("znode/delete", { path, version: stat.version, czxid: stat.czxid, descendants: descendants - total });
       total += step.deleted;
       setDeleted(total);
       if (step.done) return onDone(total === 1 ? `Deleted ${visibleName(path)}.` : `Deleted ${visibleName(path)} and ${counted(total - 1, "descendant")}.`, parentOf(path));

@@ -1,14 +1,9 @@
 // The fields that filter a history listing by kind, author and time.
 
 import type { JSX } from "preact";
+import type { Query } from "../shell/api";
 
-/** Parameters of `GET history`. */
-export interface Filters {
-  kind?: string;
-  author?: string;
-  since_ms?: number;
-  until_ms?: number;
-}
+export type Filters = Pick<Query<"history">, "kind" | "author" | "since_ms" | "until_ms">;
 
 const KINDS = { all: "All kinds", deletes: "Deletes", creates: "Creates", values: "Values", acls: "ACLs" };
 
@@ -24,7 +19,7 @@ export function HistoryFilters({ onChange }: { onChange: (changed: Filters) => v
     <div class="history-filters">
       <label class="field">
         Kind of change
-        <select onChange={(event) => onChange({ kind: event.currentTarget.value })}>
+        <select onChange={(event) => onChange({ kind: event.currentTarget.value as keyof typeof KINDS })}>
           {Object.entries(KINDS).map(([kind, name]) => (
             <option value={kind}>{name}</option>
           ))}

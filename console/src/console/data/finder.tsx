@@ -13,12 +13,6 @@ export interface Search {
   text: string;
 }
 
-interface Matches {
-  matches: { path: string; in: "name" | "data" }[];
-  visited: number;
-  complete: boolean;
-}
-
 export function Finder({ selected, onSearch }: { selected: string; onSearch: (search?: Search) => void }): JSX.Element {
   const input = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
@@ -58,7 +52,7 @@ export function Finder({ selected, onSearch }: { selected: string; onSearch: (se
 export function SearchResults(props: { search: Search; selected: string; onSearch: (search?: Search) => void }): JSX.Element {
   const { search } = props;
   const [inData, setInData] = useState(false);
-  const { data, error } = usePoll<Matches>("search", { ...search, data: inData }, Infinity);
+  const { data, error } = usePoll("search", { ...search, data: inData }, Infinity);
   return (
     <section class="stack results" aria-label="Search results">
       <div class="row">

@@ -2,47 +2,17 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { usePoll } from "../shell/api";
+import { type Schema, usePoll } from "../shell/api";
 import { counted, dateTime, duration } from "../shell/format";
 import { link } from "../shell/route";
 import { visibleName } from "../shell/visible";
 import { ErrorNotice, Segments } from "../shell/widgets";
-import { ChangeDetails, type Sides } from "./change";
+import { ChangeDetails } from "./change";
 import { HistoryFilters, type Filters } from "./filters";
 import type { UndoTarget } from "./undo";
 
-interface Change extends Sides {
-  path: string;
-  zxid: string;
-  ordinal: number;
-  time_ms: number;
-  type: keyof typeof VERBS;
-}
-
 /** What one session did without a long pause. Its own fields are those of its newest change. */
-interface Row extends Change {
-  first_zxid: string;
-  undo_to: string;
-  who: string;
-  count: number;
-  top: string;
-  entry: {
-    effect: string;
-    token: string;
-    first_time_ms: number;
-    may_be_partial: boolean;
-    undo?: UndoTarget;
-    restore?: UndoTarget;
-    parts: (Change & { undo?: UndoTarget })[];
-  };
-}
-
-interface Listing {
-  rows: Row[];
-  more: boolean;
-  gaps: number;
-  incomplete: boolean;
-}
+type Row = Required<Pick<Schema<"HistoryRow">, "entry">> & Schema<"HistoryRow">;
 
 const VERBS = { created: "created", deleted: "deleted", data_changed: "set", acl_changed: "changed the ACL of", counter_raised: "raised the counter of" };
 const SCOPES = ["This znode", "Subtree"];
@@ -59,7 +29,7 @@ function PathLink({ path }: { path: string }): JSX.Element {
   );
 }
 
-function Part({ part, onUndo }: { part: Row["entry"]["parts"][number]; onUndo: OnUndo }): JSX.Element {
+function Part({ part, onUndo }: { part: Schema<"EntryPart">; onUndo: OnUndo }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const { undo } = part;
   return (
@@ -78,10 +48,10 @@ function Part({ part, onUndo }: { part: Row["entry"]["parts"][number]; onUndo: O
   );
 }
 
-function Parts({ row, kind, onUndo }: { row: Row; kind?: string; onUndo: OnUndo }): JSX.Element {
+function Parts({ row, kind, onUndo }: { row: Row; kind: Filters["kind"]; onUndo: OnUndo }): JSX.Element {
   const [limit, setLimit] = useState(ROWS_STEP);
-  const { data, error } = usePoll<Listing>("history", { path: row.top, recursive: true, entries: true, since: row.undo_to, until: row.zxid, token: row.entry.token, kind, limit: 1, parts: limit }, Infinity);
-  const parts = data?.rows[0]?.entry.parts ?? [];
+  const { data, error } = usePoll("history", { path: row.top, recursive: true, entries: true, since: row.undo_to, until: row.zxid, token: row.entry.token, kind, limit: 1, parts: limit }, Infinity);
+  const parts = data?.rows[0]?.entry?.parts ?? [];
   const hasMore = parts.length === limit && row.count > limit;
   return (
     <div class="stack parts">
@@ -96,7 +66,7 @@ function Parts({ row, kind, onUndo }: { row: Row; kind?: string; onUndo: OnUndo 
   );
 }
 
-function HistoryRow({ row, kind, onUndo }: { row: Row; kind?: string; onUndo: OnUndo }): JSX.Element {
+function HistoryRow({ row, kind, onUndo }: { row: Row; kind: Filters["kind"]; onUndo: OnUndo }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const { effect, first_time_ms, may_be_partial, undo, restore } = row.entry;
   const lengthMs = row.time_ms - first_time_ms;
@@ -136,7 +106,7 @@ export function History({ path, exists, revision, onUndo }: HistoryProps): JSX.E
   const [filters, setFilters] = useState<Filters>({});
   const scope = chosen ?? (exists ? "This znode" : "Subtree");
   // It is not polled, because a quiet znode's history means reading the whole journal.
-  const { data, error, reload } = usePoll<Listing>("history", { path, recursive: scope !== "This znode", entries: true, ...filters, limit }, Infinity);
+  const { data, error, reload } = usePoll("history", { path, recursive: scope !== "This znode", entries: true, ...filters, limit }, Infinity);
   useEffect(() => void (revision > 0 && data && reload()), [revision]);
   return (
     <section class="card stack" aria-label="History">
@@ -152,9 +122,7 @@ export function History({ path, exists, revision, onUndo }: HistoryProps): JSX.E
       {data && data.gaps > 0 && <p class="notice warn">This server's history has {counted(data.gaps, "gap")} in this period. Another server may have those changes.</p>}
       {data?.rows.length === 0 && <p class="muted">{data.more ? "No change was found in the time allowed. Use quorate history." : "The history has no such changes."}</p>}
       <ul class="changes">
-        {data?.rows.map((row) => (
-          <HistoryRow key={`${row.zxid} ${row.ordinal}`} row={row} kind={filters.kind} onUndo={onUndo} />
-        ))}
+        {data?.rows.map(({ entry, ...row }) => entry && <HistoryRow key={`${row.zxid} ${row.ordinal}`} row={{ ...row, entry }} kind={filters.kind} onUndo={onUndo} />)}
       </ul>
       {data?.more && limit < ROWS_MAX && <button onClick={() => setLimit(Math.min(2 * limit, ROWS_MAX))}>Show older changes</button>}
     </section>

@@ -92,7 +92,7 @@ export function DataPage(): JSX.Element {
   const tab = parameters.get("tab") === "history" ? "history" : undefined;
   const { withLogin } = useLogin();
   // A large value is read less often: 1 MiB every 12 s.
-  const { data: znode, error, reload } = usePoll<Znode>("znode", { path }, ({ stat }) => 2000 + Math.min(stat.data_length, 2 ** 20) / 100);
+  const { data: znode, error, reload } = usePoll("znode", { path }, ({ stat }) => 2000 + Math.min(stat.data_length, 2 ** 20) / 100);
   const [search, setSearch] = useState<Search>();
   const [revision, setRevision] = useState(0);
   const [change, setChange] = useState<{ Dialog: ChangeDialog; znode: Znode }>();

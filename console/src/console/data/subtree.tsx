@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { getText } from "../shell/api";
+import { getText, type Schema } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { visibleName } from "../shell/visible";
 import { Checkbox, Dialog, InvisibleNotice } from "../shell/widgets";
@@ -13,23 +13,11 @@ import { nameOf, type Znode } from "./znode";
 /** The admin port's limit for a request, less room for the other parameters. */
 const IMPORT_BYTES_MAX = 4 * 2 ** 20 - 16_384;
 
-interface Written {
-  creates: number;
-  skipped_ephemerals: number;
-  warnings: string[];
-}
-
-interface ImportPlan extends Written {
-  changes: number;
-  unchanged: number;
-  changed: string[];
-  acl_changes: number;
-  locked_out: number;
-}
+type ImportPlan = Schema<"Imported">;
 
 const extent = (znode: Znode): string => (znode.descendants ? `the znode and its ${counted(znode.descendants, "descendant")}` : "the znode");
 
-function remarks(done: Written): string {
+function remarks(done: Schema<"Copied">): string {
   const skipped = done.skipped_ephemerals === 0 ? "" : ` ${counted(done.skipped_ephemerals, "ephemeral znode was", "ephemeral znodes were")} left out.`;
   return [skipped, ...done.warnings].join(" ");
 }
@@ -117,8 +105,8 @@ export function ImportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
   const { dump, plan } = review?.of === input ? review : { dump: undefined, plan: undefined };
   const submit = async (): Promise<void> => {
     const wanted = { path: input.path, no_acl: !input.withAcls, dump: dump ?? (await readDump(input.file!)) };
-    if (!plan) return setReview({ of: input, dump: wanted.dump, plan: await change<ImportPlan>("subtree/import", { ...wanted, dry_run: true }) });
-    const done = await change<ImportPlan>("subtree/import", { ...wanted, overwrite: plan.changes > 0 });
+    if (!plan) return setReview({ of: input, dump: wanted.dump, plan: await change("subtree/import", { ...wanted, dry_run: true }) });
+    const done = await change("subtree/import", { ...wanted, overwrite: plan.changes > 0 });
     onDone(`Created ${counted(done.creates, "znode")} and overwrote ${count(done.changes)}.${remarks(done)}`, input.path);
   };
   const action = !plan ? "Review the import" : plan.changes > 0 ? `Import and overwrite ${counted(plan.changes, "znode")}` : "Import";
@@ -143,7 +131,7 @@ function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: 
   const [to, setTo] = useState(verb === "Copy" ? `${path}-copy` : path);
   const [withAcls, setWithAcls] = useState(true);
   const submit = async (): Promise<void> => {
-    const done = await change<Written>(`subtree/${verb.toLowerCase()}`, { path, to, czxid: stat.czxid, no_acl: !withAcls });
+    const done = await change(verb === "Move" ? "subtree/move" : "subtree/copy", { path, to, czxid: stat.czxid, no_acl: !withAcls });
     onDone(`${verb === "Copy" ? "Copied" : "Moved"} ${counted(done.creates, "znode")} from ${visibleName(path)} to ${visibleName(to)}.${remarks(done)}`, to);
   };
   return (

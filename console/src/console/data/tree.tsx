@@ -2,10 +2,10 @@
 
 import { createContext, type JSX } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
-import { usePoll } from "../shell/api";
+import { type Schema, usePoll } from "../shell/api";
 import { count } from "../shell/format";
 import { visibleName } from "../shell/visible";
-import { type Child, childPath, type ChildPage, lineage, nameOf, parentOf } from "./znode";
+import { type Child, childPath, lineage, nameOf, parentOf } from "./znode";
 
 // Each page makes the server read all names, so long lists are not read again and again.
 const FOLLOWED_CHILDREN_MAX = 1000;
@@ -89,8 +89,8 @@ interface ChildrenProps {
 function Children({ path, level, after, before = [] }: ChildrenProps): JSX.Element {
   const tree = useContext(Context);
   const [showsMore, setShowsMore] = useState(false);
-  const pause = (page: ChildPage): number => (page.total <= FOLLOWED_CHILDREN_MAX ? 4000 : Infinity);
-  const { data, error, reload } = usePoll<ChildPage>("children", { path, after }, pause);
+  const pause = (page: Schema<"Children">): number => (page.total <= FOLLOWED_CHILDREN_MAX ? 4000 : Infinity);
+  const { data, error, reload } = usePoll("children", { path, after }, pause);
   const revision = useRef(tree.revision);
   useEffect(() => {
     if (revision.current !== tree.revision) reload();

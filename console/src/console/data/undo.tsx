@@ -2,56 +2,20 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { usePoll } from "../shell/api";
+import { type Schema, usePoll } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { visibleMessage, visibleName } from "../shell/visible";
 import { Checkbox, Dialog, ErrorNotice } from "../shell/widgets";
-import { ChangeDetails, type Sides } from "./change";
+import { ChangeDetails } from "./change";
 import { useChange } from "./dialogs";
 
-export interface UndoTarget {
-  path: string;
-  to: string;
-  through: string;
-  session?: string;
-  token?: string;
-  only: string;
-}
-
-interface Action extends Sides {
-  action: "create" | "change" | "delete";
-  path: string;
-}
-
+export type UndoTarget = Schema<"UndoTarget">;
+type Action = Schema<"UndoAction">;
+type Plan = Schema<"UndoPlan">;
 /** What still differs from the point before the action. */
-interface Remainder {
-  differing: number;
-  differing_exact: boolean;
-  differences: { reason: string; count: number; example: string }[];
-}
+type Remainder = Pick<Plan, "differing" | "differing_exact" | "differences">;
 
-interface Plan extends Remainder {
-  scope: string;
-  ancestors: string[];
-  plan: string;
-  creates: number;
-  changes: number;
-  deletes: number;
-  requests: number;
-  actions: Action[];
-  left_alone: { path: string; reason: string }[];
-  left_alone_total: number;
-  left_out: { path: string; reason: string }[];
-  left_out_total: number;
-  cut_actions: { summary: string; undo: UndoTarget }[];
-  notes: string[];
-  raises_level: boolean;
-  level: number;
-  conflict_reasons: { path: string; reason: string }[];
-  conflicts_total: number;
-}
-
-const TONES = { create: "good", change: "warn", delete: "bad" };
+const TONES: Record<string, string> = { create: "good", change: "warn", delete: "bad" };
 
 function remainderText({ differing, differing_exact, differences }: Remainder): string {
   const reasons = differences.map((each) => ` ${visibleName(each.example)}${each.count > 1 ? ` and ${count(each.count - 1)} more` : ""}: ${each.reason}.`);
@@ -139,11 +103,12 @@ interface PlanProps extends UndoProps {
 function PlanDialog({ target, onWhole, onDone, onClose }: PlanProps): JSX.Element {
   const change = useChange();
   const [skipsConflicts, setSkipsConflicts] = useState(false);
-  const { data: plan, error, reload } = usePoll<Plan>("undo/plan", { ...target }, Infinity);
+  const { data: plan, error, reload } = usePoll("undo/plan", { ...target }, Infinity);
   const total = plan ? plan.creates + plan.changes + plan.deletes : 0;
   const undo = async (): Promise<void> => {
+    if (!plan) return;
     try {
-      const done = await change<Remainder & { checked: boolean; warnings: string[]; take_back: UndoTarget[] }>("undo", { ...target, plan: plan?.plan, skip_conflicts: skipsConflicts });
+      const done = await change("undo", { ...target, plan: plan.plan, skip_conflicts: skipsConflicts });
       onDone([`Took ${counted(total, "znode")} back to ${target.to}.`, done.checked ? remainderText(done) : "The result could not be checked.", ...done.warnings].join(" "), target.path, done.take_back[0]);
     } catch (thrown) {
       reload();

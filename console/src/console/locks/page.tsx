@@ -2,41 +2,18 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { usePoll } from "../shell/api";
+import { type Schema, usePoll } from "../shell/api";
 import { count, counted, duration } from "../shell/format";
 import { link, navigate, useRoute } from "../shell/route";
 import { visibleName } from "../shell/visible";
 import { ErrorNotice, StaleNotice } from "../shell/widgets";
 import "./locks.css";
 
-interface Contender {
-  path: string;
-  library: "quorate" | "curator" | "kazoo" | "other";
-  shared: boolean;
-  holds: boolean;
-  readable: boolean;
-  identifier?: string;
-  session?: string | null;
-  fence?: string;
-  age_ms?: number;
-}
-
-interface Lock {
-  path: string;
-  kind: "lock" | "read_write_lock" | "election" | "semaphore";
-  total: number;
-  contenders: Contender[];
-}
-
-interface Locks {
-  locks: Lock[];
-  examined: number;
-  complete: boolean;
-  stale: boolean;
-}
+type Lock = Schema<"Lock">;
+type Contender = Schema<"Contender">;
 
 const KIND_NAMES = { lock: "Lock or election", read_write_lock: "Read-write lock", election: "Election", semaphore: "Semaphore" };
-const LIBRARY_NAMES = { quorate: "Quorate", curator: "Curator", kazoo: "kazoo", other: "Unknown" };
+const LIBRARY_NAMES: Record<string, string> = { quorate: "Quorate", curator: "Curator", kazoo: "kazoo", other: "Unknown" };
 
 function ContenderRow({ lock, contender, place }: { lock: Lock; contender: Contender; place: number }): JSX.Element {
   const { session, identifier, fence, age_ms: age } = contender;
@@ -121,8 +98,8 @@ export function LocksPage(): JSX.Element {
   const [typed, setTyped] = useState("");
   useEffect(() => setTyped(path === "/" ? "" : path), [path]);
   // The more the server has to examine, the less often it is asked.
-  const pause = (answer: Locks): number => 2000 + answer.examined / 10 + answer.locks.length * 10;
-  const { data, error } = usePoll<Locks>("locks", { path, exact, limit: exact ? 1000 : 10 }, pause);
+  const pause = (answer: Schema<"Locks">): number => 2000 + answer.examined / 10 + answer.locks.length * 10;
+  const { data, error } = usePoll("locks", { path, exact, limit: exact ? 1000 : 10 }, pause);
   const show = (event: Event, asOne?: true): void => {
     event.preventDefault();
     navigate("locks", { path: typed.replace(/(?<=.)\/$/, "") || undefined, exact: asOne });

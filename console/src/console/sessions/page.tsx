@@ -2,35 +2,33 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Column, FoldingTable, Identity, latency, MissingMembers, NONE, Segments, type Surveyed, Time } from "../cluster/survey";
+import { type Column, FoldingTable, Identity, latency, MissingMembers, NONE, Segments, Time } from "../cluster/survey";
 import { usePoll } from "../shell/api";
 import { count, counted } from "../shell/format";
 import { link, navigate, useRoute } from "../shell/route";
 import { ErrorNotice } from "../shell/widgets";
-import { type EndedSession, type LiveSession, SessionDetails, StateBadge } from "./session";
+import { type Session, SessionDetails, StateBadge } from "./session";
 import "./sessions.css";
 
 const POLL_MS = 2000;
 const PAGE_ROWS = 200;
 
-type Session = LiveSession | EndedSession;
-
 const ID_COLUMN: Column<Session> = { title: "Session", class: "mono", cell: ({ id }) => <a href={link("sessions", { id })}>{id}</a> };
 
-const LIVE_COLUMNS: Column<LiveSession>[] = [
+const LIVE_COLUMNS: Column<Session>[] = [
   ID_COLUMN,
   { title: "State", cell: (session) => <StateBadge session={session} /> },
   { title: "Client", class: "mono double", cell: ({ address }) => address ?? NONE },
   { title: "Identity", class: "double", cell: (session) => <Identity client={session} /> },
   { title: "Server", class: "number", cell: ({ server }) => server },
   { title: "Ephemerals", class: "number", cell: (session) => count(session.ephemeral_count) },
-  { title: "Watches", class: "number", cell: ({ watch_count }) => (watch_count === null ? NONE : count(watch_count)) },
+  { title: "Watches", class: "number", cell: ({ watch_count }) => (watch_count == null ? NONE : count(watch_count)) },
   { title: "Timeout", class: "number", cell: (session) => latency(session.timeout_ms * 1000) },
   { title: "Connected", class: "number", cell: (session) => <Time ms={session.connected_ms} /> },
   { title: "Last heard", class: "number", cell: (session) => <Time ms={session.last_heard_ms} /> },
 ];
 
-const ENDED_COLUMNS: Column<EndedSession>[] = [
+const ENDED_COLUMNS: Column<Session>[] = [
   ID_COLUMN,
   { title: "Ended", cell: (session) => <Time ms={session.ended_ms} /> },
   { title: "Cause", class: "double", cell: (session) => <StateBadge session={session} /> },
@@ -41,7 +39,7 @@ const ENDED_COLUMNS: Column<EndedSession>[] = [
   { title: "Identity", class: "double unbroken", cell: (session) => <Identity client={session} /> },
 ];
 
-function matching<Row extends Session>(sessions: Row[], filter: string): Row[] {
+function matching(sessions: Session[], filter: string): Session[] {
   const wanted = filter.trim().toLowerCase();
   return sessions.filter(({ id, address, identities }) => [id, address ?? "", ...(identities ?? [])].some((text) => text.toLowerCase().includes(wanted)));
 }
@@ -50,7 +48,7 @@ function LiveSessions({ filter }: { filter: string }): JSX.Element {
   const [server, setServer] = useState("");
   const [starts, setStarts] = useState<string[]>([]); // Of this page and the ones before it, except the first.
   const parameters = { limit: PAGE_ROWS, after: starts.at(-1), server: server || undefined };
-  const { data, error } = usePoll<Surveyed & { servers: string[]; total: number; next: string | null; sessions: LiveSession[] }>("sessions", parameters, POLL_MS);
+  const { data, error } = usePoll("sessions", parameters, POLL_MS);
   const [servers, setServers] = useState<string[]>([]); // They stay while another page loads.
   if (data && data.servers.join() !== servers.join()) setServers(data.servers);
   const rows = matching(data?.sessions ?? [], filter);
@@ -94,7 +92,7 @@ function LiveSessions({ filter }: { filter: string }): JSX.Element {
 
 function EndedSessions({ filter }: { filter: string }): JSX.Element {
   const [closed, setClosed] = useState(false);
-  const { data, error } = usePoll<Surveyed & { sessions: EndedSession[] }>("sessions/ended", { limit: 100, closed }, POLL_MS);
+  const { data, error } = usePoll("sessions/ended", { limit: 100, closed }, POLL_MS);
   const rows = matching(data?.sessions ?? [], filter);
   const nothing = closed ? "No session has ended recently." : "No session has expired or been ended by an operator recently.";
   return (

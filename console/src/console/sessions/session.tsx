@@ -2,50 +2,25 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Client, Identity, latency, MissingMembers, NONE, type Surveyed } from "../cluster/survey";
-import { post, usePoll } from "../shell/api";
+import { Identity, latency, MissingMembers, NONE } from "../cluster/survey";
+import { post, type Schema, usePoll } from "../shell/api";
 import { count, counted, dateTime } from "../shell/format";
 import { useLogin } from "../shell/login";
 import { link } from "../shell/route";
 import { visibleName } from "../shell/visible";
 import { Dialog, ErrorNotice } from "../shell/widgets";
 
-interface Common extends Client {
-  id: string;
-  server: string;
-  timeout_ms: number;
-  last_heard_ms: number | null;
-  ephemeral_count: number;
-}
-
-export interface LiveSession extends Common {
-  state: "connected" | "disconnected" | "unknown";
-  connected_ms: number | null;
-  watch_count: number | null;
-  packets: number | null;
-}
-
-export interface EndedSession extends Common {
-  state: "ended";
-  cause: "closed" | "expired" | "operator" | "unknown";
-  reason: string;
-  ended_ms: number;
-  zxid: string;
-  disconnected_ms: number | null;
-  ephemerals: string[];
-}
-
-type Details = EndedSession | (LiveSession & { reason: string; ephemerals: string[]; watches: { path: string; kind: string }[] });
+export type Session = Schema<"Session">;
 
 const TONES = { connected: "good", disconnected: "warn", unknown: "", closed: "", expired: "bad", operator: "accent" };
-const stateOf = (session: LiveSession | EndedSession): keyof typeof TONES => (session.state === "ended" ? session.cause : session.state);
+const stateOf = (session: Session): keyof typeof TONES => (session.state === "ended" ? (session.cause ?? "unknown") : session.state);
 
-export function StateBadge({ session }: { session: LiveSession | EndedSession }): JSX.Element {
+export function StateBadge({ session }: { session: Session }): JSX.Element {
   const state = stateOf(session);
   return <span class={`badge ${TONES[state]}`}>{state === "operator" ? "ended by operator" : state}</span>;
 }
 
-export function EndButton({ session, onEnded }: { session: LiveSession; onEnded: () => void }): JSX.Element {
+export function EndButton({ session, onEnded }: { session: Session; onEnded: () => void }): JSX.Element {
   const { withLogin } = useLogin();
   const [isAsking, setAsking] = useState(false);
   const end = async (): Promise<void> => {
@@ -91,8 +66,8 @@ function Paths(props: { title: string; total: number; rows: { path: string; kind
   );
 }
 
-function factsOf(session: Details): [string, ComponentChildren][] {
-  const when = (ms: number | null): string | null => (ms === null ? null : dateTime(ms));
+function factsOf(session: Session): [string, ComponentChildren][] {
+  const when = (ms?: number | null): string | null => (ms == null ? null : dateTime(ms));
   const common: [string, ComponentChildren][] = [
     ["Server", session.server],
     ["Client", session.address ?? NONE],
@@ -103,11 +78,11 @@ function factsOf(session: Details): [string, ComponentChildren][] {
   if (session.state === "ended") {
     return [...common, ["Disconnected", when(session.disconnected_ms)], ["Ended", when(session.ended_ms)], ["Zxid", <code>{session.zxid}</code>]];
   }
-  return [...common, ["Connected", when(session.connected_ms)], ["Packets received", session.packets === null ? null : count(session.packets)]];
+  return [...common, ["Connected", when(session.connected_ms)], ["Packets received", session.packets == null ? null : count(session.packets)]];
 }
 
 export function SessionDetails({ id }: { id: string }): JSX.Element {
-  const { data, error, reload } = usePoll<Surveyed & { session: Details }>("session", { id }, 1000);
+  const { data, error, reload } = usePoll("session", { id }, 1000);
   const session = data?.session;
   const isEnded = session?.state === "ended";
   return (
@@ -135,8 +110,8 @@ export function SessionDetails({ id }: { id: string }): JSX.Element {
                 {factsOf(session).map(([name, value]) => value !== null && [<dt>{name}</dt>, <dd>{value}</dd>])}
               </dl>
             </section>
-            <Paths title={isEnded ? "Deleted ephemerals" : "Ephemerals"} total={session.ephemeral_count} rows={session.ephemerals.map((path) => ({ path }))} linked={!isEnded} />
-            {session.state === "connected" && <Paths title="Watches" total={session.watch_count ?? 0} rows={session.watches} linked />}
+            <Paths title={isEnded ? "Deleted ephemerals" : "Ephemerals"} total={session.ephemeral_count} rows={(session.ephemerals ?? []).map((path) => ({ path }))} linked={!isEnded} />
+            {session.state === "connected" && <Paths title="Watches" total={session.watch_count ?? 0} rows={session.watches ?? []} linked />}
           </div>
         </>
       )}

@@ -1,8 +1,27 @@
 // Requests to /api/v1/ of the server that served the page, with the token of this tab's login.
 
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import type { components, paths } from "./openapi";
 
 export type Parameters = Record<string, string | number | boolean | undefined>;
+
+/** An object in the API's answers, by its name in the OpenAPI document. */
+export type Schema<Name extends keyof components["schemas"]> = components["schemas"][Name];
+
+type Method = "get" | "post";
+type Json<T> = { content: { "application/json": T } };
+/** The operations of a method, by their route without the prefix. */
+type Operations<M extends Method> = {
+  [Path in keyof paths as Path extends `/api/v1/${infer Route}` ? (paths[Path][M] extends object ? Route : never) : never]: paths[Path][M];
+};
+type OrEmpty<T> = [T] extends [never] ? Record<string, never> : T;
+type AnswerOf<Operation> = Operation extends { responses: { 200: Json<infer T> } } ? T : never;
+
+type ReadRoute = keyof Operations<"get">;
+type ChangeRoute = keyof Operations<"post">;
+export type Query<R extends ReadRoute> = Parameters & (Operations<"get">[R] extends { parameters: { query?: infer T } } ? OrEmpty<NonNullable<T>> : never);
+export type Body<R extends ChangeRoute> = Operations<"post">[R] extends { requestBody: Json<infer T> } ? T : never;
+type Answer<R extends ReadRoute> = AnswerOf<Operations<"get">[R]>;
 
 /** A refusal by the server. `code` is "Unreachable", with status 0, if there was no answer. */
 export class ApiError extends Error {
@@ -38,7 +57,8 @@ async function request(target: string, timeoutMs: number, body?: string): Promis
   let text: string;
   try {
     const method = body === undefined ? "GET" : "POST";
-    response = await fetch(`/api/v1/${target}`, { method, headers, body, signal: AbortSignal.timeout(timeoutMs) });
+    // The Referer shows the server that this is a browser, whatever its User-Agent, so that it causes no password dialog.
+    response = await fetch(`/api/v1/${target}`, { method, headers, body, referrerPolicy: "same-origin", signal: AbortSignal.timeout(timeoutMs) });
     text = await response.text();
   } catch {
     const outcome = body === undefined ? "" : " The request may or may not have taken effect.";
@@ -48,7 +68,7 @@ async function request(target: string, timeoutMs: number, body?: string): Promis
     throw new ApiError(response.status, "Unavailable", text.trim().slice(0, 300) || `HTTP status ${response.status}`);
   }
   if (response.ok) return text;
-  const answer = JSON.parse(text);
+  const answer: Schema<"Error"> = JSON.parse(text);
   if (answer.error === "LoginExpired" && token === sessionStorage.getItem("token")) setToken(undefined);
   if (answer.error === "LoginRequired") dispatchEvent(new Event(LOGIN_REQUIRED));
   throw new ApiError(response.status, answer.error, answer.message);
@@ -61,10 +81,11 @@ export function queryString(parameters: Parameters): string {
 }
 
 /** All three reject with an ApiError. */
-export const get = <T>(route: string, parameters: Parameters = {}): Promise<T> =>
+export const get = <R extends ReadRoute>(route: R, parameters: Query<R>): Promise<Answer<R>> =>
   request(route + queryString(parameters), 15_000).then(JSON.parse);
-export const getText = (route: string, parameters: Parameters): Promise<string> => request(route + queryString(parameters), 60_000);
-export const post = <T>(route: string, body: Parameters = {}): Promise<T> => request(route, 60_000, JSON.stringify(body)).then(JSON.parse);
+export const getText = <R extends ReadRoute>(route: R, parameters: Query<R>): Promise<string> => request(route + queryString(parameters), 60_000);
+export const post = <R extends ChangeRoute>(route: R, body: Body<R>): Promise<AnswerOf<Operations<"post">[R]>> =>
+  request(route, 60_000, JSON.stringify(body)).then(JSON.parse);
 
 export interface Polled<T> {
   /** The newest answer. It stays while the server is unavailable, and goes when the server refuses the request. */
@@ -74,9 +95,9 @@ export interface Polled<T> {
 }
 
 /** Reads a route now, after each change of login, and `intervalMs` after each answer while the tab is visible. */
-export function usePoll<T>(route: string, parameters: Parameters, intervalMs: number | ((data: T) => number)): Polled<T> {
+export function usePoll<R extends ReadRoute>(route: R, parameters: Query<R>, intervalMs: number | ((data: Answer<R>) => number)): Polled<Answer<R>> {
   const target = route + queryString(parameters);
-  const [state, setState] = useState<{ target: string; data?: T; error?: ApiError }>({ target });
+  const [state, setState] = useState<{ target: string; data?: Answer<R>; error?: ApiError }>({ target });
   const [round, setRound] = useState(0);
   const reload = useCallback(() => setRound((count) => count + 1), []);
   const interval = useRef(intervalMs);
@@ -87,7 +108,7 @@ export function usePoll<T>(route: string, parameters: Parameters, intervalMs: nu
     const poll = async (): Promise<void> => {
       let pauseMs = typeof interval.current === "number" ? interval.current : 2000;
       try {
-        const data = await get<T>(target);
+        const data = await get(route, parameters);
         if (typeof interval.current !== "number") pauseMs = interval.current(data);
         if (isCurrent) setState({ target, data });
       } catch (thrown) {

@@ -2,21 +2,10 @@
 
 import { type ComponentChildren, createContext, type JSX } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, LOGIN_REQUIRED, post, setToken, usePoll } from "./api";
+import { type ApiError, LOGIN_REQUIRED, post, type Schema, setToken, usePoll } from "./api";
 import { Dialog } from "./widgets";
 
-export interface Login {
-  user: string | null;
-  scheme: string;
-  super: boolean;
-  may_read: boolean;
-  /** Why it may not read. */
-  reason: string | null;
-  schemes: string[];
-  cluster_name: string | null;
-  /** "#rrggbb" */
-  cluster_color: string | null;
-}
+export type Login = Schema<"Login">;
 
 interface LoginState {
   /** Undefined until the server has answered. */
@@ -34,12 +23,12 @@ export const useLogin = (): LoginState => useContext(Context);
 
 const SCHEME_NAMES: Record<string, string> = { digest: "Digest", sasl: "SASL", x509: "Client certificate" };
 
-function LoginDialog(props: { schemes: string[]; onDone: () => void; onClose: () => void }): JSX.Element {
+function LoginDialog(props: { schemes: Login["schemes"]; onDone: () => void; onClose: () => void }): JSX.Element {
   const [scheme, setScheme] = useState(props.schemes[0]);
   const user = useRef<HTMLInputElement>(null);
   const password = useRef<HTMLInputElement>(null);
   const submit = async (): Promise<void> => {
-    const answer = await post<{ token: string }>("login", { scheme, user: user.current?.value, password: password.current?.value });
+    const answer = await post("login", { scheme, user: user.current?.value, password: password.current?.value });
     setToken(answer.token);
     props.onDone();
   };
@@ -51,7 +40,7 @@ function LoginDialog(props: { schemes: string[]; onDone: () => void; onClose: ()
       {props.schemes.length > 1 && (
         <label class="field">
           Scheme
-          <select value={scheme} onChange={(event) => setScheme(event.currentTarget.value)}>
+          <select value={scheme} onChange={(event) => setScheme(props.schemes[event.currentTarget.selectedIndex])}>
             {props.schemes.map((each) => (
               <option value={each}>{SCHEME_NAMES[each]}</option>
             ))}
@@ -75,7 +64,7 @@ function LoginDialog(props: { schemes: string[]; onDone: () => void; onClose: ()
 }
 
 export function LoginProvider({ children }: { children: ComponentChildren }): JSX.Element {
-  const { data: login, error, reload } = usePoll<Login>("login", {}, (answer) => (answer.may_read ? 60_000 : 5000));
+  const { data: login, error, reload } = usePoll("login", {}, (answer) => (answer.may_read ? 60_000 : 5000));
   useEffect(() => {
     addEventListener(LOGIN_REQUIRED, reload);
     return () => removeEventListener(LOGIN_REQUIRED, reload);
@@ -105,7 +94,7 @@ export function LoginButton(): JSX.Element | null {
       <span class="badge accent user" title={`${login.scheme}:${login.user}`}>
         {login.user}
       </span>
-      <button class="quiet" onClick={() => post("logout").then(forget, forget)}>
+      <button class="quiet" onClick={() => post("logout", {}).then(forget, forget)}>
         Log out
       </button>
     </span>

@@ -2,58 +2,22 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Client, type Column, compact, Figure, FoldingTable, Identity, MissingMembers, NONE, Segments, type Surveyed } from "../cluster/survey";
-import { usePoll } from "../shell/api";
+import { type Column, compact, Figure, FoldingTable, Identity, MissingMembers, NONE, Segments } from "../cluster/survey";
+import { type Schema, usePoll } from "../shell/api";
 import { bytes, count } from "../shell/format";
 import { link } from "../shell/route";
 import { visibleName } from "../shell/visible";
 import { ErrorNotice } from "../shell/widgets";
 import "./traffic.css";
 
-interface Counts {
-  reads: number;
-  writes: number;
-  request_bytes: number;
-  reply_bytes: number;
-  new_sessions: number;
-  resumed_sessions: number;
-}
-
+type Counts = Schema<"Counts">;
 /** A null path stands for those that the login may not see. */
 type PathRow = Counts & { path: string | null };
-type ClientRow = Counts & Client & { session: string; server: string | null };
-type OperationRow = Counts & { operation: string };
-type GroupRow = Counts & { operations: OperationRow[] };
-
-/** A client that a cap has delayed. The target is null if the login may not see it. */
-type Hold = Client & { scope: string; target: string | null; kind: string; server: string; session: string | null };
-
-/** The rates are for one second and one server, and null if they are not capped. */
-interface Cap {
-  scope: string;
-  target: string;
-  requests: number | null;
-  bytes: number | null;
-  sessions: number | null;
-}
-
-interface Traffic extends Surveyed {
-  /** Null if the login may not see them. */
-  caps: Cap[] | null;
-  held: Hold[];
-  window_ms: number;
-  samples: number;
-  /** The members whose release counts neither replies nor sessions. */
-  requests_only: string[];
-  total: Counts;
-  hidden: Counts;
-  paths: PathRow[];
-  clients: ClientRow[];
-  operations: OperationRow[];
-  addresses: (GroupRow & { address: string | null })[];
-  /** Null if the login may not see them. */
-  identities: (GroupRow & { identity: string | null })[] | null;
-}
+type ClientRow = Schema<"ClientTraffic">;
+type GroupRow = Schema<"AddressTraffic"> | Schema<"IdentityTraffic">;
+type Hold = Schema<"Hold">;
+type Cap = Schema<"Cap">;
+type Traffic = Schema<"Traffic">;
 
 type Order = "cost" | "requests" | "bytes" | "sessions";
 
@@ -237,7 +201,7 @@ function Caps({ caps, held }: Traffic): JSX.Element {
 export function TrafficPage(): JSX.Element {
   const [depth, setDepth] = useState(0);
   const [order, setOrder] = useState<Order>("cost");
-  const { data: traffic, error } = usePoll<Traffic>("traffic", { depth, sort: order, limit: 10 }, 2000);
+  const { data: traffic, error } = usePoll("traffic", { depth, sort: order, limit: 10 }, 2000);
   const hasCaps = Boolean(traffic?.caps?.length);
   return (
     <div class="stack">
