@@ -23,9 +23,9 @@ endif()
 
 # The modules, from the bottom up (docs/internals/architecture.md, chapter 2).
 set(modules base raft paxos formats node tree wire replica history storage journal net host auth client migrate
-  subtree subtree_api recovery sim rsm)
+  subtree subtree_api recovery dump api sim rsm)
 if(PROJECT_IS_TOP_LEVEL)  # No library needs these.
-  list(APPEND modules dump admin web server lab cli)
+  list(APPEND modules admin web server lab cli)
 endif()
 foreach(module IN LISTS modules)
   add_subdirectory(src/${module})

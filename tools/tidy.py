@@ -45,6 +45,8 @@ DRIVES_NODE = re.compile(r"\bmutable_core\(|\bnode(_|\(\))?(\.|->)(step|tick|tak
 NODE_DRIVERS = {"node", "host", "lab"}
 # What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
 IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address|transfer)\w+\.hpp"|<unordered_)')
+# The HTTP API is pure, but uses two modules that are not. These are their parts that it may include.
+IMPURE_OF_API = re.compile(r'#include (<quorate/client\.hpp>|"client/(runtime|io/|api/|load/)|"net/(?!(transfer|http/message)\.hpp))')
 SHELLS = ("src/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/[\w/]+\.hpp)>")
@@ -237,6 +239,8 @@ def check_source(path, relative, outline, allowed, pure, report):
                 report(relative, number, f"{room} may not include {target} (src/{room}/CMakeLists.txt)")
         if room in pure and not test and IMPURE.search(line if line.startswith("#") else code):
             report(relative, number, f"clock, chance, thread, file or socket in the pure room {room}")
+        if room == "api" and not test and IMPURE_OF_API.match(line):
+            report(relative, number, "api takes its clock, sockets and threads from api/host.hpp")
         if str(relative.parent) in pure and not test and not str(relative).startswith(SHELLS):
             if IMPURE.search(line if line.startswith("#") else code) or IMPURE_OF_CLIENT.match(line):
                 report(relative, number, f"clock, chance, thread, file, socket or hash order in {relative.parent}")

@@ -22,6 +22,8 @@ CASES = [
     ("include/quorate/a.hpp", "#pragma once\nstd::vector<int> a();\n", "std::vector without <vector>"),
     ("src/tree/planted.cpp", "#include <chrono>\n", "in the pure room tree"),
     ("src/raft/planted.cpp", "long f() { return std::chrono::steady_clock::now(); }\n", "in the pure room raft"),
+    ("src/api/reads/planted.cpp", "#include <mutex>\n", "in the pure room api"),
+    ("src/api/reads/planted.cpp", '#include "net/clock.hpp"\n', "from api/host.hpp"),
     ("src/tree/planted.cpp", '#include "raft/common/types.hpp"\n', "tree may not include raft"),
     ("src/base/planted.cpp", '#include "nowhere.hpp"\n', "not rooted at src/"),
     ("src/sim/kernel/planted.cpp", '#include "sim/world.hpp"\n', "may not include sim/world.hpp, which is in a higher subfolder"),

@@ -9,7 +9,7 @@ quorate_component(cli_lab COLD FILES lab play)
 quorate_component(cli_sim COLD PRELUDE member FILES check_history.cpp sim.cpp sim_options.cpp sim_words.cpp sim_workers.cpp)
 # The commands that work on znodes, and those that work on a cluster.
 quorate_component(cli_znodes COLD PRELUDE member FILES connect past znodes history shell edits)
-quorate_component(cli_cluster COLD PRELUDE member FILES init up status backup migrate reports caps access)
+quorate_component(cli_cluster COLD PRELUDE member FILES init up status admin_client backup migrate reports caps access)
 # The flags of all those commands. They stay together, because CLI11 is slow to compile.
 quorate_component(cli_definitions COLD PRELUDE member)
 

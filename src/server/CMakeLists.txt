@@ -1,6 +1,6 @@
 quorate_module(server
   USES base raft paxos node tree formats wire history dump replica storage host journal recovery migrate net web
-    auth client subtree admin)
+    auth client subtree api admin)
 
 quorate_component(server_version COLD FILES process/version.cpp)  # It changes with every commit.
 include(${PROJECT_SOURCE_DIR}/cmake/version.cmake)

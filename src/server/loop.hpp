@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "api/reads/fresh_reads.hpp"
 #include "host/member/member.hpp"
 #include "host/posix/last_words.hpp"
 #include "host/posix/socket_transport.hpp"
@@ -20,7 +21,6 @@
 #include "replica/members/full_disk_eviction.hpp"
 #include "replica/replica.hpp"
 #include "server/admin/cluster/cluster_desk.hpp"
-#include "server/admin/http/fresh_reads.hpp"
 #include "server/admin/http/loop_link.hpp"
 #include "server/admin/status/admin_desk.hpp"
 #include "server/clients/client_service.hpp"
@@ -108,7 +108,7 @@ class Loop final : private host::MemberApplication {
   std::unique_ptr<MigrationService> migration_;  // Null without migration.source.
   AdminDesk admin_;
   ClusterDesk cluster_;
-  FreshReads fresh_reads_;
+  api::FreshReads fresh_reads_;
 
   const bool was_forming_ = replica_.node().is_forming();
   // The largest size of the tree since free memory was last returned to the system.

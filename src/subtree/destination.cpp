@@ -68,7 +68,13 @@ void Destination::read_existing() {
         context_.read_znode(std::string(znode.path), !znode.target->acl.empty(), std::move(done));
       },
       [this](std::size_t at, zk::Result<client::WholeZnode> found) { return take_existing(at, std::move(found)); },
-      then([this] { finish(complete_plan()); }));
+      then([this] {
+        if (const zk::Result<void> planned = complete_plan(); planned) {
+          inherit_acls(0);
+        } else {
+          finish(planned);
+        }
+      }));
 }
 
 zk::Result<void> Destination::take_existing(std::size_t position, zk::Result<client::WholeZnode> found) {
@@ -133,15 +139,31 @@ zk::Result<void> Destination::complete_plan() {
     inherits_acl_[at] = acl.empty() && options_.whole_acl_of;
     if (!inherits_acl_[at]) {
       acl.resize(std::max<std::size_t>(acl.size(), 1));
-    } else if (parent != nullptr && !parent->target->acl.empty()) {
-      acl = parent->target->acl;
-    } else if (zk::Result<zk::Acl> inherited = options_.whole_acl_of(std::string(tree::parent_of(znode.path)))) {
-      acl = std::move(*inherited);
-    } else {
-      return outcome_of(inherited);
     }
   }
   return {};
+}
+
+// A parent precedes its children in the plan, so a new parent has its ACL by the time that they need it.
+void Destination::inherit_acls(std::size_t from) {
+  for (std::size_t at = from; at < plan_.writes.size(); ++at) {
+    if (!inherits_acl_[at]) {
+      continue;
+    }
+    zk::Acl& acl = znodes_.at(std::string(plan_.writes[at].path)).acl;
+    const std::string above(tree::parent_of(plan_.writes[at].path));
+    if (const auto parent = znodes_.find(above); parent != znodes_.end()) {
+      acl = parent->second.acl;
+    }
+    if (acl.empty()) {
+      options_.whole_acl_of(above, then([this, &acl, at](zk::Acl inherited) {
+                              acl = std::move(inherited);
+                              inherit_acls(at + 1);
+                            }));
+      return;
+    }
+  }
+  finish({});
 }
 
 }  // namespace quorate::subtree

@@ -27,10 +27,10 @@ enum class Existing : std::uint8_t {
 struct DestinationOptions {
   Existing existing = Existing::equal;
   bool creates_parents = false;  // Create missing parents, with no data and an open ACL.
-  // An optional callback that returns an existing znode's ACL, including password hashes that the session may be unable
-  // to read. With the callback, a new znode without an ACL inherits its parent's ACL. Without the callback, such a
-  // znode gets an open ACL.
-  std::function<zk::Result<zk::Acl>(const std::string& path)> whole_acl_of{};
+  // An optional callback that looks up an existing znode's ACL, including password hashes that the session may be
+  // unable to read. With the callback, a new znode without an ACL inherits its parent's ACL. Without the callback, such
+  // a znode gets an open ACL.
+  std::function<void(const std::string& path, zk::Callback<zk::Acl> done)> whole_acl_of{};
 };
 
 // Compares znodes that are to be written with those that exist, and plans the writes. It changes no znode.
@@ -59,6 +59,7 @@ class Destination : Machine<void> {
   void read_existing();
   zk::Result<void> take_existing(std::size_t position, zk::Result<client::WholeZnode> found);
   zk::Result<void> complete_plan();
+  void inherit_acls(std::size_t from);
 
   history::Subtree znodes_;
   const DestinationOptions options_;

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/backup/admin_port.hpp"
+#include "cli/admin_client/admin_port.hpp"
 #include "cli/backup/partial_file.hpp"
 #include "cli/backup/upload.hpp"
 #include "cli/connect/progress.hpp"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/backup/admin_port.hpp"
+#include "cli/admin_client/admin_port.hpp"
 #include "migrate/live/coordinator.hpp"
 #include "net/address.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "admin/cluster/leader_history.hpp"
 #include "base/text.hpp"
-#include "cli/backup/admin_port.hpp"
+#include "cli/admin_client/admin_port.hpp"
 #include "cli/connect/terminal.hpp"
 #include "server/process/exit_codes.hpp"
 

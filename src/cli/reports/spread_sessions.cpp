@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/text.hpp"
-#include "cli/backup/admin_port.hpp"
+#include "cli/admin_client/admin_port.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/reports/api.hpp"
 #include "cli/reports/commands.hpp"

@@ -1,8 +1,6 @@
 #include "server/admin/admin_routes.hpp"
 
 #include "server/admin/console/console_api.hpp"
-#include "server/admin/console/feed_waiters.hpp"
-#include "server/admin/gateway/gateway_routes.hpp"
 #include "server/admin/http/sasl_login.hpp"
 
 namespace quorate::server {
@@ -17,14 +15,6 @@ void add_all_routes(AdminRouter& router) {
     ConsoleApi& api = ConsoleApi::install(router);
     add_cluster_routes(api);
     add_doctor_route(api);
-    add_access_routes(api);
-    add_znode_reads(api);
-    const auto waiters = std::make_shared<FeedWaiters>(router.service(), router.loop());
-    add_gateway_routes(api, waiters);
-    add_subtree_routes(api);
-    add_lock_routes(api);
-    add_feed_route(api, waiters);
-    add_history_routes(api);
     add_migration_route(api);
   }
 }

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "admin/cluster/cluster_view.hpp"
+#include "admin/cluster/leader_history.hpp"
+#include "admin/cluster/load_history.hpp"
 #include "admin/cluster/session_view.hpp"
 #include "admin/cluster/traffic_view.hpp"
 #include "base/text.hpp"
@@ -22,6 +24,10 @@
 namespace quorate::server {
 
 namespace {
+
+static_assert(api::load_seconds_max == admin::LoadHistory::seconds_max &&
+              api::leader_changes_max == admin::LeaderHistory::changes_max &&
+              api::session_rows_max == admin::report_rows_max);
 
 // The most sessions examined for one page of a listing. That takes about a millisecond.
 constexpr std::size_t session_looks_max = 5000;

@@ -3,23 +3,17 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <memory>
-#include <span>
 #include <utility>
 
-#include "base/ensure.hpp"
 #include "net/clock.hpp"
-#include "server/admin/api/openapi.hpp"
-#include "server/admin/console/capped_read.hpp"
-#include "server/admin/http/fresh_reads.hpp"
 #include "server/admin/http/identities.hpp"
-#include "server/process/audit_log.hpp"
-#include "server/process/logging.hpp"
-#include "server/process/version.hpp"
-#include "tree/common/path.hpp"
 #include "web/site.hpp"
 
 namespace quorate::server {
 
+using api::api_prefix;
+using api::ApiRoute;
+using api::find_api_route;
 using net::http::Request;
 using net::http::Responder;
 
@@ -27,10 +21,6 @@ namespace {
 
 constexpr std::string_view unknown_host_message =
     "The console does not answer to this host name. Use an IP address, or add the name to admin.consoleHosts.";
-
-void refuse_call(const ApiCall& call, const HttpRefusal& refusal) {
-  call.fail(refusal.status, refusal.code, refusal.message);
-}
 
 net::http::Traffic traffic_of(const Request& request) {
   using enum net::http::Traffic;
@@ -40,21 +30,13 @@ net::http::Traffic traffic_of(const Request& request) {
   if (route == nullptr) {
     return ordinary;
   }
-  if (route->name == "changes" && request.parameter("wait_ms").and_then(parse_api_integer) > 0) {
+  if (route->name == "changes" && request.parameter("wait_ms").and_then(api::parse_api_integer) > 0) {
     return long_poll;
   }
   return route->is_data ? data : ordinary;
 }
 
 }  // namespace
-
-bool require_complete_tree(const LoopView& loop, const ApiCall& call) {
-  const bool is_complete = loop.replica.is_complete();
-  if (!is_complete) {
-    refuse_call(call, LoopScans::incomplete);
-  }
-  return is_complete;
-}
 
 ConsoleApi& ConsoleApi::install(AdminRouter& router) {
   const std::shared_ptr<ConsoleApi> api(new ConsoleApi(router));
@@ -70,18 +52,15 @@ ConsoleApi& ConsoleApi::install(AdminRouter& router) {
     router.note_route(fmt::format("{}{}", api_prefix, name), Access::anyone);
   }
   router.set_classifier(traffic_of);
-  api->add("openapi.json", [](const ApiCall& call) {
-    static const std::string document = openapi_document(version());
-    call.reply(document);
-  });
+  for (const auto& [name, handler] : router.api_host().service().handlers()) {
+    router.note_route(fmt::format("{}{}", api_prefix, name), find_api_route(name, /*prefers_post=*/false)->access);
+  }
   return *api;
 }
 
 void ConsoleApi::add(std::string_view name, Handler handler) {
-  const ApiRoute* const route = find_api_route(name, /*prefers_post=*/false);
-  ensure(route != nullptr, "every route is in the table");
-  handlers_[route->name] = std::move(handler);
-  router_.note_route(fmt::format("{}{}", api_prefix, name), route->access);
+  router_.api_host().service().add(name, std::move(handler));
+  router_.note_route(fmt::format("{}{}", api_prefix, name), find_api_route(name, /*prefers_post=*/false)->access);
 }
 
 void ConsoleApi::serve_page(const Request& request, const Responder& responder) const {
@@ -97,11 +76,8 @@ void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
   const std::string name = request.path.substr(api_prefix.size());
   const bool is_post = request.method == "POST";
   const ApiRoute* const route = find_api_route(name, is_post);
-  const auto handler = handlers_.find(name);
-  Result<ApiArguments> parameters =
-      read_parameters(request, route != nullptr ? std::span(route->parameters) : std::span<const ApiParameter>());
-  const std::string fault = parameters ? "" : parameters.error().message;
-  const ApiCall call(std::move(parameters).value_or(ApiArguments()), {.ip = request.peer_host}, responder);
+  api::Service& service = router_.api_host().service();
+  const ApiCall call(route, request, responder);
   if (!router_.has_known_host(request)) {
     call.fail(403, "UnknownHost", unknown_host_message);
   } else if (route == nullptr) {
@@ -110,11 +86,10 @@ void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
     call.fail(405, "MethodNotAllowed", route->is_post ? "Use POST." : "Use GET.");
   } else if (is_post && !web::is_same_origin_json(request)) {
     call.fail(403, "CrossSite", "A change needs Content-Type: application/json, and cannot come from another origin.");
-  } else if (handler != handlers_.end()) {
-    identify(request, call,
-             [this, route, handler, fault](const ApiCall& known) { run(*route, handler->second, known, fault); });
-  } else if (!fault.empty()) {
-    call.fail(400, "BadArguments", fault);
+  } else if (service.handlers().contains(name)) {
+    identify(request, call, [&service, route](const ApiCall& known) { service.answer(*route, known); });
+  } else if (!call.fault().empty()) {
+    call.fail(400, "BadArguments", call.fault());
   } else if (name == "logout") {
     identify(request, call, [this, token = std::string(authorization_of(request).second)](const ApiCall& known) {
       if (known.caller().identity) {
@@ -143,60 +118,7 @@ Authenticator::Receiver ConsoleApi::with_caller(const ApiCall& call, const Handl
     if (caller.error().code == "AuthFailed") {
       audit(call.caller(), "login", false);
     }
-    refuse_call(call, caller.error());
-  };
-}
-
-void ConsoleApi::run(const ApiRoute& route, const Handler& handler, const ApiCall& call, const std::string& fault) {
-  const Caller& caller = call.caller();
-  const std::optional<HttpRefusal> refusal = router_.login_rules().refusal(route.access, caller);
-  if (!refusal && (caller.identity || !route.is_post)) {
-    if (fault.empty()) {
-      run_within_caps(route, at_read_level(handler, call), call);
-    } else {
-      call.fail(400, "BadArguments", fault);
-    }
-    return;
-  }
-  if (route.is_post) {
-    audit(caller, route.name, false);
-  }
-  refuse_call(call, refusal.value_or(HttpRefusal{401, "LoginRequired", "Log in to make changes."}));
-}
-
-// Reads with a path and dry runs are charged to the rate caps here. A real change is charged in its own session, like a
-// client's. The cluster routes are never charged, because an operator needs them to see what a cap is doing.
-void ConsoleApi::run_within_caps(const ApiRoute& route, const Handler& handler, const ApiCall& call) {
-  const std::string_view name = route.name;
-  const auto takes = [&route](std::string_view parameter) {
-    return std::ranges::count(route.parameters, parameter, &ApiParameter::name) > 0;
-  };
-  const std::string_view path = call.parameter("path").value_or("/");
-  if (!takes("path") || !tree::is_valid_path(path) || (route.is_post && call.parameter("dry_run") != "true")) {
-    handler(call);
-    return;
-  }
-  const bool reads_one_znode = name == "znode" || name == "children" || name == "acl";
-  CappedRead::Read read{.path = std::string(path),
-                        .is_recursive = takes("recursive") ? call.parameter("recursive") == "true" : !reads_one_znode,
-                        .request_bytes = name.size() + path.size()};
-  std::make_shared<CappedRead>(router_, call, std::move(read), handler, capped_calls_)->start();
-}
-
-ConsoleApi::Handler ConsoleApi::at_read_level(const Handler& handler, const ApiCall& call) {
-  const std::string_view level = call.parameter("read_level").value_or("session");
-  if (level == "session") {
-    return handler;
-  }
-  return [this, handler, by_lease = level == "lease"](const ApiCall& paid) {
-    const auto go_on = [this, handler, paid](bool is_fresh) {
-      if (is_fresh) {
-        router_.service().post([handler, paid] { handler(paid); });
-      } else {
-        paid.fail(503, "Unavailable", "No leader has confirmed that this server is up to date. Ask another server.");
-      }
-    };
-    on_loop(paid, [by_lease, go_on](LoopView& loop) { loop.fresh_reads.await(by_lease, go_on, loop.now); });
+    call.fail(caller.error());
   };
 }
 
@@ -250,36 +172,12 @@ void ConsoleApi::describe_login(const ApiCall& call, std::string_view token) con
 
 void ConsoleApi::on_loop(const ApiCall& call, std::function<void(LoopView&)> task, Source source) {
   auto checked = [call, source, task = std::move(task)](LoopView& loop) {
-    if (source == Source::status || require_complete_tree(loop, call)) {
+    if (source == Source::status || api::require_complete_tree(loop.replica, call)) {
       task(loop);
     }
   };
   if (!router_.loop().post(std::move(checked))) {
-    refuse_call(call, LoopScans::no_loop);
-  }
-}
-
-void ConsoleApi::in_slices(const ApiCall& call, LoopScans::Slice slice, Source source) {
-  auto checked = [call, source, slice = std::move(slice)](LoopView& loop, MonoTime until) mutable {
-    return (source == Source::status || require_complete_tree(loop, call)) && slice(loop, until);
-  };
-  router_.scans().start(std::move(checked), [call](const HttpRefusal& refusal) { refuse_call(call, refusal); });
-}
-
-void ConsoleApi::audit(const Caller& caller, std::string_view operation, bool is_success,
-                       std::string_view znode) const {
-  const std::string user = caller.user();
-  if (const std::lock_guard lock(log_mutex_);
-      is_success && log_rate_.take_token(std::string(operation), net::monotonic_now())) {
-    log_info(fmt::format("console request {} by {} from {}{}{}", operation, user, caller.ip, znode.empty() ? "" : ": ",
-                         znode));
-  }
-  if (router_.config().audit) {
-    router_.config().audit->write({.user = user,
-                                   .ip = caller.ip,
-                                   .operation = fmt::format("console:{}", operation),
-                                   .znode = std::string(znode),
-                                   .result = is_success ? "success" : "failure"});
+    call.fail(api::no_loop);
   }
 }
 

@@ -2,46 +2,38 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
-#include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
-#include "net/rate_limiter.hpp"
-#include "server/admin/api/route_table.hpp"
-#include "server/admin/console/api_call.hpp"
+#include "api/routes/api_call.hpp"
+#include "api/routes/route_table.hpp"
 #include "server/admin/http/admin_router.hpp"
 
 namespace quorate::server {
 
-class FeedWaiters;
+using api::ApiCall;
 
-// Serves the console's pages and dispatches /api/v1/. A handler runs on the HTTP thread, after the checks that all
-// routes share: the Host header, the login, enforced authentication and the parameters. Changes are also checked for
-// their origin, and reads against the rate caps.
+// Serves the console's pages, and passes the requests under /api/v1/ to api::Service. Before that it checks the Host
+// header and the origin of a change, and finds out who the caller is. It answers login and logout itself.
 class ConsoleApi {
  public:
-  using Handler = std::function<void(const ApiCall&)>;
+  using Handler = api::Handler;
 
   // The router owns the result.
   static ConsoleApi& install(AdminRouter& router);
 
-  // Registers the handler for a route of api_routes(). Requests whose parameters do not match that table are refused. A
-  // POST reaches the handler only with a login, but the handler must check that login's permissions.
+  // See api::Service::add().
   void add(std::string_view name, Handler handler);
 
   // The data that a task reads. `tree` includes the sessions, the history, and the ACLs that decide what a caller may
   // see.
   enum class Source : std::uint8_t { tree, status };
-  // These two may be called from any thread. They answer with status 503 if the main loop cannot take the work, or if
-  // it needs the tree and that is incomplete.
+  // Any thread may call it. It answers with status 503 if the main loop cannot take the work, or if the work needs the
+  // tree and that is incomplete.
   void on_loop(const ApiCall& call, std::function<void(LoopView&)> task, Source source = Source::tree);
-  // Runs long work in slices. Clients are served between slices, so the tree may change in between.
-  void in_slices(const ApiCall& call, LoopScans::Slice slice, Source source = Source::tree);
-
-  // Writes "console:OPERATION" to the audit log, and a success also to the server's log, at a limited rate. Any thread.
-  void audit(const Caller& caller, std::string_view operation, bool is_success, std::string_view znode = {}) const;
+  void audit(const Caller& caller, std::string_view operation, bool is_success) const {
+    router_.api_host().audit(caller, operation, is_success, "");
+  }
 
   [[nodiscard]] AdminRouter& router() { return router_; }
 
@@ -52,44 +44,18 @@ class ConsoleApi {
   // Calls `then` with the caller that the Authorization header names, or refuses the call.
   void identify(const net::http::Request& request, const ApiCall& call, const Handler& then);
   [[nodiscard]] Authenticator::Receiver with_caller(const ApiCall& call, const Handler& then) const;
-  // `fault` describes invalid parameters, or is empty. An authorization failure is reported in preference to it.
-  void run(const ApiRoute& route, const Handler& handler, const ApiCall& call, const std::string& fault);
-  void run_within_caps(const ApiRoute& route, const Handler& handler, const ApiCall& call);
-  // Wraps `handler` so that it waits for the read barrier that the parameter read_level requests.
-  [[nodiscard]] Handler at_read_level(const Handler& handler, const ApiCall& call);
   void log_in(const net::http::Request& request, const ApiCall& call);
   void describe_login(const ApiCall& call, std::string_view token = {}) const;
 
   AdminRouter& router_;
-  std::shared_ptr<void> capped_calls_ = std::make_shared<char>();  // Each call that waits for a rate cap holds a copy.
-  mutable std::mutex log_mutex_;
-  mutable net::RateLimiter log_rate_{1'000'000, 100};  // Keeps an application's writes from flooding the server's log.
-  // Declared last, because a handler may own a thread that uses the other members.
-  std::map<std::string_view, Handler> handlers_;
 };
-
-// Returns true if the tree is complete and may be shown. Otherwise it refuses the call. Every task on the main
-// loop must check again, because a server can set its data aside while the process keeps running.
-[[nodiscard]] bool require_complete_tree(const LoopView& loop, const ApiCall& call);
 
 // ---- The groups of routes, each in a file of its own.
 
 // The routes that cover the whole cluster: cluster, leader/*, sessions, session/* and traffic (docs/http-api.md).
 void add_cluster_routes(ConsoleApi& api);
-// GET access and access/check.
-void add_access_routes(ConsoleApi& api);
 // GET doctor.
 void add_doctor_route(ConsoleApi& api);
-// GET znode, children and search.
-void add_znode_reads(ConsoleApi& api);
-// GET acl and subtree/export, and POST acl/*, znode/acl and subtree/*.
-void add_subtree_routes(ConsoleApi& api);
-// GET locks.
-void add_lock_routes(ConsoleApi& api);
-// GET changes.
-void add_feed_route(ConsoleApi& api, const std::shared_ptr<FeedWaiters>& waiters);
-// GET history and undo/plan, and POST undo.
-void add_history_routes(ConsoleApi& api);
 // GET migration.
 void add_migration_route(ConsoleApi& api);
 

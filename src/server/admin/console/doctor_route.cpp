@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "admin/doctor/findings.hpp"
+#include "api/reads/tree_walk.hpp"
 #include "host/member/member.hpp"
 #include "net/clock.hpp"
 #include "recovery/advice.hpp"
@@ -13,14 +14,13 @@
 #include "replica/sessions/session_logins.hpp"
 #include "server/admin/cluster/cluster_desk.hpp"
 #include "server/admin/console/console_api.hpp"
-#include "server/admin/console/tree_walk.hpp"
 #include "tree/access/access_table.hpp"
 
 namespace quorate::server {
 namespace {
 
 // Finds the largest values and lists of children among the znodes that the caller may read.
-class SizeWalk final : public TreeWalk {
+class SizeWalk final : public api::TreeWalk {
  public:
   static constexpr std::size_t visits_max = 10'000'000;
 
@@ -37,7 +37,7 @@ class SizeWalk final : public TreeWalk {
 
  private:
   Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
-             SliceTimer& /*timer*/) override {
+             api::SliceTimer& /*timer*/) override {
     if (child.has_children || child.data.size() >= admin::LargeZnodes::bytes_min) {
       if (may_read(tree, parent, child)) {
         measure(tree, child_path(parent, child.name));
@@ -117,7 +117,7 @@ void reply_with_rows(const ApiCall& call, JsonWriter json, const formats::Server
 void reply_while_starting(ConsoleApi& api, const ApiCall& call) {
   const formats::ServerRows rows = api.router().loop().rows();
   if (rows.empty()) {
-    call.fail(LoopScans::no_loop.status, LoopScans::no_loop.code, LoopScans::no_loop.message);
+    call.fail(api::no_loop);
   } else {
     reply_with_rows(call, admin::doctor_json(api.router().config().node, net::wall_now(), rows), rows);
   }
@@ -159,29 +159,32 @@ void add_doctor_route(ConsoleApi& api) {
       api.router().service().after(two_rounds_ms, [&api, call] { reply_while_starting(api, call); });
       return;
     }
-    const auto examine = [&api, call, walk = std::make_shared<SizeWalk>(call.caller())](LoopView& loop,
+    const auto examine = [&api, call, walk = std::make_shared<SizeWalk>(call.caller())](api::MainLoop& loop,
                                                                                         MonoTime until) {
       admin::LargeZnodes large{.is_complete = false};
       admin::HighCounters counters;
       admin::OpenTree open;
-      if (loop.replica.is_complete()) {
-        const tree::Tree& tree = loop.replica.tree();
-        if (SliceTimer timer(until); walk->advance(tree, timer)) {
+      if (loop.replica().is_complete()) {
+        const tree::Tree& tree = loop.replica().tree();
+        if (api::SliceTimer timer(api.router().api_host(), until); walk->advance(tree, timer)) {
           return true;
         }
         large = walk->finish(tree);
-        open = find_open_tree(loop.replica, call.caller());
+        open = find_open_tree(loop.replica(), call.caller());
         counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
       }
-      loop.member.ask_for_rows();
-      loop.cluster.survey(admin::doctor_inquiry(), [&api, call, counters, large, open](const admin::Survey& found) {
-        api.router().service().post([&api, call, counters, large, open, survey = found] {
-          await_rows(api, call, survey, admin::diagnose(survey, large, counters, open));
+      const auto survey = [&api, call, counters, large, open](LoopView& view) {
+        view.member.ask_for_rows();
+        view.cluster.survey(admin::doctor_inquiry(), [&api, call, counters, large, open](const admin::Survey& found) {
+          api.router().service().post([&api, call, counters, large, open, answers = found] {
+            await_rows(api, call, answers, admin::diagnose(answers, large, counters, open));
+          });
         });
-      });
+      };
+      api.on_loop(call, survey, ConsoleApi::Source::status);
       return false;
     };
-    api.in_slices(call, examine, ConsoleApi::Source::status);
+    api.router().scans().start(examine, [call](const HttpRefusal& refusal) { call.fail(refusal); });
   });
 }
 

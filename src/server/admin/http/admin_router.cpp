@@ -65,9 +65,9 @@ AdminRouter::AdminRouter(const ConfigReading& reading, net::http::Service& servi
       service_(service),
       loop_(loop),
       host_names_(own_host_names(reading.config)),
-      scans_(service, loop),
       login_rules_(reading.config, loop),
-      authenticator_(reading.config, service, scans_, login_rules_) {
+      api_host_(reading.config, service, loop, login_rules_),
+      authenticator_(reading.config, service, scans(), login_rules_) {
   // The tokens of a revoked identity end for good, even if it is reinstated.
   loop_.access().on_change([this](const PublishedAccess::Logins& rules) {
     if (!config().admin.ports.empty()) {

@@ -17,10 +17,10 @@
 #include "net/http/message.hpp"
 #include "net/http/router.hpp"
 #include "net/http/service.hpp"
+#include "server/admin/http/api_host.hpp"
 #include "server/admin/http/authenticator.hpp"
 #include "server/admin/http/login_rules.hpp"
 #include "server/admin/http/loop_link.hpp"
-#include "server/admin/http/loop_scans.hpp"
 #include "server/config/config.hpp"
 
 namespace quorate::server {
@@ -74,7 +74,8 @@ class AdminRouter {
   [[nodiscard]] const std::vector<Effective>& settings() const { return reading_.effective; }
   [[nodiscard]] net::http::Service& service() { return service_; }
   [[nodiscard]] LoopLink& loop() { return loop_; }
-  [[nodiscard]] LoopScans& scans() { return scans_; }
+  [[nodiscard]] ApiHost& api_host() { return api_host_; }
+  [[nodiscard]] api::LoopScans& scans() { return api_host_.service().gate().scans(); }
   [[nodiscard]] const LoginRules& login_rules() const { return login_rules_; }
   [[nodiscard]] Authenticator& authenticator() { return authenticator_; }
   // When the last backup was sent, in seconds since 1970, or 0 if none was. Any thread may use it.
@@ -101,8 +102,8 @@ class AdminRouter {
   net::http::Service& service_;
   LoopLink& loop_;
   std::vector<std::string> host_names_;
-  LoopScans scans_;
   LoginRules login_rules_;
+  ApiHost api_host_;
   Authenticator authenticator_;
   host::LineLimit refusal_lines_;
   net::http::Router admin_routes_;

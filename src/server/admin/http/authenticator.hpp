@@ -9,14 +9,14 @@
 #include <string_view>
 #include <utility>
 
+#include "api/reads/loop_scans.hpp"
+#include "api/routes/caller.hpp"
+#include "api/routes/refusal.hpp"
 #include "net/http/message.hpp"
 #include "net/http/service.hpp"
-#include "server/admin/http/caller.hpp"
 #include "server/admin/http/digest_lookups.hpp"
 #include "server/admin/http/login_rules.hpp"
 #include "server/admin/http/login_table.hpp"
-#include "server/admin/http/loop_scans.hpp"
-#include "server/admin/http/refusal.hpp"
 #include "server/clients/password_limiter.hpp"
 #include "server/config/config.hpp"
 
@@ -43,7 +43,7 @@ class Authenticator {
   static constexpr std::int64_t wait_ms_max = 10'000;
   static constexpr std::size_t waiting_bytes_max = 64U << 20;  // The total size of all delayed requests.
 
-  Authenticator(const Config& config, net::http::Service& service, LoopScans& scans, const LoginRules& rules)
+  Authenticator(const Config& config, net::http::Service& service, api::LoopScans& scans, const LoginRules& rules)
       : config_(config), service_(service), lookups_(service, scans), rules_(rules) {}
 
   // Identifies the caller by the Authorization header. Without one, the caller is anonymous.

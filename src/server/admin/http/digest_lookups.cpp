@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "api/routes/caller.hpp"
 #include "net/clock.hpp"
-#include "server/admin/http/caller.hpp"
 #include "tree/access/access_table.hpp"
 
 namespace quorate::server {
@@ -18,7 +18,7 @@ class DigestScan {
   // Returns nullopt if `until` has passed before the scan is finished. Call it again to continue.
   std::optional<DigestLookups::Match> proceed(const tree::Tree& tree, MonoTime until) {
     const tree::Identity wanted{.scheme = "digest", .id = id_};
-    for (const tree::AccessRule& rule : tree.access().rules_of({.scheme = "digest", .id = public_id(wanted)})) {
+    for (const tree::AccessRule& rule : tree.access().rules_of({.scheme = "digest", .id = tree::public_id(wanted)})) {
       if (rule.identity == wanted) {
         return DigestLookups::Match::named;
       }
@@ -31,8 +31,8 @@ class DigestScan {
         if (entry.identity == wanted) {
           return DigestLookups::Match::named;
         }
-        knows_user_ =
-            knows_user_ || (entry.identity.scheme == "digest" && public_id(entry.identity) == public_id(wanted));
+        knows_user_ = knows_user_ ||
+                      (entry.identity.scheme == "digest" && tree::public_id(entry.identity) == tree::public_id(wanted));
       }
       if (net::monotonic_now() >= until) {
         return std::nullopt;
@@ -74,13 +74,13 @@ void DigestLookups::start_queued() {
       service_.post([this, lookup, outcome] { finish(*lookup, outcome); });
     };
     scans_.start(
-        [conclude, scan = DigestScan(lookup->id)](LoopView& loop, MonoTime until) mutable {
-          if (!loop.replica.is_complete()) {
+        [conclude, scan = DigestScan(lookup->id)](api::MainLoop& loop, MonoTime until) mutable {
+          if (!loop.replica().is_complete()) {
             // An incomplete tree's ACLs may still name a replaced password.
-            conclude(std::unexpected(LoopScans::incomplete));
+            conclude(std::unexpected(api::incomplete_tree));
             return false;
           }
-          const std::optional<Match> finding = scan.proceed(loop.replica.tree(), until);
+          const std::optional<Match> finding = scan.proceed(loop.replica().tree(), until);
           if (finding) {
             conclude(*finding);
           }

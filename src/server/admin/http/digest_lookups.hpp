@@ -10,9 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "api/reads/loop_scans.hpp"
+#include "api/routes/refusal.hpp"
 #include "net/http/service.hpp"
-#include "server/admin/http/loop_scans.hpp"
-#include "server/admin/http/refusal.hpp"
+#include "server/admin/http/loop_link.hpp"
 
 namespace quorate::server {
 
@@ -29,7 +30,7 @@ class DigestLookups {
   static constexpr std::size_t running_max = 4;
   static constexpr std::size_t queued_max = 2048;
 
-  DigestLookups(net::http::Service& service, LoopScans& scans) : service_(service), scans_(scans) {}
+  DigestLookups(net::http::Service& service, api::LoopScans& scans) : service_(service), scans_(scans) {}
 
   // `id` is "user:hash".
   void find(const std::string& id, Receiver then);
@@ -44,7 +45,7 @@ class DigestLookups {
   void finish(Lookup& lookup, const Outcome& outcome);
 
   net::http::Service& service_;
-  LoopScans& scans_;
+  api::LoopScans& scans_;
   std::map<std::string, std::shared_ptr<Lookup>> queued_;
   std::deque<std::string> order_;                         // The keys of `queued_`, oldest first.
   std::map<std::string, std::weak_ptr<Lookup>> running_;  // Each lookup is owned by its scan.

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "net/http/message.hpp"
-#include "server/admin/http/caller.hpp"
+#include "server/admin/http/loop_link.hpp"
 #include "server/config/config.hpp"
 #include "tree/tree.hpp"
 

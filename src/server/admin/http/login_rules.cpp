@@ -1,6 +1,7 @@
 #include "server/admin/http/login_rules.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "net/address.hpp"
 #include "net/tls/client_trust.hpp"
@@ -36,12 +37,7 @@ std::optional<HttpRefusal> LoginRules::refusal_of_certificate(const net::http::R
 }
 
 std::expected<Caller, HttpRefusal> LoginRules::vet(Caller caller) const {
-  const PublishedAccess::Logins rules = loop_.access().logins();
-  if (rules->is_revoked(caller.credentials())) {
-    return std::unexpected(HttpRefusal{403, "Revoked", "An operator has revoked this identity or certificate."});
-  }
-  caller.is_operator = rules->is_operator(caller.credentials());
-  return caller;
+  return api::vet(std::move(caller), *loop_.access().logins());
 }
 
 std::optional<HttpRefusal> LoginRules::refusal_of_connection(const net::http::Request& request) const {

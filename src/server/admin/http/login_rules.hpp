@@ -4,21 +4,13 @@
 #include <expected>
 #include <optional>
 
+#include "api/routes/caller.hpp"
+#include "api/routes/refusal.hpp"
 #include "net/http/message.hpp"
-#include "server/admin/http/caller.hpp"
 #include "server/admin/http/loop_link.hpp"
-#include "server/admin/http/refusal.hpp"
 #include "server/config/config.hpp"
 
 namespace quorate::server {
-
-// The callers that may use a route of the admin port. Every route declares its level.
-enum class Access : std::uint8_t {
-  anyone,      // No login is needed. The route must show no znode path or data.
-  clients,     // Callers that the client port would serve. The route must show no znode path or data.
-  znodes,      // The route shows or changes znodes. If remote clients need a login, every caller needs one.
-  super_user,  // An admin command that changes the server or copies its data.
-};
 
 // Applies the client port's login rules to callers of the admin port, so that they cannot bypass enforced
 // authentication or a requirement for client certificates.

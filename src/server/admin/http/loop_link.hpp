@@ -7,6 +7,8 @@
 #include <string>
 
 #include "admin/probes.hpp"
+#include "api/reads/fresh_reads.hpp"
+#include "api/routes/caller.hpp"
 #include "base/ids.hpp"
 #include "formats/peer/server_row.hpp"
 #include "host/disk/snapshotter.hpp"
@@ -23,8 +25,11 @@
 
 namespace quorate::server {
 
+using api::Access;
+using api::Caller;
+using api::HttpRefusal;
+
 class ClusterDesk;
-class FreshReads;
 class HistoryService;
 class MigrationService;
 
@@ -51,7 +56,7 @@ struct LoopView {
   MigrationService* migration;  // Null without migration.source.
   Inbox& inbox;
   const MonoTime& now;
-  FreshReads& fresh_reads;
+  api::FreshReads& fresh_reads;
   // Serves a connection as if the client port had accepted it. Returns false if a connection limit is reached.
   std::function<bool(NewClient&&)> admit_client = {};
 };

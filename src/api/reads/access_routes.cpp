@@ -1,0 +1,40 @@
+// GET access and access/check: what `quorate access list` and `check` show.
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "api/reads/read_gate.hpp"
+#include "replica/common/access_reports.hpp"
+#include "tree/access/access_table.hpp"
+
+namespace quorate::api {
+namespace {
+
+void answer_access_query(const ApiCall& call, const tree::Tree& tree, const replica::Owners& owners) {
+  const wire::AccessQuery query{.target = call.parameter("path").value_or(""),
+                                .identity = tree::parse_identity(call.parameter("identity").value_or(""))};
+  if (auto report = replica::report_access(tree, call.caller().credentials(), query, owners)) {
+    call.reply(*std::move(report));
+  } else if (report.error() == tree::Status::no_auth) {
+    call.fail(403, "NoAuth", "Only an operator can list the rules, or check another identity than its own.");
+  } else {
+    call.fail(400, "BadArguments", "An identity is x509:SUBJECT, sasl:NAME, digest:USER or anyone.");
+  }
+}
+
+}  // namespace
+
+void add_access_routes(Handlers& routes, ReadGate& gate) {
+  for (const std::string_view route : {"access", "access/check"}) {
+    routes.emplace(route, [&gate, route](const ApiCall& call) {
+      if (route == "access" || call.path()) {
+        gate.on_loop(call, [call, &owners = gate.host().settings().owners](MainLoop& loop) {
+          answer_access_query(call, loop.replica().tree(), owners);
+        });
+      }
+    });
+  }
+}
+
+}  // namespace quorate::api

@@ -1,0 +1,89 @@
+#include "api/reads/capped_read.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <vector>
+
+#include "history/paths.hpp"
+
+namespace quorate::api {
+namespace {
+
+// A cap on an address applies to anonymous callers too.
+std::vector<tree::Identity> capped_credentials(const Caller& caller) {
+  return caller.identity ? caller.credentials() : std::vector<tree::Identity>{{.scheme = "ip", .id = caller.ip}};
+}
+
+}  // namespace
+
+CappedRead::CappedRead(ReadGate& gate, ApiCall call, Read read, Handler handler, std::weak_ptr<void> waiting)
+    : gate_(gate),
+      call_(std::move(call)),
+      read_(std::move(read)),
+      handler_(std::move(handler)),
+      waiting_(std::move(waiting)),
+      deadline_(after_ms(gate.host().now(), wait_ms_max)) {}
+
+void CappedRead::start() {
+  gate_.on_loop(call_, [self = shared_from_this()](MainLoop& loop) { self->pay(loop); });
+}
+
+// The caps are read anew for each attempt, so a call goes on soon after its cap is removed.
+void CappedRead::pay(MainLoop& loop) {
+  replica::CapTable table(loop.replica().tree());
+  table.load();
+  accounts_.keep_only(table);
+  replica::CapTable::Positions caps = table.of_client(capped_credentials(call_.caller()));
+  table.add_of_path(read_.path, read_.is_recursive, caps);
+  if (history::is_within(read_.path, tree::members_path) && table.is_administrator(call_.caller().credentials())) {
+    caps.clear();  // An administrator can always read the configuration (S-218).
+  }
+  const MonoTime now = gate_.host().now();
+  replica::CapBudgets& budgets = loop.cap_budgets();
+  if (!accounts_.pay(table, caps, read_.request_bytes, /*on_credit=*/false, budgets, now)) {
+    wait(loop, table, now);
+    return;
+  }
+  place_.reset();
+  gate_.host().post(
+      [self = shared_from_this(), call = caps.empty() ? call_ : with_charged_answer()] { self->handler_(call); });
+}
+
+void CappedRead::wait(MainLoop& loop, const replica::CapTable& table, MonoTime now) {
+  constexpr std::int64_t pause_ms_max = 250;
+  replica::CapBudgets& budgets = loop.cap_budgets();
+  accounts_.note_holds(table,
+                       {.kind = replica::CapHold::Kind::http,
+                        .client = replica::client_names(capped_credentials(call_.caller())),
+                        .at = now},
+                       budgets);
+  if (!place_) {
+    loop.count_delay_by_cap();
+    place_ = waiting_.use_count() <= waiting_max ? waiting_.lock() : nullptr;
+  }
+  const MonoTime due = accounts_.next_due(now).value_or(now);
+  const std::int64_t wait_ms = (elapsed_us(now, due) + 999) / 1000;
+  if (!place_ || due > deadline_) {
+    accounts_.close(budgets, now);
+    call_.fail(429, "Capped",
+               fmt::format("A cap on this caller or this path is used up; see quorate limit list. Try again in {} s.",
+                           (wait_ms / 1000) + 1));
+    return;
+  }
+  gate_.host().post([self = shared_from_this(), pause_ms = std::min(wait_ms, pause_ms_max)] {
+    self->gate_.host().after(pause_ms, [self] { self->start(); });
+  });
+}
+
+// The charge is posted before the answer is sent, so it already applies to the caller's next request.
+ApiCall CappedRead::with_charged_answer() {
+  return call_.with_meter([&host = gate_.host(), paid = accounts_](std::size_t bytes) {
+    host.post_to_loop([&host, accounts = paid, bytes](MainLoop& loop) mutable {
+      accounts.owe(bytes);
+      accounts.close(loop.cap_budgets(), host.now());
+    });
+  });
+}
+
+}  // namespace quorate::api

@@ -1,0 +1,77 @@
+#include <memory>
+
+#include "api/reads/lock_survey.hpp"
+#include "api/reads/read_gate.hpp"
+#include "api/routes/znode_json.hpp"
+#include "base/text.hpp"
+#include "node/state/clock_keeper.hpp"
+
+namespace quorate::api {
+namespace {
+
+void write_contender(JsonWriter& json, const LockContender& contender, WallTime now) {
+  json.begin_object();
+  json.field("path", contender.path);
+  json.field("library", contender.library);
+  json.field("shared", contender.is_shared);
+  json.field("holds", contender.holds);
+  json.field("readable", contender.stat.has_value());
+  if (const std::optional<tree::Stat>& stat = contender.stat) {
+    json.field("identifier", contender.identifier);
+    if (stat->ephemeral_owner == 0) {
+      json.field("session", nullptr);
+    } else {
+      json.field("session", hex_id(stat->ephemeral_owner));
+    }
+    json.field("fence", hex_id(raw(stat->czxid)));
+    json.field("age_ms", std::max<std::int64_t>(0, raw(now) - raw(stat->ctime)));
+  }
+  json.end();
+}
+
+void write_locks(const ApiCall& call, LockSurvey& survey, WallTime now, bool may_be_outdated) {
+  JsonWriter json;
+  json.key("locks").begin_array();
+  for (const LockState& lock : survey.take_locks()) {
+    json.begin_object();
+    json.field("path", lock.path);
+    json.field("kind", lock.kind);
+    json.field("total", lock.total);
+    json.key("contenders").begin_array();
+    for (const LockContender& contender : lock.contenders) {
+      write_contender(json, contender, now);
+    }
+    json.end();
+    json.end();
+  }
+  json.end();
+  json.field("examined", survey.examined());
+  json.field("complete", survey.is_complete());
+  json.field("stale", may_be_outdated);
+  call.reply(json);
+}
+
+}  // namespace
+
+void add_lock_listing(Handlers& routes, ReadGate& gate) {
+  routes.emplace("locks", [&gate](const ApiCall& call) {
+    const std::optional<std::string> path = call.path();
+    if (!path) {
+      return;
+    }
+    const auto limit = static_cast<std::size_t>(call.integer("limit"));
+    const auto survey = std::make_shared<LockSurvey>(*path, call.caller(), limit, call.flag("exact"));
+    gate.in_slices(call, [&gate, call, survey](MainLoop& loop, MonoTime until) {
+      SliceTimer timer(gate.host(), until);
+      if (survey->advance(loop.replica().tree(), timer)) {
+        return true;
+      }
+      gate.host().post([call, survey, now = loop.replica().node().clock().cluster_time(), stale = loop.is_stale()] {
+        write_locks(call, *survey, now, stale);
+      });
+      return false;
+    });
+  });
+}
+
+}  // namespace quorate::api

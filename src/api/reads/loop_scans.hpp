@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "api/host.hpp"
+#include "api/routes/refusal.hpp"
+
+namespace quorate::api {
+
+// Runs long work of HTTP requests on the main loop, in slices. Clients are served between two slices, so the tree may
+// have changed.
+class LoopScans {
+ public:
+  // Runs on the main loop, and should return once the clock has passed `until`. It returns true to be called again.
+  using Slice = std::function<bool(MainLoop& loop, MonoTime until)>;
+  using Refuse = std::function<void(const HttpRefusal&)>;
+
+  static constexpr std::int64_t slice_ms = 1;
+  static constexpr std::size_t scans_max = 16;  // The most scans in progress at a time.
+
+  explicit LoopScans(Host& host) : host_(host) {}
+
+  // Any thread may call it. If the main loop cannot take the work, `refuse` is called on the calling or the HTTP
+  // thread.
+  void start(Slice slice, Refuse refuse);
+
+ private:
+  struct Scan;
+  void admit(const std::shared_ptr<Scan>& scan);
+  void proceed(const std::shared_ptr<Scan>& scan);
+
+  Host& host_;
+  std::shared_ptr<const int> count_ = std::make_shared<const int>();  // Each scan in progress holds a copy.
+};
+
+}  // namespace quorate::api

@@ -1,0 +1,72 @@
+#include "api/reads/read_gate.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/reads/capped_read.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::api {
+
+bool require_complete_tree(const replica::Replica& replica, const ApiCall& call) {
+  if (!replica.is_complete()) {
+    call.fail(incomplete_tree);
+  }
+  return replica.is_complete();
+}
+
+// Reads with a path and dry runs are charged to the rate caps here. A real change is charged in its own session, like a
+// client's. The cluster routes are never charged, because an operator needs them to see what a cap is doing.
+void ReadGate::admit(const ApiRoute& route, const ApiCall& call, const Handler& handler) {
+  const std::string_view name = route.name;
+  const auto takes = [&route](std::string_view parameter) {
+    return std::ranges::count(route.parameters, parameter, &ApiParameter::name) > 0;
+  };
+  const std::string_view path = call.parameter("path").value_or("/");
+  if (!takes("path") || !tree::is_valid_path(path) || (route.is_post && !call.flag("dry_run"))) {
+    at_read_level(handler, call)(call);
+    return;
+  }
+  const bool reads_one_znode = name == "znode" || name == "children" || name == "acl";
+  CappedRead::Read read{.path = std::string(path),
+                        .is_recursive = takes("recursive") ? call.flag("recursive") : !reads_one_znode,
+                        .request_bytes = name.size() + path.size()};
+  std::make_shared<CappedRead>(*this, call, std::move(read), at_read_level(handler, call), capped_calls_)->start();
+}
+
+Handler ReadGate::at_read_level(const Handler& handler, const ApiCall& call) {
+  const std::string_view level = call.parameter("read_level").value_or("session");
+  if (level == "session") {
+    return handler;
+  }
+  return [this, handler, by_lease = level == "lease"](const ApiCall& paid) {
+    const auto go_on = [this, handler, paid](MainLoop&, bool is_fresh) {
+      if (is_fresh) {
+        host_.post([handler, paid] { handler(paid); });
+      } else {
+        paid.fail(503, "Unavailable", "No leader has confirmed that this server is up to date. Ask another server.");
+      }
+    };
+    on_loop(paid, [by_lease, go_on](MainLoop& loop) { loop.await_fresh(by_lease, go_on); });
+  };
+}
+
+void ReadGate::on_loop(const ApiCall& call, std::move_only_function<void(MainLoop&)> task) {
+  auto checked = [call, task = std::move(task)](MainLoop& loop) mutable {
+    if (require_complete_tree(loop.replica(), call)) {
+      task(loop);
+    }
+  };
+  if (!host_.post_to_loop(std::move(checked))) {
+    call.fail(no_loop);
+  }
+}
+
+void ReadGate::in_slices(const ApiCall& call, LoopScans::Slice slice) {
+  auto checked = [call, slice = std::move(slice)](MainLoop& loop, MonoTime until) {
+    return require_complete_tree(loop.replica(), call) && slice(loop, until);
+  };
+  scans_.start(std::move(checked), [call](const HttpRefusal& refusal) { call.fail(refusal); });
+}
+
+}  // namespace quorate::api

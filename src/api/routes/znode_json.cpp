@@ -1,0 +1,109 @@
+#include "api/routes/znode_json.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <fmt/format.h>
+
+#include "base/text.hpp"
+#include "base/utf8.hpp"
+#include "wire/zookeeper/errors.hpp"
+
+namespace quorate::api {
+
+int http_status_of(tree::Status status) {
+  switch (status) {
+    case tree::Status::no_node:
+      return 404;
+    case tree::Status::no_auth:
+    case tree::Status::session_closed_require_auth:
+      return 403;
+    case tree::Status::bad_version:
+    case tree::Status::node_exists:
+    case tree::Status::not_empty:
+    case tree::Status::no_children_for_ephemerals:
+    case tree::Status::quota_exceeded:
+      return 409;
+    case tree::Status::bad_arguments:
+    case tree::Status::invalid_acl:
+      return 400;
+    default:
+      return 503;
+  }
+}
+
+void fail_with(const ApiCall& call, tree::Status status, std::string_view path, std::string_view addition) {
+  const wire::ErrorInfo* const info = wire::find_error(status);
+  call.fail(http_status_of(status), wire::error_name(status),
+            fmt::format("{}: {}.{}", path, info == nullptr ? "unknown error" : info->meaning, addition));
+}
+
+void write_stat(JsonWriter& json, const tree::Stat& stat) {
+  json.key("stat").begin_object();
+  json.field("czxid", hex_id(raw(stat.czxid)));
+  json.field("mzxid", hex_id(raw(stat.mzxid)));
+  json.field("pzxid", hex_id(raw(stat.pzxid)));
+  json.field("ctime_ms", raw(stat.ctime));
+  json.field("mtime_ms", raw(stat.mtime));
+  json.field("version", stat.version);
+  json.field("cversion", stat.cversion);
+  json.field("aversion", stat.aversion);
+  json.text_or_null("ephemeral_owner", stat.ephemeral_owner == 0 ? "" : hex_id(stat.ephemeral_owner));
+  json.field("data_length", stat.data_length);
+  json.field("num_children", stat.num_children);
+  json.end();
+}
+
+void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits) {
+  constexpr auto names = std::to_array<std::string_view>({"read", "write", "create", "delete", "admin"});
+  json.key(key).begin_array();
+  for (std::size_t bit = 0; bit < names.size(); ++bit) {
+    if ((bits & (1 << bit)) != 0) {
+      json.value(names[bit]);
+    }
+  }
+  json.end();
+}
+
+void write_acl(JsonWriter& json, tree::AclView acl) {
+  constexpr std::size_t shown_acl_entries_max = 1000;
+  json.key("acl").begin_array();
+  for (const tree::AclEntry& entry : acl.first(std::min(acl.size(), shown_acl_entries_max))) {
+    json.begin_object();
+    json.field("scheme", entry.identity.scheme);
+    json.field("id", tree::public_id(entry.identity));
+    write_permissions(json, "permissions", entry.permissions);
+    json.end();
+  }
+  json.end();
+  json.field("acl_entries", acl.size());
+}
+
+void write_bytes(JsonWriter& json, std::optional<std::string_view> data) {
+  std::string storage;
+  const bool is_text = data && as_utf8(*data, storage) == *data;
+  if (is_text) {
+    json.field("data", *data);
+  } else {
+    json.field("data", nullptr);
+  }
+  if (data && !is_text) {
+    json.field("data_hex", bytes_to_hex(*data));
+  } else {
+    json.field("data_hex", nullptr);
+  }
+}
+
+void write_data(JsonWriter& json, std::optional<std::string_view> data, bool is_null) {
+  write_bytes(json, is_null ? std::nullopt : data);
+  json.field("data_null", data && is_null);
+}
+
+std::string as_sentence(std::string message) {
+  if (!message.empty()) {
+    message.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(message.front())));
+  }
+  return message + ".";
+}
+
+}  // namespace quorate::api

@@ -1,0 +1,48 @@
+#include "api/service/service.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "api/routes/openapi.hpp"
+#include "base/ensure.hpp"
+
+namespace quorate::api {
+
+Service::Service(Host& host) : host_(host) {
+  add("openapi.json", [&host, document = std::string()](const ApiCall& call) mutable {
+    document = document.empty() ? openapi_document(host.settings().version) : document;
+    call.reply(document);
+  });
+  add_access_routes(handlers_, gate_);
+  add_znode_reads(handlers_, gate_);
+  add_lock_listing(handlers_, gate_);
+  add_feed_route(handlers_, gate_, waiters_);
+  add_session_routes(handlers_, gateway_, waiters_);
+  add_subtree_routes(handlers_, gate_, gateway_);
+  add_history_routes(handlers_, gate_, gateway_);
+}
+
+void Service::add(std::string_view name, Handler handler) {
+  const ApiRoute* const route = find_api_route(name, /*prefers_post=*/false);
+  ensure(route != nullptr, "every route is in the table");
+  handlers_[route->name] = std::move(handler);
+}
+
+void Service::answer(const ApiRoute& route, const ApiCall& call) {
+  const std::expected<Caller, HttpRefusal> caller = vet(call.caller(), *host_.logins());
+  const std::optional<HttpRefusal> refusal = caller ? host_.refusal(route.access, *caller) : caller.error();
+  if (refusal || (route.is_post && !caller->identity)) {
+    if (route.is_post) {
+      host_.audit(call.caller(), route.name, false, "");
+    }
+    call.fail(refusal.value_or(HttpRefusal{401, "LoginRequired", "Log in to make changes."}));
+  } else if (!call.fault().empty()) {
+    call.fail(400, "BadArguments", call.fault());
+  } else {
+    gate_.admit(route, call.with_caller(*caller), std::ref(handlers_.at(route.name)));
+  }
+}
+
+}  // namespace quorate::api

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "api/reads/call_turns.hpp"
+#include "api/reads/feed_waiters.hpp"
+#include "api/reads/read_gate.hpp"
+#include "api/sessions/gateway.hpp"
+
+namespace quorate::api {
+
+// Answers the requests under /api/v1/, once they are parsed and their callers are known. A request reads through the
+// ReadGate, and writes through the Gateway. HTTP thread only. No task of the host may run after it is destroyed.
+class Service {
+ public:
+  explicit Service(Host& host);
+
+  // Adds the handler of a route that needs more of the server than a Host offers, such as the views of the cluster. A
+  // POST reaches it only with a login, but it must check that login's permissions.
+  void add(std::string_view name, Handler handler);
+  [[nodiscard]] const Handlers& handlers() const { return handlers_; }
+
+  // Checks the login, the parameters, the caps and the read level in this order, and runs the route's handler, which
+  // must exist. The answer goes to the call's responder, at once or later.
+  void answer(const ApiRoute& route, const ApiCall& call);
+
+  [[nodiscard]] ReadGate& gate() { return gate_; }
+
+ private:
+  Host& host_;
+  ReadGate gate_{host_};
+  FeedWaiters waiters_{host_};
+  Gateway gateway_{host_};
+  Handlers handlers_;
+};
+
+// ---- The routes that write, each group in a file of its own.
+
+// POST txn, znode/create, znode/set, znode/delete, session/open, session/keepalive, session/close and lock/*. Requests
+// that wait for a lock share the limit of `waiters`.
+void add_session_routes(Handlers& routes, Gateway& gateway, FeedWaiters& waiters);
+// GET acl and subtree/export, and POST acl/*, znode/acl and subtree/*.
+void add_subtree_routes(Handlers& routes, ReadGate& gate, Gateway& gateway);
+// GET history and undo/plan, and POST undo.
+void add_history_routes(Handlers& routes, ReadGate& gate, Gateway& gateway);
+
+}  // namespace quorate::api

@@ -1,0 +1,58 @@
+#include "api/sessions/gateway_call.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.hpp"
+
+namespace quorate::api {
+
+GatewayCall::GatewayCall(Host& host, ApiCall request, std::optional<SessionToken> token, Subject subject)
+    : host_(host),
+      request_(std::move(request)),
+      token_(std::move(token)),
+      subject_(std::move(subject)),
+      arrival_(host.now()),
+      deadline_(after_ms(arrival_, request_.integer("wait_ms") + call_ms_max)) {}
+
+void GatewayCall::on_session_ended() {
+  fail({404, "NoSession",
+        "The session has expired, was closed or revoked, or belongs to another cluster. Open a new one."});
+}
+
+void GatewayCall::give_up() {
+  fail(is_in_doubt() ? api_error_of({.code = zk::Code::connection_loss, .outcome = zk::Outcome::unknown})
+                     : ApiError{503, "Unavailable", std::string(takes_no_changes)});
+}
+
+void GatewayCall::fail_for(const zk::Error& error) {
+  if (token_ && (error.code == zk::Code::session_expired || error.code == zk::Code::closed)) {
+    on_session_ended();
+  } else {
+    fail(api_error_of(error));
+  }
+}
+
+void GatewayCall::fail(const ApiError& error, JsonWriter json) {
+  conclude(false);
+  request_.fail(error.status, error.code, error.message, std::move(json));
+}
+
+void GatewayCall::reply(JsonWriter& json) {
+  conclude(true);
+  request_.reply(json);
+}
+
+void GatewayCall::conclude(bool is_success) {
+  if (!std::exchange(is_answered_, true) && !subject_.operation.empty()) {
+    host_.audit(request_.caller(), subject_.operation, is_success, subject_.path);
+  }
+}
+
+// The caller counts from when it sent the request. That was before the arrival, so no delay can lengthen the lease.
+void GatewayCall::write_lease(JsonWriter& json, const client::Session& session, MonoTime end) const {
+  json.field("id", hex_id(session.id())).field("timeout_ms", session.timeout().count());
+  json.field("lease_ms", std::max<std::int64_t>(0, elapsed_us(arrival_, end) / 1000));
+}
+
+}  // namespace quorate::api

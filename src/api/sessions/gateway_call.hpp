@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/host.hpp"
+#include "api/routes/api_call.hpp"
+#include "api/sessions/session_token.hpp"
+#include "api/sessions/write_checks.hpp"
+
+namespace quorate::api {
+
+// One HTTP request that the Gateway carries out in a client session. If the connection ends before the answer, the call
+// is stopped, and may be started again on a new one. HTTP thread only.
+class GatewayCall {
+ public:
+  // What the audit log says of a call. Nothing is logged if `operation` is empty.
+  struct Subject {
+    std::string_view operation = {};
+    std::string path = {};
+  };
+
+  // Without a token, the call runs in a session that all requests of the same login and address share.
+  GatewayCall(Host& host, ApiCall request, std::optional<SessionToken> token, Subject subject);
+  virtual ~GatewayCall() = default;
+  GatewayCall(const GatewayCall&) = delete;
+  GatewayCall& operator=(const GatewayCall&) = delete;
+
+  // `session` is connected. Work that begins outside of its callbacks must call `wake` afterwards.
+  virtual void start(client::Session& session, const std::function<void()>& wake) = 0;
+  // Drops everything that refers to the session.
+  virtual void stop() = 0;
+  // Whether a new start could make a change for the second time.
+  [[nodiscard]] virtual bool is_in_doubt() const { return false; }
+  // Two calls of one session with the same key, unless it is empty, must not run together. The later one replaces the
+  // earlier one.
+  [[nodiscard]] virtual std::string_view exclusive_key() const { return {}; }
+  // Whether the call takes many steps, in a session that serves no other call meanwhile and that may reconnect.
+  [[nodiscard]] virtual bool owns_session() const { return false; }
+  // Such a session is kept if the call has left work for a later one with the same key.
+  [[nodiscard]] virtual std::string sequel_key() const { return {}; }
+  [[nodiscard]] virtual bool has_sequel() const { return false; }
+  virtual void on_session_ended();
+
+  // Answers that the server has not carried the call out, or that the outcome is unknown.
+  void give_up();
+  void fail(const ApiError& error, JsonWriter json = JsonWriter());
+  [[nodiscard]] bool is_answered() const { return is_answered_; }
+  [[nodiscard]] MonoTime arrival() const { return arrival_; }
+  [[nodiscard]] MonoTime deadline() const { return deadline_; }
+  [[nodiscard]] const ApiCall& request() const { return request_; }
+  [[nodiscard]] const std::optional<SessionToken>& token() const { return token_; }
+  // Returns the number of earlier calls of this function, for a backoff.
+  std::uint32_t count_restart() { return restarts_++; }
+
+ protected:
+  void reply(JsonWriter& json);
+  void fail_for(const zk::Error& error);
+  // Writes the keys of the schema Lease. The session is certain to live until `end`.
+  void write_lease(JsonWriter& json, const client::Session& session, MonoTime end) const;
+  [[nodiscard]] Host& host() const { return host_; }
+  void lift_deadline() { deadline_ = client::end_of_time; }
+  [[nodiscard]] Subject& subject() { return subject_; }
+
+ private:
+  void conclude(bool is_success);
+
+  Host& host_;
+  const ApiCall request_;
+  const std::optional<SessionToken> token_;
+  Subject subject_;
+  const MonoTime arrival_;
+  MonoTime deadline_;
+  std::uint32_t restarts_ = 0;
+  bool is_answered_ = false;
+};
+
+}  // namespace quorate::api

@@ -1,0 +1,218 @@
+#include "api/sessions/lock_calls.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/excerpt.hpp"
+#include "base/text.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::api {
+
+namespace {
+
+using client::recipes::Blocking;
+using LockTicket = std::shared_ptr<client::recipes::Ticket>;
+
+// Returns a ticket that leaves its znodes in place when it is destroyed.
+LockTicket lasting_ticket(client::Session& session, std::string_view path, std::string_view identifier) {
+  using client::recipes::Ticket;
+  return {new Ticket(session, std::string(path), client::recipes::LockKind::mutex, std::string(identifier), {}),
+          [](Ticket* ticket) {
+            ticket->detach();
+            delete ticket;
+          }};
+}
+
+// A withdrawal goes on in the session's background, so `done` is dropped if the ticket is gone by then.
+void withdraw_ticket(const LockTicket& ticket, zk::Callback<void> done) {
+  ticket->withdraw([alive = std::weak_ptr(ticket), done = std::move(done)](const zk::Result<void>& result) mutable {
+    if (!alive.expired()) {
+      done(result);
+    }
+  });
+}
+
+}  // namespace
+
+void AcquireCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+  scope_ = std::make_unique<client::Scope>(session);
+  ticket_ = lasting_ticket(
+      session, path_,
+      request().parameter("identifier").value_or(request().caller().user() + "@" + request().caller().ip));
+  ticket_->adopt([this](const zk::Result<bool>& has_place) {
+    if (has_place) {
+      on_adopted(*has_place);
+    } else {
+      fail_for(has_place.error());
+    }
+  });
+}
+
+void AcquireCall::stop() {
+  has_had_place_ = has_had_place_ || (ticket_ && !ticket_->paths().empty());
+  tenure_.reset();
+  ticket_.reset();
+  scope_.reset();
+}
+
+// A request whose caller has given up, or whose place was released, must not join. Nobody would release that place.
+void AcquireCall::on_adopted(bool has_place) {
+  const auto done = [this](const zk::Result<bool>& is_first) { on_turn(is_first); };
+  if (has_place) {
+    ticket_->await_turn(Blocking::no, done);
+  } else if (has_had_place_) {
+    refuse({.code = zk::Code::no_node});
+  } else if (request().has_hung_up()) {
+    give_up();
+  } else {
+    has_joined_ = true;
+    ticket_->join(Blocking::no, done);
+  }
+}
+
+void AcquireCall::on_turn(const zk::Result<bool>& is_first) {
+  if (!is_first) {
+    refuse(is_first.error());
+    return;
+  }
+  if (*is_first) {
+    grant();
+    return;
+  }
+  const bool waits = request().integer("wait_ms") > 0;
+  if (waits && !waiting_slot_) {
+    waiting_slot_ = take_slot_();
+  }
+  if (waiting_slot_) {
+    ticket_->await_turn(Blocking::yes, [this](const zk::Result<bool>& next) { on_turn(next); });
+    check_wait();
+  } else if (waits) {
+    fail({503, "Busy",
+          "Too many requests are waiting at this server. The session keeps its place in the queue, so ask again later, "
+          "or ask another server."},
+         kept_place());
+  } else if (has_joined_) {
+    withdraw_ticket(ticket_, [this](const zk::Result<void>& withdrawn) {
+      if (withdrawn) {
+        report_holder();
+      } else {
+        fail_for(withdrawn.error());
+      }
+    });
+  } else {
+    report_holder();
+  }
+}
+
+// A waiting request keeps its session alive, so it must end soon after its caller is gone.
+void AcquireCall::check_wait() {
+  constexpr std::int64_t hangup_check_ms = 250;
+  const MonoTime now = scope_->session().now();
+  const MonoTime end = after_ms(arrival(), request().integer("wait_ms"));
+  if (request().has_hung_up()) {
+    give_up();
+  } else if (now >= end) {
+    report_holder();
+  } else {
+    scope_->at(std::min(end, after_ms(now, hangup_check_ms)), [this] { check_wait(); });
+  }
+}
+
+void AcquireCall::grant() {
+  scope_->reset();
+  tenure_ = std::make_unique<client::recipes::Tenure>(scope_->session(), client::recipes::HoldEvents{});
+  tenure_->begin(ticket_->paths(), ticket_->session_id(), [this](const zk::Result<client::recipes::Hold>& hold) {
+    if (!hold) {
+      refuse(hold.error());
+      return;
+    }
+    JsonWriter json;
+    json.field("key", hold->path).field("fence", hex_id(hold->fence));
+    write_lease(json, scope_->session(), hold->deadline.end_at);
+    reply(json);
+  });
+}
+
+// Only the first znode is read, because a thousand waiters may time out together.
+void AcquireCall::report_holder() {
+  const auto answer = [this](const zk::Result<zk::Data>& holder) {
+    const std::string who =
+        holder ? fmt::format("'{}' (session {})", excerpt(holder->bytes), hex_id(holder->stat.ephemeral_owner))
+               : "another client";
+    fail({409, "Locked",
+          fmt::format("{} is held by {}.{}", path_, who,
+                      ticket_->paths().empty()
+                          ? ""
+                          : " This session keeps its place in the queue: repeat the request, or release the key.")},
+         kept_place());
+  };
+  scope_->children(path_, [this, answer](const zk::Result<zk::Children>& listed) {
+    const auto line = client::recipes::parse_line(listed.value_or(zk::Children()).names);
+    if (!listed) {
+      fail_for(listed.error());
+    } else if (line.empty()) {
+      answer(zk::error(zk::Code::no_node, ""));
+    } else {
+      scope_->get(child_path(path_, line.front().name), answer);
+    }
+  });
+}
+
+// If the key is gone or its number is too high, the place's other znodes are deleted, so that they block nobody. After
+// any other error the place stays, because an earlier request may have been told that it holds the lock.
+void AcquireCall::refuse(const zk::Error& error) {
+  if (error.code != zk::Code::no_node && error.code != zk::Code::limit_reached) {
+    fail_for(error);
+    return;
+  }
+  scope_->reset();
+  withdraw_ticket(ticket_, [this, error](const zk::Result<void>&) {
+    if (error.code == zk::Code::no_node) {
+      fail({409, "Withdrawn",
+            "The session's place in the queue was released or deleted. A new request joins at the end."});
+    } else {
+      fail_for(error);
+    }
+  });
+}
+
+JsonWriter AcquireCall::kept_place() const {
+  JsonWriter json;
+  if (!ticket_->paths().empty()) {
+    json.field("key", ticket_->paths().front());
+  }
+  return json;
+}
+
+void ReleaseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+  ticket_ = lasting_ticket(session, tree::parent_of(subject().path), "");
+  ticket_->adopt([this](const zk::Result<bool>& has_place) {
+    if (!has_place) {
+      fail_for(has_place.error());
+    } else if (!*has_place || ticket_->paths().front() != subject().path) {
+      answer();
+    } else {
+      has_found_ = true;
+      withdraw_ticket(ticket_, [this](const zk::Result<void>& withdrawn) {
+        if (withdrawn) {
+          answer();
+        } else {
+          fail_for(withdrawn.error());
+        }
+      });
+    }
+  });
+}
+
+void ReleaseCall::stop() {
+  ticket_.reset();
+}
+
+void ReleaseCall::answer() {
+  JsonWriter json;
+  reply(json.field("released", has_found_));
+}
+
+}  // namespace quorate::api

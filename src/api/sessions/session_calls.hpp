@@ -1,0 +1,34 @@
+#pragma once
+
+#include <optional>
+
+#include "api/sessions/gateway_call.hpp"
+
+namespace quorate::api {
+
+// Carries out session/open and session/keepalive. The lease is that of the client library's lock holders (W-202).
+class LeaseCall final : public GatewayCall {
+ public:
+  using GatewayCall::GatewayCall;
+
+  void start(client::Session& session, const std::function<void()>& wake) override;
+  void stop() override { scope_.reset(); }
+
+ private:
+  std::optional<client::Scope> scope_;
+};
+
+// Carries out session/close. The close ends the link, and the call succeeds when the next link finds the session gone.
+class CloseCall final : public GatewayCall {
+ public:
+  using GatewayCall::GatewayCall;
+
+  void start(client::Session& session, const std::function<void()>& wake) override;
+  void stop() override {}
+  void on_session_ended() override;
+
+ private:
+  std::int64_t closed_id_ = 0;
+};
+
+}  // namespace quorate::api

@@ -1,0 +1,53 @@
+#include "api/sessions/session_token.hpp"
+
+#include <array>
+#include <openssl/evp.h>
+
+#include "base/ensure.hpp"
+#include "base/limits.hpp"
+#include "base/text.hpp"
+#include "wire/zookeeper/jute.hpp"
+
+namespace quorate::api {
+
+namespace {
+
+constexpr std::string_view token_version = "qs1_";
+constexpr std::size_t token_number_bytes = 12;
+constexpr std::size_t token_checksum_bytes = 4;
+
+}  // namespace
+
+std::string encode_session_token(const SessionToken& token, const Caller& caller) {
+  std::string bytes;
+  wire::Writer(bytes).write_long(token.id);
+  wire::Writer(bytes).write_int(token.timeout_ms);
+  bytes += token.password;
+  // The password hash is left out, so that a token does not help to guess the login's password.
+  const std::string covered = bytes + (caller.identity ? caller.identity->scheme : "") + ":" + caller.user();
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  const int done = EVP_Digest(covered.data(), covered.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
+  ensure(done == 1, "computing a SHA-256 hash succeeds");
+  bytes.append(digest.begin(), digest.begin() + token_checksum_bytes);
+  return std::string(token_version) + bytes_to_hex(bytes);
+}
+
+std::expected<SessionToken, HttpRefusal> decode_session_token(std::string_view text, const Caller& caller) {
+  const std::string bytes =
+      text.starts_with(token_version) ? hex_to_bytes(text.substr(token_version.size())).value_or("") : "";
+  if (bytes.size() != token_number_bytes + limits::password_bytes + token_checksum_bytes) {
+    return std::unexpected(HttpRefusal{
+        400, "BadArguments", "The parameter 'session' must be the token in the answer of POST session/open."});
+  }
+  wire::Reader reader(bytes);
+  SessionToken token{.id = reader.read_long(),
+                     .timeout_ms = reader.read_int(),
+                     .password = bytes.substr(token_number_bytes, limits::password_bytes)};
+  if (token.id == 0 || token.timeout_ms <= 0 || encode_session_token(token, caller) != text) {
+    return std::unexpected(
+        HttpRefusal{403, "ForeignSession", "The session was opened by another login, or its token is damaged."});
+  }
+  return token;
+}
+
+}  // namespace quorate::api

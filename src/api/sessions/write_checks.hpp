@@ -1,0 +1,27 @@
+#pragma once
+
+// What all writes of the HTTP API share: the checks that precede them, and the answers to their errors.
+
+#include <string>
+#include <string_view>
+
+#include "api/routes/caller.hpp"
+#include "subtree/context.hpp"
+
+namespace quorate::api {
+
+inline constexpr std::string_view takes_no_changes =
+    "This server takes no changes now: it has no quorum, is degraded, or is at a limit.";
+
+struct ApiError {
+  int status = 0;
+  std::string_view code;
+  std::string message;
+};
+[[nodiscard]] ApiError api_error_of(const zk::Error& error, subtree::Cause cause = subtree::Cause::other);
+
+// These two read the tree directly, because a caller who may write need not have the read permission.
+[[nodiscard]] zk::Result<zk::Acl> read_whole_acl(const tree::Tree& tree, const Caller& caller, const std::string& path);
+[[nodiscard]] bool is_recreated(const tree::Tree& tree, const Caller& caller, const client::Guard& znode);
+
+}  // namespace quorate::api
