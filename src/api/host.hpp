@@ -20,6 +20,7 @@
 #include "replica/front/caps/cap_budgets.hpp"
 #include "replica/front/common/close_reason.hpp"
 #include "replica/front/common/history_request.hpp"
+#include "replica/front/connections/traffic_sample.hpp"
 #include "replica/replica.hpp"
 
 namespace quorate::api {
@@ -42,6 +43,8 @@ class MainLoop {
   virtual void await_fresh(bool by_lease, std::function<void(MainLoop&, bool is_fresh)> done) = 0;
   [[nodiscard]] virtual replica::CapBudgets& cap_budgets() = 0;
   virtual void count_delay_by_cap() = 0;
+  // The sample of the API's reads, which the server reports along with those of its fronts.
+  [[nodiscard]] virtual replica::TrafficSample& traffic() = 0;
   // Calls `done` on the main loop, possibly before it returns.
   virtual void ask_history(replica::HistoryRequest request, std::move_only_function<void(Page)> done) = 0;
 };

@@ -165,7 +165,9 @@ void write_session_rows(JsonWriter& json, const std::vector<SessionTraffic>& row
 void TrafficSum::add(const TrafficKeys& keys, std::uint64_t depth, const RequestCounts& counts) {
   total_.add(counts);
   ++samples_;
-  sessions_[keys.session].add(counts);
+  if (keys.session != SessionId{}) {  // A read over HTTP has no session.
+    sessions_[keys.session].add(counts);
+  }
   sum_named(operations_, keys.operation).add(counts);
   if (!keys.path.empty()) {
     sum_named(paths_, first_components(keys.path, depth)).add(counts);

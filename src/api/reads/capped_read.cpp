@@ -41,13 +41,16 @@ void CappedRead::pay(MainLoop& loop) {
   }
   const MonoTime now = gate_.host().now();
   replica::CapBudgets& budgets = loop.cap_budgets();
-  if (!accounts_.pay(table, caps, read_.request_bytes, /*on_credit=*/false, budgets, now)) {
+  if (!accounts_.pay(table, caps, read_.route.size() + read_.path.size(), /*on_credit=*/false, budgets, now)) {
     wait(loop, table, now);
     return;
   }
   place_.reset();
-  gate_.host().post(
-      [self = shared_from_this(), call = caps.empty() ? call_ : with_charged_answer()] { self->handler_(call); });
+  const std::uint64_t sample =
+      loop.traffic().count_read(capped_credentials(call_.caller()), read_.route, read_.path, now);
+  gate_.host().post([self = shared_from_this(), call = caps.empty() && sample == 0
+                                                           ? call_
+                                                           : with_measured_answer(sample)] { self->handler_(call); });
 }
 
 void CappedRead::wait(MainLoop& loop, const replica::CapTable& table, MonoTime now) {
@@ -77,9 +80,10 @@ void CappedRead::wait(MainLoop& loop, const replica::CapTable& table, MonoTime n
 }
 
 // The charge is posted before the answer is sent, so it already applies to the caller's next request.
-ApiCall CappedRead::with_charged_answer() {
-  return call_.with_meter([&host = gate_.host(), paid = accounts_](std::size_t bytes) {
-    host.post_to_loop([&host, accounts = paid, bytes](MainLoop& loop) mutable {
+ApiCall CappedRead::with_measured_answer(std::uint64_t sample) {
+  return call_.with_meter([&host = gate_.host(), paid = accounts_, sample](std::size_t bytes) {
+    host.post_to_loop([&host, accounts = paid, bytes, sample](MainLoop& loop) mutable {
+      loop.traffic().note_reply(sample, bytes);
       accounts.owe(bytes);
       accounts.close(loop.cap_budgets(), host.now());
     });

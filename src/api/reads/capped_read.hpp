@@ -13,7 +13,7 @@ namespace quorate::api {
 
 // Charges one API call that reads znodes to the rate caps of its caller and its path, as if a client had opened a
 // connection for it (S-220). The call waits for its tokens. The size of its answer is charged to the token buckets
-// afterwards.
+// afterwards. The call also counts in the traffic (S-227).
 class CappedRead : public std::enable_shared_from_this<CappedRead> {
  public:
   // A waiting call holds one of the admin port's 64 connections, so a call that exceeds these limits gets status 429.
@@ -21,9 +21,9 @@ class CappedRead : public std::enable_shared_from_this<CappedRead> {
   static constexpr std::int64_t wait_ms_max = 10'000;
 
   struct Read {
+    std::string_view route{};
     std::string path{};
     bool is_recursive = false;
-    std::size_t request_bytes = 0;
   };
 
   // The use count of `waiting`, less one, is the number of calls that wait.
@@ -35,7 +35,7 @@ class CappedRead : public std::enable_shared_from_this<CappedRead> {
  private:
   void pay(MainLoop& loop);
   void wait(MainLoop& loop, const replica::CapTable& table, MonoTime now);
-  [[nodiscard]] ApiCall with_charged_answer();
+  [[nodiscard]] ApiCall with_measured_answer(std::uint64_t sample);
 
   ReadGate& gate_;
   const ApiCall call_;

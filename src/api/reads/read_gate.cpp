@@ -28,9 +28,9 @@ void ReadGate::admit(const ApiRoute& route, const ApiCall& call, const Handler& 
     return;
   }
   const bool reads_one_znode = name == "znode" || name == "children" || name == "acl";
-  CappedRead::Read read{.path = std::string(path),
-                        .is_recursive = takes("recursive") ? call.flag("recursive") : !reads_one_znode,
-                        .request_bytes = name.size() + path.size()};
+  CappedRead::Read read{.route = name,
+                        .path = std::string(path),
+                        .is_recursive = takes("recursive") ? call.flag("recursive") : !reads_one_znode};
   std::make_shared<CappedRead>(*this, call, std::move(read), at_read_level(handler, call), capped_calls_)->start();
 }
 

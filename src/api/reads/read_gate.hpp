@@ -12,7 +12,7 @@ namespace quorate::api {
 class FeedWaiters;
 
 // The one way in which a request reads the tree. It reads this server's own, so that it needs no quorum. A request
-// passes the caps and its read level first, and never sees an incomplete tree.
+// passes the caps and its read level first, counts in the traffic, and never sees an incomplete tree.
 class ReadGate {
  public:
   explicit ReadGate(Host& host) : host_(host), scans_(host) {}

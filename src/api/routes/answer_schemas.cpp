@@ -478,7 +478,7 @@ PathTraffic +Counts
 ClientTraffic +Counts +Client
   session             hex
 OperationTraffic +Counts
-  operation           string         The protocol's name, createSession, resumeSession, watchEvent or other.
+  operation           string         The protocol's name, a route, createSession, resumeSession, watchEvent or other.
 AddressTraffic +Counts
   address             string?        Without a port.
   operations          OperationTraffic[] The three busiest.

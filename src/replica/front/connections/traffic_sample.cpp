@@ -123,6 +123,28 @@ void TrafficSample::note_login(const Connection& connection) {
   }
 }
 
+std::uint64_t TrafficSample::count_read(tree::CredentialsView client, std::string_view operation, std::string_view path,
+                                        MonoTime now) {
+  if (now >= after_ms(ticked_, 1000)) {
+    tick(now);
+  }
+  if (!small_requests_.is_due()) {
+    return 0;
+  }
+  return keep({.at = now,
+               .weight = small_requests_.pick(prng_),
+               .request_bytes = static_cast<std::uint32_t>(operation.size() + path.size()),
+               .operation = operation,
+               .client = client_names(client),
+               .path = std::string(path.substr(0, path_bytes_max))});
+}
+
+void TrafficSample::note_reply(std::uint64_t number, std::size_t bytes) {
+  if (TrafficEvent* request = find(number)) {
+    request->reply_bytes = static_cast<std::uint32_t>(bytes);
+  }
+}
+
 void TrafficSample::tick(MonoTime now) {
   const auto period_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(elapsed_us(ticked_, now) / 1000, 1));
   for (SamplingGap* gap :
@@ -136,11 +158,15 @@ void TrafficSample::tick(MonoTime now) {
 }
 
 std::uint64_t TrafficSample::keep(const Connection& connection, TrafficEvent event) {
+  event.session = connection.session.id;
+  event.client = client_names(connection.credentials());
+  return keep(std::move(event));
+}
+
+std::uint64_t TrafficSample::keep(TrafficEvent event) {
   if (samples_.size() == samples_max) {
     samples_.pop_front();
   }
-  event.session = connection.session.id;
-  event.client = client_names(connection.credentials());
   samples_.push_back(std::move(event));
   return ++latest_number_;
 }

@@ -73,6 +73,11 @@ class TrafficSample {
   // adds the identities to that sample.
   void note_login(const Connection& connection);
 
+  // Counts a read that has no connection, such as one over HTTP. `operation` is static text. If the read is sampled,
+  // the result is a number for note_reply(), and otherwise 0. A sample that is only used in this way needs no tick().
+  std::uint64_t count_read(tree::CredentialsView client, std::string_view operation, std::string_view path,
+                           MonoTime now);
+  void note_reply(std::uint64_t number, std::size_t bytes);
   // Call about once a second. Adapts the sampling rates, and drops the samples older than window_ms.
   void tick(MonoTime now);
 
@@ -82,6 +87,7 @@ class TrafficSample {
   void take_watch_event(const Connection& connection, ByteView frame, MonoTime now);
   // Stores the event with the client's session and names. Returns the sample's number, which is never 0.
   std::uint64_t keep(const Connection& connection, TrafficEvent event);
+  std::uint64_t keep(TrafficEvent event);
   // Returns null if the sample has been dropped.
   [[nodiscard]] TrafficEvent* find(std::uint64_t number);
 

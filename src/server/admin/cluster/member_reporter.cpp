@@ -140,6 +140,26 @@ class FrontTour {
     }
   }
 
+  // Returns the sample's busiest rows.
+  admin::TrafficReport add_sample(const replica::TrafficSample& traffic) {
+    const MonoTime oldest = after_ms(now_, -replica::TrafficSample::window_ms);
+    const auto& samples = traffic.samples();
+    admin::TrafficSum sum;
+    for (std::size_t i = 0; i < samples.size(); ++i) {
+      if (const replica::TrafficEvent& sample = samples[i]; sample.at >= oldest) {
+        sum.add({.path = sample.path,
+                 .session = sample.session,
+                 .operation = sample.operation,
+                 .ip = sample.client.ip,
+                 .identities = sample.client.identities},
+                inquiry_.path_depth, counts_of(sample));
+      }
+    }
+    admin::TrafficReport busiest = sum.busiest(traffic_rows_max, inquiry_.traffic_order);
+    traffic_.add(busiest);
+    return busiest;
+  }
+
   admin::Report finish(std::optional<admin::MemberReport> member) {
     if (member) {
       member->connections = connections_;
@@ -159,21 +179,7 @@ class FrontTour {
 
  private:
   void add_traffic(replica::Front& front) {
-    const MonoTime oldest = after_ms(now_, -replica::TrafficSample::window_ms);
-    const auto& samples = front.traffic_sample().samples();
-    admin::TrafficSum sum;
-    for (std::size_t i = 0; i < samples.size(); ++i) {
-      if (const replica::TrafficEvent& sample = samples[i]; sample.at >= oldest) {
-        sum.add({.path = sample.path,
-                 .session = sample.session,
-                 .operation = sample.operation,
-                 .ip = sample.client.ip,
-                 .identities = sample.client.identities},
-                inquiry_.path_depth, counts_of(sample));
-      }
-    }
-    const admin::TrafficReport busiest = sum.busiest(traffic_rows_max, inquiry_.traffic_order);
-    traffic_.add(busiest);
+    const admin::TrafficReport busiest = add_sample(front.traffic_sample());
     std::vector<SessionId> sessions(busiest.sessions.size());
     std::ranges::transform(busiest.sessions, sessions.begin(), &admin::SessionTraffic::session);
     std::ranges::sort(sessions);
@@ -304,6 +310,9 @@ void MemberReporter::visit_fronts(const admin::Inquiry& inquiry, Receiver receiv
   auto tour = std::make_shared<FrontTour>(inquiry, config_.node, sources_.replica.expirer().ended_sessions(), outages_);
   Task finish = [this, tour, then = std::move(receiver)]() mutable {
     const admin::Inquiry& asked = tour->inquiry();
+    if (asked.wants_traffic) {
+      tour->add_sample(sources_.admin.http_traffic());
+    }
     admin::Report report =
         tour->finish(asked.wants_member ? std::optional(describe_member(asked.load_seconds)) : std::nullopt);
     if (asked.wants_traffic || asked.wants_details || asked.wants_checkup) {

@@ -38,6 +38,7 @@ class ApiLoop final : public api::MainLoop {
   }
   replica::CapBudgets& cap_budgets() override { return view_.admin.cap_budgets(); }
   void count_delay_by_cap() override { view_.admin.count_delay_by_cap(); }
+  replica::TrafficSample& traffic() override { return view_.admin.http_traffic(); }
   void ask_history(replica::HistoryRequest request, std::move_only_function<void(Page)> done) override {
     view_.history.ask(std::move(request), std::move(done));
   }

@@ -16,6 +16,7 @@
 #include "admin/status.hpp"
 #include "base/ids.hpp"
 #include "host/peers/peer_service.hpp"
+#include "replica/front/connections/traffic_sample.hpp"
 #include "replica/front/front.hpp"
 #include "replica/replica.hpp"
 #include "server/admin/status/degradation_control.hpp"
@@ -65,6 +66,7 @@ class AdminDesk {
   // The admin port draws on the same caps as the client loops, and its delays count in the same metric.
   [[nodiscard]] replica::CapBudgets& cap_budgets() { return sources_.clients.limits().cap_budgets(); }
   void count_delay_by_cap() { ++delays_by_caps_; }
+  [[nodiscard]] replica::TrafficSample& http_traffic() { return http_traffic_; }
 
  private:
   // The parts of one client loop.
@@ -105,6 +107,7 @@ class AdminDesk {
   MonoTime started_;
   std::int64_t trace_mask_ = 306;
   std::uint64_t delays_by_caps_ = 0;
+  replica::TrafficSample http_traffic_;
   std::size_t unpaused_words_ = 0;  // The words that answer_unpaused() is working on.
   std::deque<WaitingWord> words_;
   MonoTime next_pause_{};  // The client loops are not paused again before this.
