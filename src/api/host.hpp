@@ -103,9 +103,10 @@ class Host : public Clock {
   // ---- For the HTTP thread only.
 
   virtual void after(std::int64_t delay_ms, Task task) = 0;
-  // Connects with the caller's address and identity, or returns null. `on_ready` runs whenever bytes, room for bytes or
-  // the end have arrived. If the server refuses the connection, it closes its end.
-  [[nodiscard]] virtual std::unique_ptr<Connection> connect(const Caller& caller, std::function<void()> on_ready) = 0;
+  // Connects with the caller's address and identity, and with tree::borrowed_mark if `is_borrowed`, or returns null.
+  // `on_ready` runs whenever bytes, room for bytes or the end have arrived. A server that refuses closes its end.
+  [[nodiscard]] virtual std::unique_ptr<Connection> connect(const Caller& caller, bool is_borrowed,
+                                                            std::function<void()> on_ready) = 0;
   // Runs work that would hold up the HTTP thread, one task at a time.
   virtual void execute(Work work, Task task) = 0;
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "tree/common/session_ids.hpp"
 #include "tree/doomed_ephemerals.hpp"
 #include "tree/state.hpp"
 #include "tree/tree.hpp"
@@ -15,11 +16,7 @@ namespace quorate::tree {
 std::optional<SessionId> Tree::create_session(const ApplyContext& context, NodeId server, std::int32_t timeout_ms,
                                               const Password& password) {
   TreeState& state = *state_;
-  // The zxid makes the id unique, so the top byte is only a hint of the server. Extended server ids are mapped into 1
-  // to 254, because a top byte of 0 marks a read-only session and 255 marks a TTL (protocol 1.6).
-  const std::uint64_t top = is_extended(server) ? raw(server) % short_id_max + 1 : raw(server);
-  const std::uint64_t low = static_cast<std::uint64_t>(raw(context.zxid)) & ((std::uint64_t{1} << 56) - 1);
-  const auto number = static_cast<std::int64_t>((top << 56) | low);
+  const std::int64_t number = raw(session_id_at(server, context.zxid));
   if (number == 0 || number == container_owner) {
     return std::nullopt;
   }

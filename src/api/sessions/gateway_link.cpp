@@ -166,7 +166,7 @@ bool GatewayLink::advance(MonoTime now) {
 
 bool GatewayLink::connect(client::ConnectionId connection, MonoTime now) {
   connection_ = connection;
-  stream_ = host_.connect(caller_, [this] {
+  stream_ = host_.connect(caller_, is_shared_ && !is_owned_, [this] {
     has_input_ = true;
     shared_from_this()->turn();
   });

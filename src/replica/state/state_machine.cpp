@@ -12,6 +12,7 @@
 #include "node/members/pending_change.hpp"
 #include "raft/common/membership.hpp"
 #include "tree/acl/scheme_ids.hpp"
+#include "tree/common/session_ids.hpp"
 #include "tree/mirror.hpp"
 #include "wire/disk/snapshot_items.hpp"
 
@@ -260,11 +261,15 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
   context_.session = command.session;
   context_.credentials = command.credentials;
   if (context_.changes != nullptr) {
-    context_.changes->set_author({.cause = cause_of(command),
-                                  .session = command.session,
-                                  .server = command.stream.server,
-                                  .credentials = command.credentials,
-                                  .cluster_secret = tree_.hash_secret()});
+    const tree::ChangeCause cause = cause_of(command);
+    const bool is_borrowed =
+        cause == tree::ChangeCause::request && std::ranges::count(command.credentials, tree::borrowed_mark) > 0;
+    context_.changes->set_author(
+        {.cause = cause,
+         .session = is_borrowed ? tree::session_id_at(command.stream.server, context_.zxid) : command.session,
+         .server = command.stream.server,
+         .credentials = command.credentials,
+         .cluster_secret = tree_.hash_secret()});
   }
   switch (command.kind) {
     case wire::CommandKind::abandoned:

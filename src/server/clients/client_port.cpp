@@ -11,6 +11,7 @@
 #include "base/ensure.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
+#include "tree/common/session_ids.hpp"
 
 namespace quorate::server {
 
@@ -120,6 +121,10 @@ void ClientPort::take(NewClient&& client, MonoTime now) {
   connection.certificate = std::move(client.certificate);
   if (client.identity) {
     (void)front_.add_identity(ref, *client.identity);  // On failure, the Front closes the connection.
+  }
+  if (client.is_borrowed) {
+    (void)front_.add_identity(
+        ref, {.scheme = std::string(tree::borrowed_mark.scheme), .id = std::string(tree::borrowed_mark.id)});
   }
   if (connection.stream.is_encrypted()) {
     enqueue(ref.slot);  // Its first request may have been received with the handshake.

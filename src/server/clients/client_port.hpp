@@ -39,6 +39,7 @@ struct NewClient {
   std::shared_ptr<const void> certificate = nullptr;                 // See CertificatesInUse::Token.
   // Only the HTTP gateway sets this. It limits its own connections, so maxClientCnxns does not count them.
   CloseReport close_report = nullptr;
+  bool is_borrowed = false;  // See tree::borrowed_mark.
 };
 
 class ClientPort {

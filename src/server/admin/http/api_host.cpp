@@ -110,7 +110,8 @@ bool ApiHost::post_to_loop(std::move_only_function<void(api::MainLoop&)> task) {
   });
 }
 
-std::unique_ptr<api::Connection> ApiHost::connect(const Caller& caller, std::function<void()> on_ready) {
+std::unique_ptr<api::Connection> ApiHost::connect(const Caller& caller, bool is_borrowed,
+                                                  std::function<void()> on_ready) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return nullptr;
@@ -119,7 +120,8 @@ std::unique_ptr<api::Connection> ApiHost::connect(const Caller& caller, std::fun
   NewClient client{.stream = net::Stream(net::Descriptor(ends[1])),
                    .host = caller.ip,
                    .identity = caller.identity,
-                   .close_report = connection->close_report};
+                   .close_report = connection->close_report,
+                   .is_borrowed = is_borrowed};
   const Result<std::uint64_t> watch = http_.watch(ends[0], std::move(on_ready));
   if (!watch) {
     return nullptr;

@@ -31,7 +31,8 @@ class ApiHost final : public api::Host {
   void post(Task task) override { http_.post(std::move(task)); }
   bool post_to_loop(std::move_only_function<void(api::MainLoop&)> task) override;
   void after(std::int64_t delay_ms, Task task) override { http_.after(delay_ms, std::move(task)); }
-  [[nodiscard]] std::unique_ptr<api::Connection> connect(const Caller& caller, std::function<void()> on_ready) override;
+  [[nodiscard]] std::unique_ptr<api::Connection> connect(const Caller& caller, bool is_borrowed,
+                                                         std::function<void()> on_ready) override;
   void execute(Work work, Task task) override;
   [[nodiscard]] bool wait(const std::function<void(std::shared_ptr<void>)>& start) override;
 
