@@ -369,6 +369,23 @@ TEST_F(StartTable, a_cut_announces_a_fetch_only_if_an_acknowledged_entry_may_be_
   EXPECT_TRUE(notices().contains("fetches the rest"));
 }
 
+// It would lead at once, and the volume would later hide the writes that it has acknowledged.
+TEST_F(StartTable, a_sole_voter_with_nothing_to_fetch_waits_for_the_volume_of_its_log) {
+  peers.cluster = cluster_of(list(1));
+  ASSERT_TRUE(start());
+  disk.restart();
+  disk.exchange("datalog", "unmounted");
+  peers.has_found_member = false;
+  std::string logged;
+  options.logger.sink = [&logged](host::LogLevel, std::string_view line) { logged += line; };
+  ASSERT_FALSE(start());
+  options.logger = {};
+  EXPECT_TRUE(logged.contains("mount it")) << logged;
+  disk.restart();
+  disk.exchange("datalog", "unmounted");
+  EXPECT_FALSE(start().value().stored.log.loss) << "the refusal has changed nothing";
+}
+
 TEST_F(StartTable, a_resync_replaces_only_data_of_its_own_cluster) {
   live(3);
   const auto move_on = [this](std::uint64_t cluster) {

@@ -46,8 +46,10 @@ enum class DirectoryState : std::uint8_t {
 enum class LogState : std::uint8_t {
   unread,
   intact,
-  cuttable,    // The log is damaged, but the server knows its last vote and a bound on the log's end.
-  uncuttable,  // The log is damaged and plan_cut() returns nothing, or the snapshot of an import is missing.
+  cuttable,  // The log is damaged, but the server knows its last vote and a bound on the log's end.
+  // The log is damaged and plan_cut() returns nothing, or the snapshot of an import is missing, or a server that needs
+  // no other one to commit finds its dataLogDir empty.
+  uncuttable,
   incomplete,  // There is no new damage, but the repair that an earlier start has begun is unfinished.
   accepted,    // The same as `incomplete`, but an operator has accepted the loss.
 };

@@ -6,6 +6,7 @@
 
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
+#include "raft/common/quorum.hpp"
 #include "storage/directory/divergence_files.hpp"
 #include "storage/directory/founding_file.hpp"
 #include "storage/recovery/trial.hpp"
@@ -136,6 +137,20 @@ Result<void> inspect_loss(const DataDirectory& directory, Inspection& inspection
   return {};
 }
 
+// A server that is a quorum by itself and has nothing to fetch would lead at once. If its log's volume is merely not
+// mounted, it would acknowledge writes that no other server need have, and the volume would then hide them.
+bool would_lead_without_volume(const DataDirectory& directory, const Inspection& inspection) {
+  const Recovery& recovery = inspection.recovery;
+  const auto is_all_missing = [](const Damage& damage) {
+    return damage.fault.cause == Fault::Cause::all_segments_missing;
+  };
+  const auto is_self = [&directory](NodeId voter) { return voter == directory.identity().node; };
+  return inspection.cut && directory.paths().log != directory.paths().data &&
+         std::ranges::any_of(recovery.damage, is_all_missing) &&
+         recovery.log.position.last() >= inspection.findings.ceiling && inspection.findings.members.is_self_voter &&
+         raft::Electorate(inspection.configuration).has_quorum(is_self);
+}
+
 }  // namespace
 
 Result<Inspection> inspect_directory(DataDirectory& directory, NodeId node, const std::string& own_address) {
@@ -184,6 +199,10 @@ Result<Inspection> inspect_log(const DataDirectory& directory, Result<Recovery> 
   Findings& findings = inspection.findings;
   findings.log = *state;
   findings.members = members_of(inspection.configuration, directory.identity());
+  if (would_lead_without_volume(directory, inspection)) {
+    inspection.cut.reset();
+    findings.log = LogState::uncuttable;
+  }
   findings.has_spare_damage = std::ranges::any_of(inspection.recovery.damage, [](const Damage& damage) {
     return !damage.stops_start && damage.kind != Damage::Kind::torn_tail;
   });
