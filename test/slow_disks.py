@@ -4,10 +4,10 @@
 import contextlib
 import re
 
-from harness import cases, protocol, servers, waiting
+from harness import cases, protocol, servers, waiting, web
 from harness.cases import check, same
 from harness.cluster import Cluster, figures, have_the_same, role, running, synced
-from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
+from harness.machine import SYNC_FAILS, SYNC_HANGS, SYNC_WORKS, Machine
 
 CREATE = protocol.OPCODES["create"]
 REFUSED = -1
@@ -17,7 +17,7 @@ REFUSED = -1
 def three(options, **settings):
     """A running cluster, and its machines by server."""
     cluster = Cluster(options, settings=settings)
-    machines = {member: Machine(member) for member in cluster}
+    machines = {member: Machine(web.with_admin(member)) for member in cluster}
     with running(cluster):
         try:
             yield cluster, machines
@@ -39,6 +39,13 @@ def answer_while_pinging(writer, idle):
             return writer.receive_reply(CREATE, seconds=0.2)
 
     return waiting.until(answered, 60, "the write is answered")
+
+
+def await_flushes(cluster):
+    """Waits until every member has flushed all that the leader has committed."""
+    committed = web.metrics(cluster.leader().admin_port)["quorate_log_commit_index"]
+    for member in cluster:
+        waiting.until(lambda: web.metrics(member.admin_port)["quorate_log_durable_index"] >= committed, 30, "the member has flushed its log")
 
 
 def no_disk_call_on_the_loop(options):
@@ -65,7 +72,7 @@ def no_disk_call_on_the_loop(options):
 
 
 def follower_flush_stalls(options):
-    """R-005, R-717: it answers pings, reads and probes, acknowledges nothing, and disconnects clients at syncLimit."""
+    """R-005, R-313, R-717: it serves reads, writes and probes, and disconnects its clients at syncLimit."""
     with three(options, tickTime="1000", syncLimit="6") as (cluster, machines):
         leader = cluster.leader()
         stalled = cluster.followers(leader)[0]
@@ -76,7 +83,8 @@ def follower_flush_stalls(options):
         same(writer.create("/b").error, 0, "a create without the stalled follower")
         same(idle.get("/a").error, 0, "a read")
         same(stalled.four_letter_word("ruok"), b"imok", "ruok")
-        same(idle.exists("/b").error, -101, "a read of what is not flushed here")
+        same(idle.create("/c").error, 0, "a create at the stalled follower")
+        same(idle.exists("/b").error, 0, "a read of what is not flushed here")
 
         def is_disconnected():
             try:
@@ -87,6 +95,27 @@ def follower_flush_stalls(options):
         waiting.until(is_disconnected, 30, "the idle client is disconnected", every=0.2)
         cause = rf"log flush has taken [\d.]+ s \(dataLogDir={re.escape(str(stalled.data))}\)"
         waiting.until(lambda: re.search(cause, stalled.log_tail()), 10, "the log names the flush as the cause")
+
+
+def crash_ahead_of_the_disk(options):
+    """R-313, K-95: a leader answers writes and begins snapshots while its flush hangs, and is then killed or its flush fails."""
+    for fails in (False, True):
+        with three(options, snapCount="20") as (cluster, machines):
+            ahead = cluster.leader()
+            writer = synced(ahead)
+            machines[ahead].set_disk(SYNC_HANGS)
+            for number in range(50):
+                seen = writer.create(f"/n{number}")
+                same(seen.error, 0, "a create at the server whose flush hangs")
+            if fails:
+                machines[ahead].set_disk(SYNC_FAILS)
+                waiting.until(lambda: "cannot write the log" in ahead.log_tail(), 30, "the server stops")
+            ahead.kill()
+            machines[ahead].set_disk(SYNC_WORKS)
+            cluster.start()
+            again = protocol.opened(ahead.port).exists("/n49")
+            same((again.error, again.zxid >= seen.zxid), (0, True), "the last acknowledged write, after the restart")
+            have_the_same(cluster, "/")
 
 
 def all_disks_turn_slow(options):
@@ -128,8 +157,7 @@ def overwrites_fail_everywhere(options):
         same(writer.create("/a").error, 0, "a create")
         readers = [synced(member) for member in cluster]
         # A member that cannot store a committed entry, such as the last of these sessions, sends its clients away.
-        for reader in readers:
-            same(reader.call(protocol.OPCODES["sync"], protocol.buffer("/")).error, 0, "a sync")
+        await_flushes(cluster)
         for machine in machines.values():
             machine.set_full(True)
         writer.send(CREATE, protocol.create_body("/a/waits", bytes(20_000)))
@@ -166,8 +194,8 @@ def directories_have_no_fsync(options):
 def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
-    for case in (no_disk_call_on_the_loop, follower_flush_stalls, all_disks_turn_slow, leader_flush_exceeds_sync_limit,
-                 overwrites_fail_everywhere, directories_have_no_fsync):
+    for case in (no_disk_call_on_the_loop, follower_flush_stalls, crash_ahead_of_the_disk, all_disks_turn_slow,
+                 leader_flush_exceeds_sync_limit, overwrites_fail_everywhere, directories_have_no_fsync):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()
 

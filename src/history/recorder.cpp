@@ -331,9 +331,16 @@ void Recorder::seal_block(bool has_room) {
   open_block_after(span.last, span.last_time);
 }
 
-std::vector<std::shared_ptr<const Block>> Recorder::take_blocks() {
-  const auto count = static_cast<std::ptrdiff_t>(sealed_ - std::exchange(taken_, sealed_));
-  return {blocks_.end() - count, blocks_.end()};
+bool Recorder::has_blocks(Zxid durable) const {
+  return taken_ < sealed_ && blocks_[blocks_.size() - (sealed_ - taken_)]->span.last <= raw(durable);
+}
+
+std::vector<std::shared_ptr<const Block>> Recorder::take_blocks(Zxid durable) {
+  std::vector<std::shared_ptr<const Block>> taken;
+  for (; has_blocks(durable); ++taken_) {
+    taken.push_back(blocks_[blocks_.size() - (sealed_ - taken_)]);
+  }
+  return taken;
 }
 
 void Recorder::set_written(std::uint64_t blocks) {

@@ -70,11 +70,15 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   // Whether an applied entry has deferred changes that the tree has not reported yet (H-309). Do not call find() or
   // disclose() while this is true.
   [[nodiscard]] bool is_behind() const { return !held_.empty(); }
+  // Whether the unwritten blocks take so much of their limit that little more should be held back (H-303).
+  [[nodiscard]] bool is_crowded() const { return !backlog_.has_room(false, config_.unwritten_bytes_max / 2); }
   // Closes the current block, so that it can be written. Does nothing if the block covers no entry yet.
   void seal();
-  [[nodiscard]] bool has_blocks() const { return taken_ < sealed_; }
-  // Returns the sealed blocks that have not been taken yet. The caller must write them in this order.
-  [[nodiscard]] std::vector<std::shared_ptr<const Block>> take_blocks();
+  // Returns whether take_blocks() would return a block.
+  [[nodiscard]] bool has_blocks(Zxid durable) const;
+  // Returns the sealed blocks that have not been taken yet, and that end at or before `durable`. That is the last entry
+  // of the log on disk, which the journal must not get ahead of. The caller must write them in this order.
+  [[nodiscard]] std::vector<std::shared_ptr<const Block>> take_blocks(Zxid durable);
   // Tells the recorder how many blocks from take_blocks(), in total, have been written or have failed to be written.
   // The caller must not read those blocks again, because their buffers may be reused.
   void set_written(std::uint64_t blocks);

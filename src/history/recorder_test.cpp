@@ -49,7 +49,7 @@ TEST(Recorder, a_disk_that_takes_nothing_costs_history_and_bounded_memory) {
   for (std::int64_t zxid = 1; zxid <= 1000; ++zxid) {
     record_set(recorder, zxid, "/a");
   }
-  EXPECT_LT(recorder.take_blocks().size(), 20U);
+  EXPECT_LT(recorder.take_blocks(Zxid{INT64_MAX}).size(), 20U);
   EXPECT_GT(recorder.overflows(), 0U);
   EXPECT_EQ(recorder.find(all_from(500)).state, PageState::not_kept);
 }
@@ -64,7 +64,7 @@ void record_change(Recorder& recorder, std::int64_t zxid, const tree::ZnodeChang
 
 std::size_t take_unwritten_bytes(Recorder& recorder) {
   std::size_t bytes = 0;
-  for (const auto& block : recorder.take_blocks()) {
+  for (const auto& block : recorder.take_blocks(Zxid{INT64_MAX})) {
     bytes += block->body.size();
   }
   return bytes;
@@ -131,7 +131,7 @@ TEST(Recorder, pages_cross_the_parts_of_a_large_entry_in_both_directions) {  // 
     ASSERT_EQ(positions.size(), 42U);
     EXPECT_EQ(positions[40], (zk::Position{2, 39}));
   }
-  EXPECT_GT(recorder.take_blocks().size(), 10U);
+  EXPECT_GT(recorder.take_blocks(Zxid{INT64_MAX}).size(), 10U);
 }
 
 TEST(Recorder, a_multi_beyond_its_limit_leaves_a_gap) {
@@ -213,7 +213,38 @@ TEST(Recorder, a_replay_of_the_log_records_nothing_twice) {
     record_set(recorder, zxid, "/a");
   }
   recorder.seal();
-  EXPECT_EQ(recorder.take_blocks().at(0)->span, (wire::JournalSpan{5, 6, 4000, 6000}));
+  EXPECT_EQ(recorder.take_blocks(Zxid{INT64_MAX}).at(0)->span, (wire::JournalSpan{5, 6, 4000, 6000}));
+}
+
+TEST(Recorder, a_block_waits_until_the_log_on_disk_has_all_its_entries) {
+  Recorder recorder({}, Zxid{}, WallTime{}, std::nullopt);
+  for (std::int64_t zxid = 1; zxid <= 4; ++zxid) {
+    record_set(recorder, zxid, "/a");
+    if (zxid % 2 == 0) {
+      recorder.seal();
+    }
+  }
+  EXPECT_FALSE(recorder.has_blocks(Zxid{1}));
+  EXPECT_EQ(recorder.take_blocks(Zxid{3}).size(), 1U);
+  recorder.set_written(1);
+  EXPECT_EQ(recorder.find(all_from(1)).changes.size(), 4U) << "readers do not wait for the disk";
+  EXPECT_TRUE(recorder.take_blocks(Zxid{3}).empty());
+  EXPECT_EQ(recorder.take_blocks(Zxid{4}).at(0)->span, (wire::JournalSpan{3, 4, 2000, 4000}));
+}
+
+TEST(Recorder, is_crowded_well_before_it_drops_a_block) {  // R-313, H-303
+  Recorder recorder({.block_bytes = 1, .unwritten_bytes_max = 10'000}, Zxid{}, WallTime{}, std::nullopt);
+  std::int64_t zxid = 0;
+  while (!recorder.is_crowded()) {
+    record_set(recorder, ++zxid, "/a");
+  }
+  EXPECT_GT(zxid, 10);
+  for (const std::int64_t last = zxid * 3 / 2; zxid < last;) {
+    record_set(recorder, ++zxid, "/a");
+  }
+  EXPECT_EQ(recorder.overflows(), 0U);
+  recorder.set_written(recorder.take_blocks(Zxid{zxid}).size());
+  EXPECT_FALSE(recorder.is_crowded());
 }
 
 TEST(Recorder, an_excluded_subtree_is_not_stored_and_its_pages_say_so) {
@@ -223,7 +254,7 @@ TEST(Recorder, an_excluded_subtree_is_not_stored_and_its_pages_say_so) {
   EXPECT_TRUE(recorder.find(all_from(1)).is_incomplete);
   EXPECT_EQ(recorder.find(all_from(1)).changes.size(), 1U);
   recorder.seal();
-  EXPECT_FALSE(recorder.take_blocks().at(0)->body.contains("secret"));
+  EXPECT_FALSE(recorder.take_blocks(Zxid{INT64_MAX}).at(0)->body.contains("secret"));
 }
 
 }  // namespace

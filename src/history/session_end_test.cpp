@@ -142,7 +142,7 @@ TEST(SessionEnd, slices_change_neither_the_state_nor_the_history) {
                 at_once.recorder.final_acls().find_at(change.path, before) == nullptr);
     }
     wire::JournalSpan previous{.last = stored, .last_time = stored};
-    for (const auto& block : sliced.recorder.take_blocks()) {
+    for (const auto& block : sliced.recorder.take_blocks(Zxid{INT64_MAX})) {
       EXPECT_EQ(block->span.start(), previous.end());
       EXPECT_EQ(block->span.time_before, previous.end_ordinal == 0 ? previous.last_time : previous.time_before);
       previous = block->span;
@@ -165,7 +165,8 @@ TEST(SessionEnd, no_ephemeral_is_visible_while_the_slices_run) {
   EXPECT_FALSE(side.tree.find("/99"));
   EXPECT_EQ(side.create(other, "/99", tree::CreateMode::ephemeral), tree::Status::ok);
   side.recorder.seal();
-  EXPECT_EQ(side.recorder.take_blocks().back()->span.last, 102);  // Later blocks wait for the deferred entry 103.
+  EXPECT_EQ(side.recorder.take_blocks(Zxid{INT64_MAX}).back()->span.last,
+            102);  // Later blocks wait for the deferred entry 103.
   side.reclaim_all();
   EXPECT_EQ(side.tree.find("/99").value().stat.ephemeral_owner, raw(other));
   EXPECT_EQ(side.changes_from(103).size(), 101U);
@@ -176,7 +177,7 @@ void end_large_session(RecordedTree& side) {
   const SessionId session = side.open();
   for (std::uint64_t number = 0; number < 10; ++number) {
     side.create(session, "/" + std::to_string(number), tree::CreateMode::ephemeral, std::string(1000, 'x'));
-    ASSERT_FALSE(side.recorder.take_blocks().empty());
+    ASSERT_FALSE(side.recorder.take_blocks(Zxid{INT64_MAX}).empty());
     side.recorder.set_written(number + 2);
   }
   side.close(session);

@@ -22,7 +22,7 @@ class TimedBlocks final : public BlockSource {
       }
       recorder.seal();
     }
-    blocks_ = recorder.take_blocks();
+    blocks_ = recorder.take_blocks(Zxid{INT64_MAX});
   }
 
   [[nodiscard]] std::size_t block_count() const override { return blocks_.size(); }

@@ -26,14 +26,14 @@ class StorageJournal : public ::testing::Test {
     for (std::int64_t zxid = first; zxid <= last; ++zxid) {
       history::testing::record_set(recorder, zxid, "/a", "value" + std::to_string(zxid));
     }
-    return std::ranges::all_of(recorder.take_blocks(),
+    return std::ranges::all_of(recorder.take_blocks(Zxid{INT64_MAX}),
                                [&](const auto& block) { return journal->append(*block).has_value(); });
   }
   // Splits one entry across three journal blocks, and appends only the first `parts` of those blocks.
   bool append_parts(std::int64_t zxid, std::size_t parts) {
     history::Recorder recorder({.part_bytes = 1}, Zxid{zxid - 1}, WallTime{(zxid - 1) * 1000}, std::nullopt);
     history::testing::record_deletes(recorder, zxid, 3, "value");
-    const auto blocks = recorder.take_blocks();
+    const auto blocks = recorder.take_blocks(Zxid{INT64_MAX});
     return std::all_of(blocks.begin(), blocks.begin() + static_cast<std::ptrdiff_t>(parts),
                        [&](const auto& block) { return journal->append(*block).has_value(); });
   }
@@ -169,7 +169,7 @@ TEST_F(StorageJournal, large_blocks_end_at_a_page_border) {
   history::Recorder recorder({.block_bytes = 1}, Zxid{2}, WallTime{2000}, std::nullopt);
   for (std::int64_t zxid = 3; zxid <= 20; ++zxid) {
     history::testing::record_set(recorder, zxid, "/a", std::string(600 + (51 * static_cast<std::size_t>(zxid)), 'v'));
-    ASSERT_TRUE(journal->append(*recorder.take_blocks().at(0)));
+    ASSERT_TRUE(journal->append(*recorder.take_blocks(Zxid{INT64_MAX}).at(0)));
     EXPECT_EQ(journal->summary().bytes % 16, 0U);
   }
   ASSERT_TRUE(append(21, 22) && journal->erase({.until = 22, .before_ms = 2000}) && journal->sync());

@@ -61,7 +61,7 @@ Node::Node(Application& application, const formats::ContentFormat& format, const
 void Node::tick(MonoTime now, WallTime wall) {
   const std::int64_t interval_us = clock_.tick(now, wall);
   core_.tick(now);
-  contact_.update(disk_.disk_space());
+  contact_.update();
   notice_leader();  // The tick may have deposed this leader, which must then skip the leader's work.
   if (is_halted()) {
     return;
@@ -325,7 +325,7 @@ formats::StateDigest Node::digest() const {
     pump_.applied(done);
     entries -= done;
   } while (entries > 0 && pump_.has_committed() && goes_on && !divergence_);
-  contact_.update(disk_.disk_space());  // Update now, because clients may be served before the next tick.
+  contact_.update();  // Update now, because clients may be served before the next tick.
   return pump_.has_committed() && !divergence_;
 }
 

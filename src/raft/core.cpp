@@ -216,7 +216,9 @@ void Core::dispatch_infallible(NodeId from, const Message& message) {
 // ---- The disk and the state machine.
 
 void Core::persisted(PersistToken token) {
+  const Index was_durable = state_.log.durable();
   const std::optional<std::int64_t> took_us = disk_.confirm(token);
+  apply_queue_.on_persisted(was_durable);
   switch (role()) {
     case Role::follower:
       doubt_.end_if_caught_up();

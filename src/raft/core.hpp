@@ -138,6 +138,8 @@ class Core {
   void set_promise(std::int64_t promise_us) { state_.promise_us = promise_us; }
   // Clients of `peer` are waiting for the entries that have been proposed so far. See EarlyCommit.
   void await_commit(NodeId peer) { early_commit_.await_commit(peer); }
+  // Says whether entries may be applied ahead of the disk for now, within Limits::ahead_bytes_max.
+  void allow_applying_ahead(bool is_allowed) { apply_queue_.allow_ahead(is_allowed); }
   // Says whether the file system is copy-on-write, and so full that not even a vote can be written.
   void set_overwrites_fail(bool do_fail) { health_.set_overwrites_fail(do_fail); }
 
@@ -172,6 +174,8 @@ class Core {
   [[nodiscard]] Index commit_index() const { return state_.commit; }
   [[nodiscard]] Index applied_index() const { return state_.applied; }
   [[nodiscard]] Index durable_index() const { return state_.log.durable(); }
+  // The size of the entries that were handed out to be applied, and are not on this server's disk yet.
+  [[nodiscard]] std::size_t ahead_bytes() const { return apply_queue_.ahead_bytes(); }
   [[nodiscard]] WallTime newest_time() const { return state_.newest_time; }
   [[nodiscard]] const Configuration& configuration() const { return state_.configuration(); }
   [[nodiscard]] const Electorate& electorate() const { return state_.electorate; }

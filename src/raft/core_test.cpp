@@ -103,6 +103,25 @@ TEST(Core, nothing_commits_before_it_is_durable) {  // R-104, R-313
   EXPECT_FALSE(output.token.has_value());
 }
 
+TEST(Core, applies_ahead_of_its_disk_only_while_the_host_allows_it) {
+  Recovered recovered = fresh();
+  recovered.configuration.members.push_back(Member{.id = NodeId{8}});
+  Core core = make_core(recovered, {.ahead_bytes_max = 1000});
+  core.allow_applying_ahead(false);
+  const std::vector entries{old_entry(1, 1)};
+  ASSERT_TRUE(core.step(
+      NodeId{8},
+      AppendRequest{
+          .term = Term{1}, .previous = {}, .commit = Index{1}, .sequence = 1, .entries = std::vector(entries)}));
+  Output output;
+  core.take_output(output);
+  EXPECT_TRUE(output.apply.empty());
+  core.allow_applying_ahead(true);
+  core.take_output(output);
+  EXPECT_EQ(output.apply.size(), 1U);
+  EXPECT_EQ(core.durable_index(), Index{});
+}
+
 TEST(Core, older_terms_commit_only_through_an_entry_of_the_own_term) {
   Recovered recovered = fresh();
   recovered.entries = {old_entry(1, 1), old_entry(2, 2)};

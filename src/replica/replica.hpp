@@ -51,6 +51,8 @@ class Replica final : private node::Application {
   [[nodiscard]] const node::Node& node() const { return node_; }
   [[nodiscard]] const raft::Core& core() const { return node_.core(); }
   [[nodiscard]] Index applied() const { return node_.applied(); }
+  // The zxid of the last entry in the log on disk. The tree may be ahead of it, but no file may be.
+  [[nodiscard]] Zxid durable_zxid() const { return zxid_of(node_.core().durable_index()); }
   [[nodiscard]] ServiceState service() const { return {node_, migration()}; }
   // Returns false while the tree may lack data that this server once had. Neither the tree nor its history may be
   // served then, on any port.

@@ -29,7 +29,6 @@ struct EntryFacts {
   // Whether the command is still accepted when low disk space makes the server refuse ordinary writes.
   bool is_essential = false;
   bool may_be_forwarded = false;  // If false, only a leader may originate the command.
-  bool revokes = false;  // The command may remove state that a client relies on, without that client asking.
 };
 
 // The functions have no state, so any thread may call them. They fail with `corrupt`, or with `unsupported` for data

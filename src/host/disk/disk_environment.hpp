@@ -42,8 +42,13 @@ class DiskEnvironment {
   // Runs `change` while no other thread reads the application's state. Use it to modify that state or to advance a
   // snapshot of it.
   virtual void exclusively(const std::function<void()>& change) { change(); }
+  // Whether the application's own files can hold back more changes until the log on disk has their entries.
+  [[nodiscard]] virtual bool can_hold_back_changes() const { return true; }
   // Called when a snapshot begins, before any of its tasks is given to a thread.
   virtual void on_snapshot_begun(raft::LogId /*point*/) {}
+  // Called once the log on disk has reached that snapshot's entry. A task that this function gives to the snapshots'
+  // thread runs before the snapshot is complete.
+  virtual void on_snapshot_logged() {}
   // Called, inside exclusively(), when the leader's snapshot has replaced the state.
   virtual void on_snapshot_installed(raft::LogId /*point*/) {}
   // Called when the leader's snapshot could not be stored or loaded. The caller logs the error, and the leader will

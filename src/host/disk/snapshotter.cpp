@@ -105,11 +105,22 @@ void Snapshotter::begin(MonoTime now) {
   began_ = now;
   const formats::SnapshotHeader header = node_.snapshot_header();
   point_ = header.point;
-  store_lineage(point_);
+  awaits_log_ = true;
   writer_ = std::make_unique<storage::SnapshotWriter>(directory_, header, options_.force_sync);
   environment_.exclusively([this] { node_.begin_snapshot([this](ByteView item) { writer_->add(item); }); });
   environment_.on_snapshot_begun(point_);
   options_.logger.debug(fmt::format("starting a snapshot at index {}", raw(point_.index)));
+}
+
+// The state may be ahead of the log on disk, but a snapshot file must never be. So the walk begins only once
+// the snapshot's entry is flushed. The application preserves the state of that entry meanwhile, as it does during the
+// walk.
+void Snapshotter::await_log() {
+  if (awaits_log_ && node_.core().durable_index() >= point_.index) {
+    awaits_log_ = false;
+    store_lineage(point_);
+    environment_.on_snapshot_logged();
+  }
 }
 
 void Snapshotter::store_lineage(raft::LogId point) {
@@ -132,6 +143,7 @@ bool Snapshotter::step(MonoTime turn) {
   if (!is_running() || is_abandoned_) {
     return false;
   }
+  await_log();
   if (can_walk()) {
     walk(turn);
   }
@@ -144,7 +156,7 @@ bool Snapshotter::step(MonoTime turn) {
 }
 
 bool Snapshotter::can_walk() const {
-  return walking_ && writer_->has_room() && !node_.application().is_snapshot_waiting();
+  return walking_ && !awaits_log_ && writer_->has_room() && !node_.application().is_snapshot_waiting();
 }
 
 // Serializes the next portion of the state. The longer this loop iteration has taken, the more time the snapshot gets.

@@ -82,6 +82,7 @@ class Snapshotter {
   // Returns how many snapshots to retain. While the disk is full, that is only one.
   [[nodiscard]] std::size_t kept() const { return was_full_ ? 1 : wanted_; }
   void begin(MonoTime now);
+  void await_log();
   void purge(std::size_t retain);  // Runs on the worker thread.
   void purged(const Purge& purge);
   [[nodiscard]] bool can_walk() const;
@@ -102,6 +103,7 @@ class Snapshotter {
   raft::LogId point_;
   MonoTime began_{};
   bool walking_ = false;
+  bool awaits_log_ = false;  // The snapshot's entry is not in the log on disk yet.
   std::uint64_t jobs_done_ = 0;
   bool job_under_way_ = false;
   MonoTime job_began_{};

@@ -11,6 +11,7 @@ StorageService::StorageService(StorageOptions options, std::unique_ptr<storage::
                                DiskEnvironment& environment)
     : options_(std::move(options)),
       node_(node),
+      environment_(environment),
       directory_(std::move(directory)),
       wal_(std::move(wal)),
       log_(options_, *wal_, environment),
@@ -82,6 +83,9 @@ void StorageService::release_segments() {
 void StorageService::end_turn(bool is_idle) {
   node_.disk().set_disk_space(log_.space(), wal_->room());
   node_.mutable_core().set_overwrites_fail(wal_->overwrites_fail());
+  // On a full disk, a flush may have to wait for the space that a snapshot frees. That snapshot must not wait for the
+  // flush in turn, as it would if the state were ahead of the log.
+  node_.mutable_core().allow_applying_ahead(!wal_->low_on_space() && environment_.can_hold_back_changes());
   levels_.step();
   if (!node_.core().is_in_doubt()) {
     wal_->end_doubt();

@@ -80,6 +80,7 @@ class StorageService {
 
   StorageOptions options_;
   node::Node& node_;
+  const DiskEnvironment& environment_;
   std::unique_ptr<storage::DataDirectory> directory_;
   std::unique_ptr<storage::Wal> wal_;
   LogWriter log_;

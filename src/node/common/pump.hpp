@@ -58,7 +58,7 @@ class Pump {
   // the next batch.
   void persisted(raft::PersistToken token);
 
-  // Returns the next entries that are committed and durable here, but not applied yet (I-110). Call applied() to
+  // Returns the next entries that are committed and may be applied here. Call applied() to
   // consume them. The result is one contiguous batch, so more entries may follow once it is consumed.
   [[nodiscard]] std::span<const raft::Entry> committed();
   void applied(std::size_t entries);

@@ -1,5 +1,6 @@
 #include "node/state/leader_contact.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::node {
@@ -12,16 +13,20 @@ constexpr std::int64_t lag_report_interval_us = 250'000;
 
 }  // namespace
 
-void LeaderContact::update(DiskSpace disk_space) {
+void LeaderContact::update() {
   const raft::Configuration& members = state_.configuration();
   if (raw(state_.configuration_entry().index) > 0 && !raft::is_joint(members) && !is_of_member(members, self_)) {
     // Clients stay for one election timeout, so that a reconfig's reply and the caller's next requests get through.
     removed_at_ = removed_at_.value_or(clock_.now());
     contact_ = elapsed_us(*removed_at_, clock_.now()) < core_.config().timing.election_us ? contact_ : MonoTime{};
-    flushing_contact_ = MonoTime{};
     return;
   }
   removed_at_.reset();
+  // A disk that has stalled may never recover, so clients should move before this server reaches its bound.
+  if (state_.applied() > core_.durable_index() && core_.flush_wait_us() > core_.config().timing.stall_us) {
+    contact_ = std::min(contact_, after_us(clock_.now(), -core_.flush_wait_us()));
+    return;
+  }
   // A busy server may never have applied the very latest commit index. So record pairs of commit index and contact
   // time, and advance `contact_` to each recorded time once the matching index is applied.
   const Mark current{.commit = known_commit(), .heard = core_.contact()};
@@ -32,44 +37,6 @@ void LeaderContact::update(DiskSpace disk_space) {
   while (!marks_.empty() && state_.applied() >= marks_.front().commit) {
     contact_ = std::max(contact_, marks_.pop_front().heard);
   }
-  update_while_flushing(disk_space);
-}
-
-// A slow flush delays applying, but the committed entries are in memory and can be inspected. If none of them
-// takes anything from a client, such as its session, idle clients miss nothing important and may stay connected.
-void LeaderContact::update_while_flushing(DiskSpace disk_space) {
-  constexpr std::size_t entries_per_call_max = 4096;
-  if (core_.flush_wait_us() > core_.config().timing.stall_us || disk_space == DiskSpace::none) {
-    flushing_contact_ = MonoTime{};
-    return;
-  }
-  const Index commit = core_.commit_index();
-  const Index applied = state_.applied();
-  const bool waits_only_for_flush = applied < commit && applied >= core_.durable_index() && leader_commit_ <= commit;
-  // Decode the entries only if the flush takes unusually long.
-  if (!waits_only_for_flush || elapsed_us(contact_, core_.contact()) <= contact_mark_interval_us) {
-    return;
-  }
-  harmless_through_ = std::max(harmless_through_, applied);
-  for (std::size_t count = 0; count < entries_per_call_max && harmless_through_ < commit; ++count) {
-    if (may_revoke(core_.log().at(next(harmless_through_)))) {
-      return;
-    }
-    harmless_through_ = next(harmless_through_);
-  }
-  if (harmless_through_ >= commit) {
-    flushing_contact_ = core_.contact();
-  }
-}
-
-// Whether the entry may take something away from a client. A configuration entry may, because it can remove this
-// server.
-bool LeaderContact::may_revoke(const raft::Entry& entry) const {
-  if (entry.kind != raft::EntryKind::command) {
-    return entry.kind == raft::EntryKind::configuration;
-  }
-  formats::EntryFacts facts;
-  return !state_.format().check_command(entry.command.view(), facts) || facts.revokes;
 }
 
 // A direct change from one leader to another counts as an election that took no time.

@@ -4,8 +4,8 @@
 // that is too long ago, so that they can move to another server before their sessions expire.
 //
 // Hearing the leader is not enough: a contact counts only once everything that was committed at that time is applied
-// here. A full or stalled disk, or a network that drops large messages, therefore ends the contact, and so does the
-// server's removal from the cluster.
+// here. The contact therefore ends if the disk is full or too far behind, if the network drops large messages,
+// and when the server is removed from the cluster.
 
 #include <algorithm>
 #include <functional>
@@ -28,7 +28,7 @@ class LeaderContact {
       : self_(self), core_(core), state_(state), clock_(clock) {}
 
   // Call it on each tick, and after entries were applied.
-  void update(DiskSpace disk_space);
+  void update();
   // Records that the leader has committed `index`. The core's commit index can be lower, because heartbeats cap it at
   // what this follower has acknowledged.
   void note_committed(Index index) { leader_commit_ = std::max(leader_commit_, index); }
@@ -39,10 +39,6 @@ class LeaderContact {
 
   // When this server last heard from a leader or, as the leader, from a quorum.
   [[nodiscard]] MonoTime last_contact() const { return contact_; }
-  // A more lenient last_contact(), for idle clients. It also advances while this server lags only because of its own
-  // log flush, provided that no waiting entry revokes anything from a client, such as a session. It is zero once the
-  // flush takes longer than Timing::stall_us.
-  [[nodiscard]] MonoTime contact_while_flushing() const { return flushing_contact_; }
   // The newest entry that this server knows to be committed, whether or not it has received it.
   [[nodiscard]] Index known_commit() const { return std::max(core_.commit_index(), leader_commit_); }
   // The applied configuration no longer has this server.
@@ -55,9 +51,6 @@ class LeaderContact {
     MonoTime heard{};
   };
 
-  void update_while_flushing(DiskSpace disk_space);
-  [[nodiscard]] bool may_revoke(const raft::Entry& entry) const;
-
   formats::StreamId self_;
   const raft::Core& core_;
   const AppliedState& state_;
@@ -66,8 +59,6 @@ class LeaderContact {
   // The contacts with the leader that do not count yet, oldest first. Each counts once its commit index is applied.
   Ring<Mark> marks_;
   Index leader_commit_{};
-  MonoTime flushing_contact_{};
-  Index harmless_through_{};  // The index up to which may_revoke() has been found false for all unapplied entries.
   std::optional<MonoTime> removed_at_;
   std::optional<MonoTime> leaderless_since_;
   MonoTime lag_reported_at_{};

@@ -13,10 +13,6 @@ namespace {
 constexpr std::ptrdiff_t restored_row_entries = 256;
 constexpr std::size_t released_terms_max = 1024;
 
-std::size_t bytes_of(const Entry& entry) {
-  return sizeof(Entry) + entry.command.size();
-}
-
 }  // namespace
 
 void Log::append(Entries entries) {

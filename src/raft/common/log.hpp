@@ -58,6 +58,8 @@ class Log {
   [[nodiscard]] Entries range(Index first, Index last) const;
   // Returns as many entries from `from` on as the two limits allow, but at least one.
   [[nodiscard]] Entries range_within(Index from, std::size_t entries_max, std::size_t bytes_max) const;
+  // Returns how much memory an entry takes.
+  [[nodiscard]] static std::size_t bytes_of(const Entry& entry) { return sizeof(Entry) + entry.command.size(); }
   // These two measure the entries in memory.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t size() const { return raw(last_.index) - raw(start_.index); }

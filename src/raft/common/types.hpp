@@ -124,14 +124,22 @@ struct Limits {
   std::size_t tail_entries_max = 500;      // ZooKeeper calls this commitLogCount.
   // The size of the log in memory above which it takes no new entries until committed ones have been applied.
   std::size_t backlog_bytes_max = 128U << 20;
+  // Committed commands are applied before this server has flushed them, up to this size in all. A host that
+  // sets it must not store anything that it derives from an entry until Core::durable_index() has reached that entry.
+  std::size_t ahead_bytes_max = 0;
   std::size_t message_bytes_max = 1U << 20;  // The size limit of one append. A single entry may exceed it.
   std::size_t message_entries_max = 16384;
-  std::size_t inflight_messages_max = 512;  // These two limit the unacknowledged appends to one follower.
+  // These two limit the unacknowledged appends to one follower. A follower with a slow disk acknowledges late, and its
+  // clients would wait for that disk if the leader stopped sending meanwhile.
+  std::size_t inflight_messages_max = 8192;
   std::size_t inflight_bytes_max = 16U << 20;
   std::size_t waiting_reads_max = 65536;
   std::size_t snapshot_sends_max = 2;   // Snapshots that a leader sends at the same time.
   std::size_t snapshot_parts_max = 16;  // Unacknowledged chunks of each snapshot transfer.
 };
+
+// A server's Limits::ahead_bytes_max.
+inline constexpr std::size_t server_ahead_bytes_max = 8U << 20;
 
 // Returns how many of these entries fit into one append. It is at least one.
 [[nodiscard]] std::size_t count_for_message(const Entries& entries, const Limits& limits);

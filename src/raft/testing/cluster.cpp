@@ -232,7 +232,7 @@ void Cluster::compact(unsigned id) {
   }
   const auto is_point = [&state](const Entry& entry) { return entry.index == state.index; };
   const auto at = std::ranges::find_if(disk.entries, is_point);
-  ensure(at != disk.entries.end(), "what is applied is durable (R-313)");
+  ensure(at != disk.entries.end(), "what is applied is durable once no write is pending (R-313)");
   disk.snapshot = StoredSnapshot{.point = LogId{.term = at->term, .index = at->index},
                                  .configuration = compacted.core->configuration_at(state.index),
                                  .time = at->time,
@@ -417,7 +417,9 @@ void Cluster::apply(Server& server, const Entry& entry) {
   const auto [known, is_new] = canon_.try_emplace(entry.index, entry.term, server.state.hash);
   claim(known->second == std::pair(entry.term, server.state.hash), "two servers applied different entries (I-109)");
   const auto on_disk = std::ranges::find(server.disk.entries, entry.index, &Entry::index);
-  expect(on_disk != server.disk.entries.end() && *on_disk == entry, "applied and not durable (I-110)");
+  const bool may_be_ahead = server.core->config().limits.ahead_bytes_max > 0 && entry.kind != EntryKind::configuration;
+  expect(may_be_ahead || (on_disk != server.disk.entries.end() && *on_disk == entry),
+         "applied and not durable (I-110)");
   committed_ = std::max(committed_, entry.index);
   const auto proposed = proposed_.find(std::string(entry.command.view()));
   if (proposed != proposed_.end() && proposed->second == std::pair(server.id, server.lives)) {

@@ -89,12 +89,11 @@ class Player {
                                                    {"check_quorum", &config.has_check_quorum},
                                                    {"stickiness", &config.has_stickiness},
                                                    {"leases", &config.has_leases}};
-    const std::map<std::string, std::size_t*> limits = {{"window", &config.limits.inflight_messages_max},
-                                                        {"tail", &config.limits.tail_entries_max},
-                                                        {"uncommitted", &config.limits.uncommitted_entries_max},
-                                                        {"snapshots", &config.limits.snapshot_sends_max},
-                                                        {"parts", &config.limits.snapshot_parts_max},
-                                                        {"message_bytes", &config.limits.message_bytes_max}};
+    const std::map<std::string, std::size_t*> limits = {
+        {"window", &config.limits.inflight_messages_max},   {"tail", &config.limits.tail_entries_max},
+        {"ahead", &config.limits.ahead_bytes_max},          {"uncommitted", &config.limits.uncommitted_entries_max},
+        {"snapshots", &config.limits.snapshot_sends_max},   {"parts", &config.limits.snapshot_parts_max},
+        {"message_bytes", &config.limits.message_bytes_max}};
     if (name == "single_entries") {
       config.limits.message_entries_max = value == "on" ? 1 : Limits{}.message_entries_max;
     } else if (name == "priority") {

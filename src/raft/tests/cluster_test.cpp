@@ -178,6 +178,7 @@ class RandomWorld {
     config.limits.inflight_messages_max = 1 + prng_.below(4);
     config.timing.catch_up_us = 10'000'000;
     config.has_leases = prng_.chance(1, 4);
+    config.limits.ahead_bytes_max = 100 * config.limits.tail_entries_max;
     return config;
   }
 

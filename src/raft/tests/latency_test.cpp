@@ -145,7 +145,7 @@ TEST(Latency, of_a_lone_write_is_a_round_trip_and_one_disk_write) {  // RAFT-26,
 TEST(Latency, hides_the_leaders_own_disk) {
   for (const std::int64_t own_us : {std::int64_t{1}, disk_us, answered_us, answered_us + 1, 3 * answered_us}) {
     Clockwork cluster({Pace{.disk = own_us}, Pace{}, Pace{}});
-    // What is not durable here is not applied here.
+    // By default, the core does not apply ahead of its disk.
     EXPECT_EQ(cluster.write().front(), std::max(answered_us, own_us)) << own_us;
   }
 }

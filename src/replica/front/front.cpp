@@ -420,8 +420,8 @@ void Front::for_each_connection(const std::function<void(const ConnectionInfo&)>
   }
 }
 
-void Front::set_leader_contact(MonoTime at, MonoTime while_flushing) {
-  barriers_->set_leader_contact(at, while_flushing);
+void Front::set_leader_contact(MonoTime at) {
+  barriers_->set_leader_contact(at);
 }
 bool Front::is_read_only() const {
   return barriers_->is_read_only();

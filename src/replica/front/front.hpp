@@ -105,9 +105,8 @@ class Front {
   void take_news(FrontNews& news);
 
   // Sets when this server was last in contact with a leader. If this is never called, clients wait for a leader
-  // indefinitely. `while_flushing` is a more lenient contact time, which excuses a slow flush of this server's log.
-  // That time is used for clients that are not waiting for a write.
-  void set_leader_contact(MonoTime at, MonoTime while_flushing = {});
+  // indefinitely.
+  void set_leader_contact(MonoTime at);
   // Whether there has been no leader for so long that clients can get read-only sessions (serves_read_only).
   [[nodiscard]] bool is_read_only() const;
   // Restricts service from now on. Writes that are in flight are not affected.

@@ -123,7 +123,7 @@ struct ServerOptions {
   std::vector<raft::Member> members{};  // Empty: this server alone.
   raft::Timing timing{};
   FrontConfig front{};
-  raft::Limits limits{};
+  raft::Limits limits{.ahead_bytes_max = raft::server_ahead_bytes_max};
   tree::Switches switches{};
   std::uint64_t snapshot_entries = 100000;
   bool snapshot_entries_grow = false;

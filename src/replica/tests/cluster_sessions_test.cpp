@@ -131,9 +131,12 @@ TEST(ClusterSessions, are_not_ended_by_a_leader_that_was_deposed_meanwhile) {  /
   cluster.expect_equal_states();
 }
 
-// R-717, F-308: its clients would wait for ever for what it cannot apply, though it hears the leader.
-TEST(ClusterSessions, contact_with_a_leader_is_worth_nothing_with_a_disk_that_hangs) {
-  Cluster cluster(3);
+// R-717, F-308: its clients would wait for ever for what it may not apply, though it hears the leader.
+TEST(ClusterSessions, contact_with_a_leader_is_worth_nothing_too_far_ahead_of_the_disk) {
+  ServerOptions options;
+  options.limits.ahead_bytes_max = 1000;
+  options.timing.stall_us = 10'000'000;
+  Cluster cluster(3, options);
   const unsigned leader = cluster.settle();
   const unsigned follower = cluster.follower();
   cluster.server(follower).set_disk_slow(true);
@@ -144,6 +147,9 @@ TEST(ClusterSessions, contact_with_a_leader_is_worth_nothing_with_a_disk_that_ha
   EXPECT_LE(silence_us(), 150'000) << "there was nothing to apply";
   Client client = Client::with_session(cluster.server(leader));
   EXPECT_EQ(client.create("/a").error, 0);
+  cluster.run_ms(3000);
+  EXPECT_LE(silence_us(), 150'000) << "the write was within the bound";
+  EXPECT_EQ(client.create("/b", std::string(1000, 'x')).error, 0);
   cluster.run_ms(3000);
   EXPECT_GE(silence_us(), 2'500'000);
   cluster.server(follower).set_disk_slow(false);
@@ -161,8 +167,7 @@ ServerOptions with_sync_limit() {
 void ping_with_contact(Cluster& cluster, unsigned id, Client& client, int milliseconds) {
   for (int passed = 0; passed < milliseconds; passed += 50) {
     const Replica& replica = cluster.replica(id);
-    cluster.server(id).front.set_leader_contact(replica.node().contact().last_contact(),
-                                                replica.node().contact().contact_while_flushing());
+    cluster.server(id).front.set_leader_contact(replica.node().contact().last_contact());
     if (passed % 500 == 0 && !client.is_closed()) {
       client.send(request_frame(-2, Opcode::ping));
     }
@@ -170,24 +175,38 @@ void ping_with_contact(Cluster& cluster, unsigned id, Client& client, int millis
   }
 }
 
-TEST(ClusterSessions, idle_clients_stay_during_a_slow_flush_until_the_sync_limit) {  // R-717, F-308
+TEST(ClusterSessions, clients_of_a_leader_or_follower_do_not_wait_for_its_flush) {  // F-308
+  for (const bool leads : {false, true}) {
+    Cluster cluster(3, with_sync_limit());
+    const unsigned leader = cluster.settle();
+    const unsigned slow = leads ? leader : cluster.follower();
+    Client client = Client::with_session(cluster.server(slow), timeout_ms);
+    cluster.server(slow).set_disk_slow(true);
+    const Index durable = cluster.replica(slow).core().durable_index();
+    EXPECT_EQ(client.create("/a").error, 0);
+    ping_with_contact(cluster, slow, client, 8000);
+    ASSERT_FALSE(client.is_closed());
+    EXPECT_EQ(client.create("/b").error, 0);
+    EXPECT_EQ(cluster.replica(slow).core().durable_index(), durable);
+    EXPECT_GT(cluster.replica(slow).core().ahead_bytes(), 0U);
+    cluster.server(slow).set_disk_slow(false);
+    cluster.run_ms(500);
+    EXPECT_EQ(cluster.replica(slow).core().ahead_bytes(), 0U);
+    cluster.expect_equal_states();
+  }
+}
+
+TEST(ClusterSessions, clients_move_away_when_a_flush_exceeds_the_sync_limit) {  // R-717, F-308
   Cluster cluster(3, with_sync_limit());
   cluster.settle();
   const unsigned follower = cluster.follower();
-  Client idle = Client::with_session(cluster.server(follower), timeout_ms);
-  Client writer = Client::with_session(cluster.server(follower), timeout_ms);
-  Client elsewhere = Client::with_session(cluster.server(cluster.leader()), 40'000);
+  Client client = Client::with_session(cluster.server(follower), timeout_ms);
   cluster.server(follower).set_disk_slow(true);
-  writer.post(Opcode::close_session, "");
-  ping_with_contact(cluster, follower, idle, 1500);
-  EXPECT_FALSE(writer.is_closed());
-  ping_with_contact(cluster, follower, idle, 1000);
-  EXPECT_TRUE(writer.is_closed()) << "a client that waits for this disk moves on after half of its timeout";
-  EXPECT_EQ(elsewhere.create("/a").error, 0);
-  ping_with_contact(cluster, follower, idle, 7000);
-  EXPECT_FALSE(idle.is_closed());
-  ping_with_contact(cluster, follower, idle, 1000);
-  EXPECT_TRUE(idle.is_closed());
+  EXPECT_EQ(client.create("/a").error, 0);
+  ping_with_contact(cluster, follower, client, 9500);
+  EXPECT_FALSE(client.is_closed());
+  ping_with_contact(cluster, follower, client, 1000);
+  EXPECT_TRUE(client.is_closed());
 }
 
 // The expired session may be one that is connected here, and its client must not go on believing in its locks.
@@ -206,8 +225,7 @@ TEST(ClusterSessions, a_slow_flush_does_not_hide_an_expiry) {  // R-717, I-206
     ping_with_contact(cluster, follower, client, 100);
   }
   ASSERT_FALSE(has_session(cluster, leader, client));
-  EXPECT_FALSE(client.is_closed());
-  ping_with_contact(cluster, follower, client, timeout_ms / 2 + 200);
+  ping_with_contact(cluster, follower, client, 100);
   ASSERT_LT(cluster.replica(follower).core().flush_wait_us(), 10'000'000);
   EXPECT_TRUE(client.is_closed());
 }

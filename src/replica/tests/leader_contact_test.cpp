@@ -13,7 +13,7 @@ TEST(LeaderContact, a_heartbeat_counts_only_while_everything_committed_is_applie
   const auto hear_leader = [&] {
     EXPECT_TRUE(path.core.step(NodeId{2}, raft::Heartbeat{.term = Term{1}}));
     path.advance_ms(200);
-    contact.update(node::DiskSpace::enough);
+    contact.update();
     return path.core.contact();
   };
   const MonoTime up_to_date = hear_leader();
@@ -25,21 +25,21 @@ TEST(LeaderContact, a_heartbeat_counts_only_while_everything_committed_is_applie
   node::Committed committed;
   path.node.state().advance({.term = Term{1}, .index = Index{1}, .command = Blob::adopt(testing::term_start_bytes())},
                             committed);
-  contact.update(node::DiskSpace::enough);
+  contact.update();
   EXPECT_EQ(contact.last_contact(), lagging);
 }
 
 TEST(LeaderContact, a_removed_server_loses_it_after_one_election_timeout) {
   testing::WritePath path;
   node::LeaderContact contact({.server = NodeId{7}}, path.core, path.node.state(), path.clock);
-  contact.update(node::DiskSpace::enough);
+  contact.update();
   ASSERT_TRUE(path.core.change_members(testing::voters(1).members, true));
   path.commit();
-  contact.update(node::DiskSpace::enough);
+  contact.update();
   EXPECT_TRUE(contact.is_removed());
   EXPECT_NE(contact.last_contact(), MonoTime{});
   path.advance_ms(1000);
-  contact.update(node::DiskSpace::enough);
+  contact.update();
   EXPECT_EQ(contact.last_contact(), MonoTime{});
 }
 

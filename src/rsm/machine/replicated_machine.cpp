@@ -17,6 +17,12 @@ constexpr std::int64_t waiting_expiry_ms = 10;
 // Saving this many bytes costs about as much as applying one entry.
 constexpr std::uint64_t saved_bytes_an_entry = 256;
 
+// The user's state machine may write files of its own, so it gets only entries that are on this member's disk.
+node::NodeConfig applying_only_durable(node::NodeConfig config) {
+  config.raft.limits.ahead_bytes_max = 0;
+  return config;
+}
+
 }  // namespace
 
 ReplicatedMachine::ReplicatedMachine(MachineHost& host, StoredState& state, const node::NodeConfig& config,
@@ -26,7 +32,8 @@ ReplicatedMachine::ReplicatedMachine(MachineHost& host, StoredState& state, cons
       time_(state.time),
       saved_bytes_(state.bytes),
       stalls_(stall_us, config.raft.timing.election_us),
-      node_(*this, content_format, config, std::move(stored), Blob::copy(term_start_payload), prng),
+      node_(*this, content_format, applying_only_durable(config), std::move(stored), Blob::copy(term_start_payload),
+            prng),
       state_(host, std::move(state.job), node_.applied()) {}
 
 bool ReplicatedMachine::is_removed() const {

@@ -166,7 +166,7 @@ void ClientLoop::read(MonoTime now) {
 
 void ClientLoop::serve() {
   if (around_.needs_leader) {
-    front_.set_leader_contact(around_.signals.leader_contact, around_.signals.flushing_contact);
+    front_.set_leader_contact(around_.signals.leader_contact);
   }
   const TreeLock::Reading reading(around_.lock);
   if (!std::ranges::all_of(posted_.barriers, &replica::FrontNews::EndedBarrier::has_passed)) {

@@ -29,11 +29,9 @@ namespace quorate::server {
 
 // State that the client loops and the replica's loop share without a lock.
 struct LoopSignals {
-  // This and flushing_contact are passed to replica::Front::set_leader_contact().
-  std::atomic<MonoTime> leader_contact{};
-  std::atomic<MonoTime> flushing_contact{};
-  std::atomic<Term> led_term{};           // The replica's term while it knows a leader, and otherwise 0.
-  std::atomic<bool> is_read_only{false};  // Front::is_read_only() of the client loop that ran last.
+  std::atomic<MonoTime> leader_contact{};  // See replica::Front::set_leader_contact().
+  std::atomic<Term> led_term{};            // The replica's term while it knows a leader, and otherwise 0.
+  std::atomic<bool> is_read_only{false};   // Front::is_read_only() of the client loop that ran last.
 };
 
 class ClientLoop {

@@ -35,10 +35,7 @@ class ClientLoops {
   // Assigns the client to the loop with the fewest clients.
   void let_in(NewClient&& client);
   // See replica::Front::set_leader_contact().
-  void set_leader_contact(MonoTime at, MonoTime while_flushing) {
-    signals_.flushing_contact = while_flushing;
-    signals_.leader_contact = at;
-  }
+  void set_leader_contact(MonoTime at) { signals_.leader_contact = at; }
   // Sets LoopSignals::led_term. If it has changed, this wakes the loops to retry refused read barriers, and returns
   // true.
   bool set_led_term(Term term);

@@ -89,10 +89,8 @@ void ClientService::on_ready(const net::Ready& ready) {
 }
 
 void ClientService::publish_contact(bool is_evicting, bool is_disk_full) {
-  MonoTime while_flushing{};
   if (!is_evicting && !replica_.node().is_forming()) {
     leader_contact_ = replica_.node().contact().last_contact();
-    while_flushing = replica_.node().contact().contact_while_flushing();
   }
   const raft::Core& core = replica_.core();
   const MonoTime last_heard = std::max({core.contact(), leader_contact_, started_});
@@ -105,7 +103,7 @@ void ClientService::publish_contact(bool is_evicting, bool is_disk_full) {
                                     .received = core.log().last().index,
                                     .durable = core.durable_index(),
                                     .committed = replica_.node().contact().known_commit()});
-  loops_.set_leader_contact(leader_contact_, while_flushing);
+  loops_.set_leader_contact(leader_contact_);
 }
 
 void ClientService::follow_port(std::uint16_t port) {

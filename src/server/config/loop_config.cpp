@@ -75,6 +75,7 @@ replica::ReplicaConfig replica_config(const Config& config, const storage::Ident
   made.raft.self = identity.node;
   made.raft.incarnation = raft::Incarnation{.high = identity.incarnation_high, .low = identity.incarnation_low};
   made.raft.limits.tail_entries_max = config.tail_entries_max;
+  made.raft.limits.ahead_bytes_max = raft::server_ahead_bytes_max;
   made.raft.timing = timing_of(config.cluster);
   made.raft.priority = config.cluster.priority;
   made.stream =

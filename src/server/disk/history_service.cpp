@@ -156,7 +156,7 @@ bool HistoryService::step() {
   if (erasure_.joined_with(replica_.erasure()) != erasure_) {
     erase({}, [](const Result<void>& /*outcome*/) {});
   }
-  if (recorder_.has_blocks()) {
+  if (recorder_.has_blocks(replica_.durable_zxid())) {
     hand_over();
   } else if (files_) {
     recorder_.set_written(files_->blocks_done());
@@ -164,9 +164,9 @@ bool HistoryService::step() {
   if (recorder_.is_behind()) {
     return false;
   }
-  const bool has_postponed = !postponed_.empty();
-  for (; !postponed_.empty(); postponed_.pop_front()) {
-    postponed_.front()();
+  const bool has_postponed = run_file_actions() || postponed_;
+  if (postponed_) {
+    std::exchange(postponed_, nullptr)();
   }
   if (new_queries_.empty()) {
     return has_postponed;
@@ -200,9 +200,10 @@ void HistoryService::catch_up() {
 void HistoryService::hand_over() {
   recorder_.set_written(files_->blocks_done());
   files_->set_time(oldest_kept() + config_.age_ms_max);
-  files_->write(recorder_.take_blocks());
+  files_->write(recorder_.take_blocks(replica_.durable_zxid()));
   const tree::TimeCorrections& corrections = replica_.tree().corrections();
-  if (config_.is_enabled && !replica_.core().repair().is_active() &&
+  const bool are_logged = corrections.all().empty() || corrections.all().back().zxid <= replica_.durable_zxid();
+  if (config_.is_enabled && are_logged && !replica_.core().repair().is_active() &&
       std::exchange(corrections_stored_, corrections.all().size()) != corrections.all().size()) {
     files_->store_corrections(corrections);
   }
@@ -220,17 +221,32 @@ void HistoryService::find_step(const history::TimeStep& step,
     done(std::nullopt);
     return;
   }
-  recorder_.seal();
-  hand_over();
-  files_->find_step(step, std::move(done));
+  when_handed_over([this, step, then = std::move(done)]() mutable { files_->find_step(step, std::move(then)); });
 }
 
 void HistoryService::when_recorded(std::move_only_function<void()> act) {
   if (recorder_.is_behind()) {
-    postponed_.push_back(std::move(act));
+    postponed_ = std::move(act);
   } else {
     act();
   }
+}
+
+void HistoryService::when_handed_over(std::move_only_function<void()> act) {
+  recorder_.seal();
+  file_actions_.push_back({.zxid = replica_.zxid_of(replica_.applied()), .act = std::move(act)});
+  run_file_actions();
+}
+
+// Returns whether any action has run.
+bool HistoryService::run_file_actions() {
+  const std::size_t waiting = file_actions_.size();
+  while (!file_actions_.empty() && !recorder_.is_behind() && file_actions_.front().zxid <= replica_.durable_zxid()) {
+    hand_over();
+    file_actions_.front().act();
+    file_actions_.pop_front();
+  }
+  return file_actions_.size() < waiting;
 }
 
 void HistoryService::search_files() {
@@ -278,7 +294,7 @@ void HistoryService::tick(MonoTime now) {
   }
   recorder_.seal();
   recorder_.set_written(files_->blocks_done());
-  if (recorder_.has_blocks() || now >= next_expiry_) {
+  if (recorder_.has_blocks(replica_.durable_zxid()) || now >= next_expiry_) {
     next_expiry_ = after_ms(now, idle_expiry_interval_ms);
     hand_over();
   }
@@ -319,36 +335,41 @@ std::future<void> HistoryService::flush() {
 void HistoryService::erase(const wire::Erasure& erasure, std::move_only_function<void(const Result<void>&)> done) {
   erasure_ = erasure_.joined_with(erasure).joined_with(replica_.erasure());
   if (files_) {
-    when_recorded([this, then = std::move(done)]() mutable { erase_files(std::move(then)); });
+    // What is in the files already must not wait for the log, whose disk may be stalled until the next start.
+    if (replica_.zxid_of(replica_.applied()) > replica_.durable_zxid()) {
+      erase_files(erasure_, 0, [](const Result<void>& /*outcome*/) {});
+    }
+    when_handed_over([this, all = erasure_, until = replica_.erasure().until, then = std::move(done)]() mutable {
+      erase_files(all, until, std::move(then));
+    });
   } else {
     erased_until_ = replica_.erasure().until;
     done({});
   }
 }
 
-void HistoryService::erase_files(std::move_only_function<void(const Result<void>&)> done) {
+// `logged_until` is the zxid of the newest erasure in the log that is complete afterwards, or 0.
+void HistoryService::erase_files(const wire::Erasure& erasure, std::int64_t logged_until,
+                                 std::move_only_function<void(const Result<void>&)> done) {
   constexpr std::int64_t retry_ms = 10'000;
-  erasure_ = erasure_.joined_with(replica_.erasure());
-  recorder_.seal();
-  hand_over();
-  files_->erase(erasure_, [this, erasure = erasure_, until = replica_.erasure().until,
-                           then = std::move(done)](const Result<std::int64_t>& last) mutable {
-    recorder_.set_written(files_->blocks_done());
-    recorder_.forget(erasure);
-    if (!last) {
-      log_warning("cannot erase the history's files, and will try again: " + last.error().message);
-      erase_again_ = after_ms(net::monotonic_now(), retry_ms);
-      then(std::unexpected(last.error()));
-      return;
-    }
-    erased_until_ = until;
-    if (*last > 0) {
-      log_info("erased the history up to zxid " + hex_id(*last));
-      guard_.raise_floor(*last);
-      files_->store(guard_.stored());
-    }
-    then({});
-  });
+  files_->erase(erasure,
+                [this, erasure, logged_until, then = std::move(done)](const Result<std::int64_t>& last) mutable {
+                  recorder_.set_written(files_->blocks_done());
+                  recorder_.forget(erasure);
+                  if (!last) {
+                    log_warning("cannot erase the history's files, and will try again: " + last.error().message);
+                    erase_again_ = after_ms(net::monotonic_now(), retry_ms);
+                    then(std::unexpected(last.error()));
+                    return;
+                  }
+                  erased_until_ = std::max(erased_until_, logged_until);
+                  if (*last > 0) {
+                    log_info("erased the history up to zxid " + hex_id(*last));
+                    guard_.raise_floor(*last);
+                    files_->store(guard_.stored());
+                  }
+                  then({});
+                });
 }
 
 void HistoryService::stop() {

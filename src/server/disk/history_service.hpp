@@ -45,7 +45,11 @@ class HistoryService {
   bool step();
   // Call it once a second.
   void tick(MonoTime now);
-  // The future is ready when all applied changes have been flushed to the journal, successfully or not.
+  [[nodiscard]] bool is_crowded() const { return recorder_.is_crowded(); }
+  // Ends the current block. Once the log on disk has reached the present entry, flush() covers all changes up to it.
+  void seal() { recorder_.seal(); }
+  // The future is ready when the blocks that are not ahead of the log on disk have been flushed to the journal,
+  // successfully or not.
   [[nodiscard]] std::future<void> flush();
   // Erases the changes that `erasure` or an erasure in the log covers (H-312). They are hidden from requests at once.
   // `done` runs when they are removed from the files too, or that has failed. A failure is retried every ten seconds.
@@ -71,13 +75,23 @@ class HistoryService {
     MonoTime deadline{};
   };
 
+  // An action on the journal's files that needs all changes up to `zxid` to be in them.
+  struct FileAction {
+    Zxid zxid{};
+    std::move_only_function<void()> act;
+  };
+
   void hand_over();
   void catch_up();
-  void erase_files(std::move_only_function<void(const Result<void>&)> done);
+  void erase_files(const wire::Erasure& erasure, std::int64_t logged_until,
+                   std::move_only_function<void(const Result<void>&)> done);
   [[nodiscard]] journal::JournalSummary summary_with_losses() const;
   [[nodiscard]] std::int64_t oldest_kept() const;
   // Runs `act` now, or once the recorder is no longer behind.
   void when_recorded(std::move_only_function<void()> act);
+  // Runs `act` once all changes that are applied now have been passed to the journal's thread.
+  void when_handed_over(std::move_only_function<void()> act);
+  bool run_file_actions();
   void search_files();
   void answer(Query& query, zk::ChangePage page);
 
@@ -93,9 +107,10 @@ class HistoryService {
   std::int64_t erased_until_ = 0;        // The zxid of the newest logged erasure that is complete on disk.
   std::optional<MonoTime> erase_again_;  // When to retry a failed erasure.
   std::deque<Query> new_queries_;
-  std::deque<Query> file_queries_;  // If `is_searching_`, the journal's thread is working on the first one.
-  // Actions that wait for the recorder to catch up: at most one search result, and erasures.
-  std::deque<std::move_only_function<void()>> postponed_;
+  std::deque<Query> file_queries_;             // If `is_searching_`, the journal's thread is working on the first one.
+  std::move_only_function<void()> postponed_;  // Handles a search result that waits for the recorder to catch up.
+  // Erasures and searches for a jump in time. Each belongs to an open HTTP request or to an unflushed entry.
+  std::deque<FileAction> file_actions_;
   bool is_searching_ = false;
   std::uint64_t overflows_logged_ = 0;
   std::size_t corrections_stored_ = 0;

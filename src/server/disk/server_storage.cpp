@@ -36,7 +36,7 @@ void ServerStorage::exclusively(const std::function<void()>& change) {
 
 // A restart replays only the log after the snapshot, so all earlier changes must be durable in the journal (H-302). The
 // snapshot thread waits for that, but only briefly, because a stalled journal only causes a gap in the history.
-void ServerStorage::on_snapshot_begun(raft::LogId /*point*/) {
+void ServerStorage::on_snapshot_logged() {
   if (std::future<void> flushed = history_.flush(); flushed.valid()) {
     run_on(host::DiskThread::snapshots, [done = std::move(flushed)] { (void)done.wait_for(std::chrono::seconds(1)); });
   }

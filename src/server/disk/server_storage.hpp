@@ -32,7 +32,9 @@ class ServerStorage final : public host::ThreadedStorage {
 
  private:
   void exclusively(const std::function<void()>& change) override;
-  void on_snapshot_begun(raft::LogId point) override;
+  void on_snapshot_begun(raft::LogId /*point*/) override { history_.seal(); }
+  void on_snapshot_logged() override;
+  [[nodiscard]] bool can_hold_back_changes() const override { return !history_.is_crowded(); }
   void on_snapshot_installed(raft::LogId point) override;
 
   ClientLoops& readers_;

@@ -516,8 +516,8 @@ void Judges::applied(const raft::Core& core, Index index, std::uint64_t digest) 
     return;
   }
   Server& server = server_of(core.self());
-  if (checks("I-110") &&
-      (index != next(server.applied) || index > core.commit_index() || index > server.durable.last())) {
+  if (checks("I-110") && (index != next(server.applied) || index > core.commit_index() ||
+                          (index > server.durable.last() && !may_be_applied_ahead(core, index)))) {
     violate("I-110", fmt::format("{} applies {} after {}", name(core.self()), raw(index), raw(server.applied)));
   }
   server.applied = index;

@@ -223,6 +223,8 @@ class Judges : public CheckCounter {
   void judge_progress(const raft::Core& core);
   void look_for_figure_8(const raft::Core& core);
   void judge_bounds(const raft::Core& core);
+  [[nodiscard]] static bool may_be_applied_ahead(const raft::Core& core, Index index);
+  void judge_lead_over_disk(const raft::Core& core);
   void judge_fork(const LogModel& log, Index commit);
   void judge_quiet(NodeId from, NodeId to, const raft::Message& message);
   void judge_search(NodeId id, NodeId leader, const raft::AppendReply& reply);

@@ -43,18 +43,37 @@ void Judges::accuse_of_excess(NodeId id, std::string_view what, std::size_t foun
   violate("I-406", fmt::format("{} has {} {}, and may have {}", name(id), found, what, limit));
 }
 
+// the entry at `index` is not on this server's disk yet.
+bool Judges::may_be_applied_ahead(const raft::Core& core, Index index) {
+  return core.config().limits.ahead_bytes_max > 0 && core.log().at(index).kind != raft::EntryKind::configuration;
+}
+
+void Judges::judge_lead_over_disk(const raft::Core& core) {
+  const std::size_t bytes_max = core.config().limits.ahead_bytes_max;
+  if (core.log().bytes() <= bytes_max) {
+    return;
+  }
+  std::size_t bytes = 0;
+  for (Index index = next(core.durable_index()); index <= core.applied_index(); index = next(index)) {
+    bytes += bytes_of(core.log().at(index));
+  }
+  judge_limit(core.self(), "bytes that are applied and not flushed", bytes, bytes_max);
+}
+
 void Judges::judge_bounds(const raft::Core& core) {
+  judge_lead_over_disk(core);
   const raft::Limits& limits = core.config().limits;
   const NodeId id = core.self();
   const Index last = core.log().last().index;
-  const std::size_t waiting = raw(last) - raw(core.applied_index());
+  const Index done = std::min(core.applied_index(), core.durable_index());
+  const std::size_t waiting = raw(last) - raw(done);
   judge_limit(id, "entries in memory", core.log().size(), limits.tail_entries_max + waiting);
   if (core.log().bytes() > limits.tail_bytes_max) {
     std::size_t applied_bytes = core.log().bytes();
-    for (Index index = std::max(next(core.applied_index()), core.log().first()); index <= last; index = next(index)) {
+    for (Index index = std::max(next(done), core.log().first()); index <= last; index = next(index)) {
       applied_bytes -= bytes_of(core.log().at(index));
     }
-    judge_limit(id, "bytes in memory that are applied", applied_bytes, limits.tail_bytes_max);
+    judge_limit(id, "bytes in memory that are applied and flushed", applied_bytes, limits.tail_bytes_max);
   }
   judge_limit(id, "reads on their way", core.reads().forwarded().size(), limits.waiting_reads_max);
   const auto* leader = std::get_if<raft::Leader>(&core.role_state());

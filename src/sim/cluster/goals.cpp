@@ -87,6 +87,9 @@ void count_goals(const Counters& counters, ProgramKind program, std::map<std::st
     count("servers that healed a wrong state", counters.healed_states);
     count("reads of a leader without an entry of its own", counters.early_reads);
   }
+  if (program == ProgramKind::replica) {
+    count("processes that ended ahead of their disk", counters.ended_ahead);
+  }
   count_messages(counters, goals);
 }
 

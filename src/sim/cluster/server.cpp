@@ -124,6 +124,7 @@ std::int64_t Server::pause_left_us() const {
 void Server::crash(bool power) {
   if (process_) {
     conduct_.ends(core());
+    counters_.ended_ahead += core().applied_index() > core().durable_index() ? 1U : 0U;
     process_->cut_short(around_.knobs.tears_writes, prng_, disk_, counters_);
   }
   tell(power ? "power" : "kill");

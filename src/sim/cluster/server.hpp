@@ -212,7 +212,9 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] virtual bool is_loading() const { return false; }
   // Answers the reads that Raft has confirmed or refused. Only `reads` and `refused_reads` are set in `output`.
   virtual void answer_reads(const node::Output& output) = 0;
+  // These are called when a snapshot begins, and when the log on disk has reached its entry.
   virtual void before_snapshot() {}
+  virtual void before_snapshot_is_written() {}
   // Returns the digest that the state would have without any injected bit flip.
   [[nodiscard]] virtual std::uint64_t true_digest() const;
   virtual void mend_memory() {}
@@ -308,6 +310,7 @@ class Server : private host::DiskEnvironment,
   void run_on(host::DiskThread thread, host::Task task) override;
   void run_on_loop(host::Task task) override;
   void on_snapshot_begun(raft::LogId point) override;
+  void on_snapshot_logged() override { before_snapshot_is_written(); }
   void on_snapshot_installed(raft::LogId point) override;
   void on_snapshot_refused(const Error& why) override;
   void schedule_task(host::DiskThread thread);

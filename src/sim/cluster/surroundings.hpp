@@ -55,8 +55,9 @@ struct Counters {
   std::uint64_t refused_reads = 0;
   std::uint64_t reads_by_lease = 0;  // Reads that needed no heartbeat round.
   std::uint64_t refused_proposals = 0;
-  std::uint64_t refused_for_memory = 0;    // Writes refused because the tree was at its size limit (F-208).
-  std::uint64_t deposed_full = 0;          // Leaders that were deposed while a follower's send window was full.
+  std::uint64_t refused_for_memory = 0;  // Writes refused because the tree was at its size limit (F-208).
+  std::uint64_t ended_ahead = 0;   // Processes that ended with a state that was ahead of their log on disk.
+  std::uint64_t deposed_full = 0;  // Leaders that were deposed while a follower's send window was full.
   std::uint64_t superseded_snapshots = 0;  // Incomplete snapshot transfers that another snapshot replaced.
   std::uint64_t early_reads = 0;           // Reads at a leader that had not yet committed in its term.
   // Received Raft messages, indexed by the receiver's role and then by the kind of message.

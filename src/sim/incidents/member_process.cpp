@@ -17,6 +17,7 @@ replica::ReplicaConfig replica_config(const storage::Identity& identity, const h
   config.raft.self = identity.node;
   config.raft.incarnation = {.high = identity.incarnation_high, .low = identity.incarnation_low};
   config.raft.codec = formats::configuration_codec();
+  config.raft.limits.ahead_bytes_max = raft::server_ahead_bytes_max;
   config.raft.timing.heartbeat_us = options.cluster.heartbeat_ms * 1000;
   config.stream = {.server = identity.node, .incarnation = identity.incarnation_high, .start = identity.starts};
   config.term_start = wire::TermStart{.leader = identity.node, .switches = {}, .hash_secret = options.random()};
@@ -140,7 +141,7 @@ bool MemberProcess::apply(std::int64_t /*budget_ms*/) {
 
 void MemberProcess::serve_clients() {
   front_.take_news(news_);
-  front_.set_leader_contact(takes_clients() ? now() : MonoTime{}, MonoTime{});
+  front_.set_leader_contact(takes_clients() ? now() : MonoTime{});
   (void)front_.serve(mail_, now());
   front_.take_output(output_);
   replica_.take(0, output_, news_);
@@ -161,7 +162,7 @@ void MemberProcess::on_output(const node::Output& output, MonoTime /*now*/) {
 void MemberProcess::tick(MonoTime now) {
   front_.tick(now);
   recorder_->seal();
-  for (const auto& block : recorder_->take_blocks()) {
+  for (const auto& block : recorder_->take_blocks(replica_.durable_zxid())) {
     (void)journal_.append(*block);
     (void)journal_.sync();
     ++blocks_written_;

@@ -108,7 +108,8 @@ void JournalHost::tick() {
     const std::int64_t before_ms = raw(replica_->tree().last_time()) - prng_.between(0, 10'000);
     std::ignore = replica_->propose_erasure(prng_.chance(1, 3) ? INT64_MAX : std::max<std::int64_t>(before_ms, 0));
   }
-  if (erased_ != replica_->erasure() && prng_.chance(1, 4)) {
+  if (erased_ != replica_->erasure() && replica_->erasure().until <= raw(replica_->durable_zxid()) &&
+      prng_.chance(1, 4)) {
     erase();
   }
   if (fault_odds_ != 0 && !stage_.is_over && prng_.chance(1, fault_odds_)) {
@@ -131,7 +132,11 @@ void JournalHost::write_blocks() {
     unrecorded_[reached_ + 1] = applied();
   }
   reached_ = std::max(reached_, applied());
-  for (const auto& block : recorder_->take_blocks()) {
+  for (const auto& block : recorder_->take_blocks(replica_->durable_zxid())) {
+    if (stage_.around.judges.checks("I-110") && block->span.last > raw(replica_->durable_zxid())) {
+      stage_.around.judges.violate("I-110",
+                                   fmt::format("a journal gets zxid {} before the log has it", block->span.last));
+    }
     if (block->later_parts_bytes > 0) {
       stage_.count(HistoryGoal::in_parts);
     }
@@ -168,9 +173,12 @@ void JournalHost::erase() {
   }
 }
 
-void JournalHost::flush() {
+void JournalHost::seal() {
   gaps_.snapshot_begun(applied());
   recorder_->seal();
+}
+
+void JournalHost::flush() {
   write_blocks();
   if (journal_ && journal_->sync() && journal_->end()) {
     durable_ = journal_->end()->last;

@@ -27,6 +27,7 @@ class JournalHost final : public HistoryHost {
   void end(bool loses_power) override;
   void tick() override;
   void installed() override { gaps_.explain(applied()); }
+  void seal() override;
   void flush() override;
   [[nodiscard]] replica::HistoryAnswer answer(const replica::HistoryRequest& request) override;
   void read_all() override;

@@ -262,6 +262,7 @@ void draw_company(std::uint64_t seed, Plan& plan) {
   knobs.clients = 1 + static_cast<unsigned>(prng.below(6));  // More writers would make histories too hard to check.
   knobs.reads_percent = 20 + static_cast<unsigned>(prng.below(75));
   knobs.mixes_priorities = seed % 4 == 0;
+  draw_ahead_bound(seed, knobs.limits);
   if (plan.program == ProgramKind::registers) {
     draw_limits(seed, knobs.limits);
   }

@@ -73,6 +73,12 @@ void draw_limits(std::uint64_t seed, raft::Limits& limits) {
   }
 }
 
+void draw_ahead_bound(std::uint64_t seed, raft::Limits& limits) {
+  if (Prng prng(seed * 2 + 313'000'000'001); prng.chance(1, 4)) {
+    limits.ahead_bytes_max = prng.chance(1, 4) ? 0 : prng.below(3000);
+  }
+}
+
 void draw_lease_knobs(Prng& prng, Knobs& knobs) {
   knobs.has_leases = true;
   knobs.lease.margin_us = 0;

@@ -71,7 +71,7 @@ struct Knobs {
 
   raft::Timing timing;
   Term first_term{};  // F-405: the initial members start in this term, as if the cluster were very old.
-  raft::Limits limits;
+  raft::Limits limits{.ahead_bytes_max = raft::server_ahead_bytes_max};
   bool has_leases = false;
   // the next three Raft options apply to all servers. With `mixes_switches`, a server turns some of them off at
   // random each time it starts.
@@ -126,6 +126,8 @@ struct Knobs {
 void draw_odd_knobs(Prng& prng, Knobs& knobs);
 // Draws limits that are so low that the queues reach them (I-406).
 void draw_limits(std::uint64_t seed, raft::Limits& limits);
+// Sometimes lowers how far a server applies ahead of its disk, so that runs reach that bound.
+void draw_ahead_bound(std::uint64_t seed, raft::Limits& limits);
 // Turns leases on, with no safety margin that could hide a bug. The workload is tuned to catch stale reads after a
 // pause. Many clients mostly read, each from a fixed server. The request rate is low enough that a paused server does
 // not block all its clients at once, so new reads still arrive near the end of the pause.

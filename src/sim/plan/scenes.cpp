@@ -1,6 +1,7 @@
 #include "sim/plan/scenes.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 
 namespace quorate::sim {
@@ -309,6 +310,35 @@ bool draw_disk_scenes(Plan& plan) {
   return true;
 }
 
+// a server with a slow disk applies ahead of its log, and begins a snapshot. Before the disk has caught up, the
+// server crashes, its disk fails, or all machines lose power.
+void crash_ahead_of_disk(Scene& scene) {
+  constexpr std::array endings{Kind::kill, Kind::power, Kind::power_all, Kind::bad_disk, Kind::hung_disk};
+  const NodeId slow = scene.draw_server();
+  if (scene.draw(0, 1) == 0) {
+    scene.add(Kind::transfer, 0, 0, slow, 1);
+  }
+  scene.add(Kind::slow_disk, 100, 400, slow, scene.part(scene.draw(5, 120)));
+  scene.add(Kind::snapshot, scene.draw(150, 300), 0, slow);
+  const Kind ending = endings.at(static_cast<std::size_t>(scene.draw(0, std::ssize(endings) - 1)));
+  scene.add(ending, scene.draw(200, 450), scene.draw(20, 200), slow);
+}
+
+// For a fifth of the seeds, fills the plan with that scene and returns true.
+bool draw_crashes_ahead(Plan& plan) {
+  Prng prng(plan.seed * 2 + 313'000'000'003);
+  if (plan.knobs.servers < 3 || !prng.chance(1, 5)) {
+    return false;
+  }
+  draw_ahead_bound(plan.seed, plan.knobs.limits);
+  for (std::int64_t at = 2 * scene_second; at < plan.safety_us;) {
+    Scene scene(prng, plan, at);
+    crash_ahead_of_disk(scene);
+    at += scene.part(scene.draw(900, 1200));
+  }
+  return true;
+}
+
 // For some seeds, fills the plan with a single kind of rare scene and returns true. A separate random generator keeps
 // the plans of the other seeds unchanged.
 bool draw_rare_run(Plan& plan) {
@@ -397,7 +427,7 @@ void draw_scenes(Prng& prng, Plan& plan) {
   if (prng.chance(1, 2)) {
     plan.knobs.limits.uncommitted_entries_max = 3;  // An isolated leader soon reaches this limit.
   }
-  if (draw_disk_scenes(plan) || draw_rare_run(plan)) {
+  if (draw_disk_scenes(plan) || draw_rare_run(plan) || draw_crashes_ahead(plan)) {
     return;
   }
   const std::uint64_t kind = plan.knobs.spares == 0 ? prng.below(3) : 0;

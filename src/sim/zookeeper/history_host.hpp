@@ -19,8 +19,10 @@ class HistoryHost {
   virtual void tick() = 0;
   // Called when the leader's snapshot has replaced the state.
   virtual void installed() = 0;
-  // Makes the history durable. Called before a snapshot, after which the log entries from which the history could be
-  // rebuilt may be deleted (H-302).
+  // Ends the current block. Called when a snapshot begins.
+  virtual void seal() = 0;
+  // Makes the history durable. Called before that snapshot is written, after which the log entries from which the
+  // history could be rebuilt may be deleted (H-302).
   virtual void flush() = 0;
   [[nodiscard]] virtual replica::HistoryAnswer answer(const replica::HistoryRequest& request) = 0;
   // Reads the whole history, so that every page and every gap is checked. The process must be running.

@@ -72,6 +72,12 @@ void ReplicaServer::observe_output(const node::Output& /*output*/) {
 
 void ReplicaServer::before_snapshot() {
   if (history_ != nullptr) {
+    history_->seal();
+  }
+}
+
+void ReplicaServer::before_snapshot_is_written() {
+  if (history_ != nullptr) {
     history_->flush();
   }
 }
@@ -133,11 +139,10 @@ void ReplicaServer::serve(std::size_t number) {
   // before the replies to later writes.
   clients.front.take_news(clients.news);
   const node::Node& state = node();
-  const bool keeps_clients = !is_evicting_ && !state.is_forming();
-  if (keeps_clients) {
+  if (!is_evicting_ && !state.is_forming()) {
     contact_ = state.contact().last_contact();
   }
-  clients.front.set_leader_contact(contact_, keeps_clients ? state.contact().contact_while_flushing() : MonoTime{});
+  clients.front.set_leader_contact(contact_);
   const replica::FrontStats& stats = clients.front.stats();
   const auto [requests, sessions] = std::pair(stats.requests_delayed_by_caps, stats.sessions_delayed_by_caps);
   const std::uint64_t saved = stats.barriers_saved;

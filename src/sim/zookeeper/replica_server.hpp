@@ -104,6 +104,7 @@ class ReplicaServer final : public Server {
   void before_round() override { membership_->before_round(); }
   void after_round(const node::MembershipManager::Round& round) override { membership_->after_round(round); }
   void before_snapshot() override;
+  void before_snapshot_is_written() override;
   void after_installation() override;
   void ended(bool power) override;
 

@@ -296,7 +296,6 @@ bool may_be_forwarded(CommandKind kind, std::uint32_t level) {
   facts.command = {.kind = std::to_underlying(command.kind), .stream = command.stream, .number = command.number};
   facts.is_essential = is_essential(command.kind, command.opcode);
   facts.may_be_forwarded = may_be_forwarded(command.kind, facts.feature_level);
-  facts.revokes = command.kind == CommandKind::expire_session;
   return {};
 }
 

@@ -48,13 +48,12 @@ void ReadBarriers::on_refused(std::uint64_t id) {
   released_.clear();
 }
 
-void ReadBarriers::set_leader_contact(MonoTime at, MonoTime while_flushing) {
+void ReadBarriers::set_leader_contact(MonoTime at) {
   if (leader_contact_ && at < *leader_contact_) {
     // The contact time goes back when this server drops out of the cluster, so check at once.
     next_check_ = MonoTime{};
   }
   leader_contact_ = at;
-  flushing_contact_ = while_flushing;
 }
 
 MonoTime ReadBarriers::deadline(MonoTime since, std::int32_t session_timeout_ms) const {
@@ -67,16 +66,7 @@ MonoTime ReadBarriers::read_only_from(MonoTime since) const {
 }
 
 bool ReadBarriers::is_cut_off(const Connection& connection) const {
-  if (!leader_contact_) {
-    return false;
-  }
-  // A slow log flush on this server should not disconnect idle clients, so they get the more lenient contact time. For
-  // a client with writes in flight, that time is capped at the arrival of its oldest write.
-  MonoTime excused = connection.is_serving() ? flushing_contact_ : MonoTime{};
-  if (!connection.writes.unanswered.empty()) {
-    excused = std::min(excused, connection.writes.unanswered[0].received);
-  }
-  return deadline(std::max(*leader_contact_, excused), connection.session.timeout_ms) <= clock_.now();
+  return leader_contact_ && deadline(*leader_contact_, connection.session.timeout_ms) <= clock_.now();
 }
 
 // The time without a leader is counted from awake_since() at the earliest, so that a server that has just started or

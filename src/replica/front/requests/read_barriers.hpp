@@ -38,7 +38,7 @@ class ReadBarriers {
   void on_refused(std::uint64_t id);
 
   // Records when this server was last in contact with a leader. See Front::set_leader_contact().
-  void set_leader_contact(MonoTime at, MonoTime while_flushing);
+  void set_leader_contact(MonoTime at);
   // Whether there has been no leader for longer than the connection's session allows.
   [[nodiscard]] bool is_cut_off(const Connection& connection) const;
   // Whether the server is in read-only mode, in which it grants read-only sessions on request (protocol 8.7).
@@ -77,7 +77,6 @@ class ReadBarriers {
   std::vector<ConnectionRef> released_;  // Scratch space.
   // The time of the last contact with a leader. Unset if this server needs no other server to make progress.
   std::optional<MonoTime> leader_contact_;
-  MonoTime flushing_contact_{};
   bool is_read_only_forced_ = false;
   bool is_tree_complete_ = true;
   MonoTime next_check_{};                   // When close_cut_off() next checks the connections.

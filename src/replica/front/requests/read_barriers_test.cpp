@@ -26,7 +26,7 @@ TEST(ReadBarriersTest, a_barrier_covers_only_requests_that_arrived_before_it) { 
 TEST(ReadBarriersTest, disconnects_after_half_a_session_timeout_without_a_leader) {
   FrontParts parts;
   const Connection& connection = parts.client();
-  parts.barriers.set_leader_contact(parts.clock.now(), {});
+  parts.barriers.set_leader_contact(parts.clock.now());
   parts.pass_ms(4900);
   parts.barriers.close_cut_off();
   EXPECT_TRUE(connection.is_serving());
@@ -40,7 +40,7 @@ TEST(ReadBarriersTest, the_gap_between_two_heartbeats_disconnects_nobody) {  // 
   parts.config.sync_limit_ms = 50;
   parts.config.silence_ms_min = 300;
   const Connection& connection = parts.client();
-  parts.barriers.set_leader_contact(parts.clock.now(), {});
+  parts.barriers.set_leader_contact(parts.clock.now());
   parts.pass_ms(200);
   parts.barriers.close_cut_off();
   EXPECT_TRUE(connection.is_serving());
@@ -55,7 +55,7 @@ TEST(ReadBarriersTest, read_only_mode_waits_for_an_election) {  // R-725
   parts.config.serves_read_only = true;
   parts.config.min_session_timeout_ms = 200;
   parts.config.election_ms_max = 3000;
-  parts.barriers.set_leader_contact(parts.clock.now(), {});
+  parts.barriers.set_leader_contact(parts.clock.now());
   parts.pass_ms(2999);
   EXPECT_FALSE(parts.barriers.is_read_only());
   parts.pass_ms(1);

@@ -93,10 +93,7 @@ admin::Role role_in(const replica::Replica& replica) {
 }
 
 bool has_contact(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now) {
-  // A slow flush must not fail a readiness probe before syncLimit.
-  const MonoTime contact =
-      std::max(replica.node().contact().last_contact(), replica.node().contact().contact_while_flushing());
-  return elapsed_us(contact, now) < 2 * cluster.election_ms * 1000;
+  return elapsed_us(replica.node().contact().last_contact(), now) < 2 * cluster.election_ms * 1000;
 }
 
 bool has_service(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now) {
