@@ -103,7 +103,9 @@ class Application {
   // Called on a follower in each loop iteration. The application may append a formats::ApplicationMessage for the
   // leader of `term` to `out`.
   virtual void report(NodeId /*leader*/, Term /*term*/, std::vector<formats::PeerEnvelope>& /*out*/) {}
-  // Receives a message from a follower's report(). `is_obsolete` is set unless this server leads in the message's term.
+  // Called on the leader in each loop iteration. The application may append such messages for followers.
+  virtual void answer_reports(std::vector<formats::PeerEnvelope>& /*out*/) {}
+  // Receives a message from either of the two. `is_obsolete` is set unless this server leads in the message's term.
   // Returning an error closes the link.
   virtual Result<void> on_report(ByteView /*bytes*/, bool /*is_obsolete*/) { return {}; }
 };

@@ -131,6 +131,8 @@ void Node::take_output(Output& into) {
   if (is_following()) {
     forwarder_.forward(leader_, term_, into.send);
     application_.report(leader_, term_, into.send);
+  } else if (core_.role() == raft::Role::leader) {
+    application_.answer_reports(into.send);
   }
   clock_.report(into.send);
   gate_.take_output(into.send);

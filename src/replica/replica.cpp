@@ -10,6 +10,7 @@
 #include "replica/members/reconfig_driver.hpp"
 #include "replica/sessions/session_expirer.hpp"
 #include "replica/sessions/session_logins.hpp"
+#include "replica/sessions/session_renewals.hpp"
 #include "replica/state/completeness.hpp"
 #include "replica/writes/migration_proposer.hpp"
 #include "replica/writes/write_admission.hpp"
@@ -82,6 +83,7 @@ Replica::Replica(ReplicaConfig config, Restored restored, Prng prng)
       admission_(std::make_unique<WriteAdmission>(config_, node_, tree(), *queue_, stats_)),
       expirer_(std::make_unique<SessionExpirer>(config_, node_, tree(), *queue_)),
       logins_(std::make_unique<SessionLogins>(tree())),
+      renewals_(std::make_unique<SessionRenewals>(node_, *expirer_, *logins_)),
       reconfig_(std::make_unique<ReconfigDriver>(node_, *machine_, *queue_, *router_, config_.audit)),
       migration_steps_(std::make_unique<MigrationProposer>(node_, *queue_)) {
   machine_->before_session_end([this](const wire::Command& end, bool is_own) {
@@ -419,6 +421,11 @@ void Replica::on_event(Event event) {
 
 void Replica::report(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out) {
   expirer_->report_touches(leader, term, out);
+  renewals_->send_questions(leader, out);
+}
+
+void Replica::answer_reports(std::vector<formats::PeerEnvelope>& out) {
+  renewals_->send_answers(out);
 }
 
 Result<void> Replica::on_report(ByteView bytes, bool is_obsolete) {
@@ -426,7 +433,7 @@ Result<void> Replica::on_report(ByteView bytes, bool is_obsolete) {
   if (!sessions) {
     return std::unexpected(sessions.error());
   }
-  if (!is_obsolete) {
+  if (!renewals_->receive(*sessions, node_.clock().now()) && !is_obsolete) {
     for (const SessionId session : *sessions) {
       expirer_->touch(session, node_.clock().now());
     }

@@ -30,6 +30,7 @@ class ReconfigDriver;
 class ReplyRouter;
 class SessionExpirer;
 class SessionLogins;
+class SessionRenewals;
 class StateMachine;
 class WriteAdmission;
 class WriteQueue;
@@ -74,6 +75,7 @@ class Replica final : private node::Application {
   // Records that the session was active at time `at`. To prevent a false expiry, call this no later than
   // SessionExpiry::report_lag_ms after `at`, and before the node's tick in the same loop iteration.
   void touch(SessionId session, MonoTime at);
+  [[nodiscard]] SessionRenewals& renewals() { return *renewals_; }
 
   // ---- Operator commands. Their outcome is not reported, and they may be lost when the leader changes. They return
   // false if this server accepts no writes now, or if some member is not known to support the required feature level.
@@ -135,6 +137,7 @@ class Replica final : private node::Application {
   void on_tick(std::int64_t interval_us, bool is_ready_leader) override;
   void on_event(Event event) override;
   void report(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out) override;
+  void answer_reports(std::vector<formats::PeerEnvelope>& out) override;
   Result<void> on_report(ByteView bytes, bool is_obsolete) override;
 
   [[nodiscard]] bool takes_operators_write(std::size_t bytes) const;
@@ -154,6 +157,7 @@ class Replica final : private node::Application {
   std::unique_ptr<WriteAdmission> admission_;
   std::unique_ptr<SessionExpirer> expirer_;
   std::unique_ptr<SessionLogins> logins_;
+  std::unique_ptr<SessionRenewals> renewals_;
   std::unique_ptr<ReconfigDriver> reconfig_;
   std::unique_ptr<MigrationProposer> migration_steps_;
   std::int64_t removal_work_ = 0;  // An upper bound on the znodes that deletes have visited in this apply().

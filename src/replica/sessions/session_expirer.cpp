@@ -74,6 +74,12 @@ void SessionExpirer::on_new_leader() {
   reported_at_ = clock_.now();
 }
 
+bool SessionExpirer::renew(SessionId session, MonoTime at) {
+  touch(session, at);
+  const bool is_expiring = forwarder_.first_unapplied() < after_last_expiry_ && std::ranges::count(due_, session) > 0;
+  return !is_expiring && expiry_.heard(session).has_value();
+}
+
 void SessionExpirer::queue_touch(SessionId session) {
   if (expiry_.is_new_in_report(session, reported_at_, clock_.now())) {
     touched_.push_back(session);

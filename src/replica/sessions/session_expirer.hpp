@@ -37,6 +37,8 @@ class SessionExpirer {
 
   // On the leader: the session's client was heard at `at`, here or on a follower.
   void touch(SessionId session, MonoTime at) { expiry_.touch(session, at); }
+  // Like touch(), but returns false if it may be too late, because the session is gone or its expiry is in the log.
+  [[nodiscard]] bool renew(SessionId session, MonoTime at);
   // On other servers: the session's client was heard, and the next report will say so.
   void queue_touch(SessionId session);
   // Appends a report of the active sessions for the leader to `out`, if a report is due.
@@ -87,7 +89,7 @@ class SessionExpirer {
   Index previous_commit_{};      // The commit index at the previous tick.
   // The last proposed expiry has been applied once the forwarder's first_unapplied() reaches this sequence number.
   std::uint64_t after_last_expiry_ = 0;
-  std::vector<SessionId> due_;  // Scratch space for the sessions that have timed out.
+  std::vector<SessionId> due_;  // The sessions that have last timed out.
 };
 
 }  // namespace quorate::replica

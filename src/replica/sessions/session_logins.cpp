@@ -26,6 +26,13 @@ void SessionLogins::note(SessionId session, tree::CredentialsView credentials) {
   }
 }
 
+bool SessionLogins::has_used(SessionId session, const tree::Identity& login) const {
+  const auto known = logins_.find(session);
+  return known != logins_.end() && std::ranges::any_of(known->second, [&login](const Credentials& each) {
+           return std::ranges::count(each.view(), login) > 0;
+         });
+}
+
 void SessionLogins::note_recent(tree::CredentialsView credentials) {
   const auto mark = std::ranges::find_if(credentials, tree::is_certificate_mark);
   for (const tree::Identity& each : credentials) {

@@ -30,6 +30,8 @@ class SessionLogins {
   void note(SessionId session, tree::CredentialsView credentials);
   // Call it after a write with a login has been applied.
   void note_write(SessionId session, tree::CredentialsView credentials, bool may_have_created);
+  // Whether `login` is known to have been used with the session.
+  [[nodiscard]] bool has_used(SessionId session, const tree::Identity& login) const;
   void forget(SessionId session) { logins_.erase(session); }
   // Forgets the sessions that the tree lacks. Call it when the tree has been replaced.
   void prune();

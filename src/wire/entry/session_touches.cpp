@@ -28,4 +28,24 @@ Result<std::vector<SessionId>> decode_session_touches(ByteView bytes) {
   return sessions;
 }
 
+// The numbers are inverted, because an id of 0 is invalid. No session has the first id, which marks containers.
+Blob encode_renewal(const SessionRenewal& renewal) {
+  const auto inverted = [](std::uint64_t number) { return SessionId{static_cast<std::int64_t>(~number)}; };
+  std::vector ids{SessionId{INT64_MIN}, inverted(raw(renewal.asker)), inverted(raw(renewal.term)),
+                  inverted(static_cast<std::uint64_t>(renewal.round))};
+  ids.insert(ids.end(), renewal.sessions.begin(), renewal.sessions.end());
+  return encode_session_touches(ids);
+}
+
+std::optional<SessionRenewal> renewal_in(std::span<const SessionId> touches) {
+  if (touches.size() < 4 || touches[0] != SessionId{INT64_MIN}) {
+    return std::nullopt;
+  }
+  const auto number = [touches](std::size_t at) { return ~static_cast<std::uint64_t>(raw(touches[at])); };
+  return SessionRenewal{.asker = node_id(number(1)),
+                        .term = Term{number(2)},
+                        .round = static_cast<std::int64_t>(number(3)),
+                        .sessions = {touches.begin() + 4, touches.end()}};
+}
+
 }  // namespace quorate::wire
