@@ -151,7 +151,8 @@ Operation<zk::Stat> Operations::guarded_set_acl(const Guard& znode, const zk::Ac
 
 Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>& operations,
                                                        const std::vector<Guard>& guards,
-                                                       const std::vector<zk::Stat>& imported) const {
+                                                       const std::vector<zk::Stat>& imported,
+                                                       const std::vector<bool>& absent) const {
   Request request{.opcode = Opcode::multi};
   Request::Extras& extras = request.more();
   wire::MultiEncoder encoder;
@@ -176,6 +177,9 @@ Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>
       const std::int64_t counter = operation.wide_counter != 0 ? operation.wide_counter : operation.counter;
       encoder.add(Opcode::raise_counter, wire::encode_raise_counter(locate(request, operation.path), counter));
       request.is_extension = true;
+    } else if (!absent.empty() && absent.at(extras.paths.size() - guards.size())) {
+      encoder.add(Opcode::check_not_exists, wire::encode_delete(locate(request, operation.path), zk::any_version));
+      request.is_extension = request.needs_guards = true;
     } else {
       encoder.add(operation.kind == zk::Op::Kind::remove ? Opcode::remove : Opcode::check,
                   wire::encode_delete(locate(request, operation.path), operation.version));

@@ -39,7 +39,8 @@ class Operations {
   [[nodiscard]] Operation<zk::Stat> guarded_set_acl(const Guard& znode, const zk::Acl& acl) const;
   [[nodiscard]] Operation<std::vector<zk::OpResult>> multi(const std::vector<zk::Op>& operations,
                                                            const std::vector<Guard>& guards = {},
-                                                           const std::vector<zk::Stat>& imported = {}) const;
+                                                           const std::vector<zk::Stat>& imported = {},
+                                                           const std::vector<bool>& absent = {}) const;
   [[nodiscard]] Operation<std::vector<zk::Result<zk::ReadResult>>> multi_read(
       const std::vector<zk::ReadOp>& operations) const;
   [[nodiscard]] Operation<void> sync(std::string_view path) const;

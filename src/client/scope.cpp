@@ -16,10 +16,12 @@ constexpr zk::Duration retry_pause_max{1000};
 // Only the scope's callbacks refer to this object, so it never runs after the scope is reset or destroyed.
 class PathMaker : public std::enable_shared_from_this<PathMaker> {
  public:
-  PathMaker(Scope& scope, std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call)
+  PathMaker(Scope& scope, std::string_view path, zk::CreateMode mode, zk::Acl acl, zk::Callback<void> done,
+            zk::CallOptions call)
       : scope_(scope),
         path_(path),
         mode_(mode),
+        acl_(std::move(acl)),
         done_(std::move(done)),
         deadline_(deadline_of(call, scope.session().options(), scope.session().now())),
         call_(call) {}
@@ -27,7 +29,7 @@ class PathMaker : public std::enable_shared_from_this<PathMaker> {
   void create(const std::string& at) {
     // "/" can be missing only under a chroot. It is created as persistent, because an empty container would be deleted.
     scope_.create(
-        at, "", {.mode = at == "/" ? zk::CreateMode::persistent : mode_},
+        at, "", {.mode = at == "/" ? zk::CreateMode::persistent : mode_, .acl = acl_},
         [self = shared_from_this(), at](const zk::Result<zk::Created>& created) { self->on_created(at, created); },
         remaining());
   }
@@ -78,6 +80,7 @@ class PathMaker : public std::enable_shared_from_this<PathMaker> {
   Scope& scope_;
   std::string path_;
   zk::CreateMode mode_;
+  zk::Acl acl_;
   zk::Callback<void> done_;
   MonoTime deadline_;
   zk::CallOptions call_;
@@ -214,8 +217,8 @@ void Scope::whole_znode(std::string_view path, zk::Callback<WholeZnode> done) {
 }
 
 void Scope::guarded_multi(const std::vector<Guard>& guards, const std::vector<zk::Op>& operations,
-                          zk::Callback<std::vector<zk::OpResult>> done) {
-  submit(session_->core().operations().multi(operations, guards), std::move(done), {});
+                          zk::Callback<std::vector<zk::OpResult>> done, const std::vector<bool>& absent) {
+  submit(session_->core().operations().multi(operations, guards, {}, absent), std::move(done), {});
 }
 
 void Scope::guarded_set_acl(const Guard& znode, const zk::Acl& acl, zk::Callback<zk::Stat> done) {
@@ -227,8 +230,9 @@ void Scope::import_multi(const std::vector<zk::Op>& operations, const std::vecto
   submit(session_->core().operations().multi(operations, {}, stats), std::move(done), {});
 }
 
-void Scope::ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call) {
-  std::make_shared<PathMaker>(*this, path, mode, std::move(done), call)->create(std::string(path));
+void Scope::ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call,
+                        const zk::Acl& acl) {
+  std::make_shared<PathMaker>(*this, path, mode, acl, std::move(done), call)->create(std::string(path));
 }
 
 Handle Scope::watch_data(std::string_view path, EventHandler on_event, zk::Callback<zk::Data> done,

@@ -120,10 +120,11 @@ class Scope {
   void server_facts(zk::Callback<ServerFacts> done);
   // These two fail with unimplemented unless ServerFacts::has_guards is set. Guards need feature level 4. They precede
   // the operations in the multi, so they also count in its results and in Error::failed_operation. Without guards,
-  // guarded_multi() is an ordinary multi.
+  // guarded_multi() is an ordinary multi. A check whose index is set in `absent` fails with node_exists if its znode
+  // exists. It needs what a guard needs, and a server of 0.7.0.
   void whole_znode(std::string_view path, zk::Callback<WholeZnode> done);
   void guarded_multi(const std::vector<Guard>& guards, const std::vector<zk::Op>& operations,
-                     zk::Callback<std::vector<zk::OpResult>> done);
+                     zk::Callback<std::vector<zk::OpResult>> done, const std::vector<bool>& absent = {});
   // Sets the ACL of the znode with this path, czxid and aversion. Another czxid is no_node (U-206). Requires
   // ServerFacts::has_guarded_acls, and fails with unimplemented if the cluster cannot reach feature level 13.
   void guarded_set_acl(const Guard& znode, const zk::Acl& acl, zk::Callback<zk::Stat> done);
@@ -133,7 +134,8 @@ class Scope {
                     zk::Callback<std::vector<zk::OpResult>> done);
   // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.
   // It can be repeated after any error.
-  void ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call = {});
+  void ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call = {},
+                   const zk::Acl& acl = {});
 
   // Reads that also set a one-shot watch. If `done` gets an error, no watch is set. Otherwise `on_event` runs once,
   // after `done`: with the change, or with `session_expired` or `removed`. The watch survives reconnects, and a change

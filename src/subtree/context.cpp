@@ -149,8 +149,8 @@ void Context::enable_guards(std::string_view purpose, zk::Callback<void> done) {
   }
 }
 
-void Context::prepare_guards(std::vector<zk::Op> operations, zk::Callback<void> done) {
-  const auto step = [this, operations = std::move(operations)](std::size_t at, zk::Callback<void> next) {
+void Context::prepare_guards(std::vector<zk::Op> operations, zk::Callback<void> done, std::string_view purpose) {
+  const auto step = [this, purpose, operations = std::move(operations)](std::size_t at, zk::Callback<void> next) {
     if (at == 0) {
       prepare(std::move(next));
     } else if (has_guards()) {
@@ -158,7 +158,7 @@ void Context::prepare_guards(std::vector<zk::Op> operations, zk::Callback<void> 
     } else if (at == 1) {
       rehearse(operations, std::move(next));
     } else {
-      enable_guards("check the czxid as a part of the write", std::move(next));
+      enable_guards(purpose, std::move(next));
     }
   };
   run_pipeline(3, 1, step, [this, done = std::move(done)](const zk::Result<void>& prepared) mutable {

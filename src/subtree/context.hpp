@@ -141,7 +141,8 @@ class Context {
 
   // Prepares a write that checks a czxid: it calls prepare(), rehearses `operations` and enables guards. If the cluster
   // cannot have guards, it calls note_separate_check() and succeeds.
-  void prepare_guards(std::vector<zk::Op> operations, zk::Callback<void> done);
+  void prepare_guards(std::vector<zk::Op> operations, zk::Callback<void> done,
+                      std::string_view purpose = "check the czxid as a part of the write");
   // Sets an ACL, and checks the czxid in the same write unless it is -1. Another czxid is no_node. This may raise the
   // feature level. If that is not possible, the czxid is not checked, so the caller must have compared it before.
   void set_acl(client::Guard znode, zk::Acl acl, zk::Callback<zk::Stat> done);

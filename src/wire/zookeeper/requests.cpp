@@ -430,8 +430,9 @@ void mend_acl_views(DecodeScratch& scratch) {
     if (header.done) {
       break;
     }
+    const bool is_guard = Opcode{header.type} == Opcode::check_stat || Opcode{header.type} == Opcode::check_not_exists;
     const bool is_foreign = is_keeper_opcode(Opcode{header.type}) && dialect != Dialect::keeper &&
-                            (dialect != Dialect::guarded || Opcode{header.type} != Opcode::check_stat);
+                            (dialect != Dialect::guarded || !is_guard);
     if (is_foreign || !add_multi_element(reader, header.type, scratch)) {
       return Status::marshalling_error;
     }

@@ -78,12 +78,13 @@ void Retrier::multi(std::vector<zk::Op> operations, zk::Callback<std::vector<zk:
       std::move(done));
 }
 
-void Retrier::ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done) const {
+void Retrier::ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done,
+                          const zk::Acl& acl) const {
   // Retry no_node, because an empty container on the path may be deleted between two steps (T-24). The retries are
   // limited, because a missing chroot gives no_node forever.
   constexpr std::uint32_t vanishings_max = 4;
-  auto call = [path, mode, vanishings = std::make_shared<std::uint32_t>(0)](Scope& scope, zk::Callback<void> then,
-                                                                            zk::CallOptions options) {
+  auto call = [path, mode, acl, vanishings = std::make_shared<std::uint32_t>(0)](Scope& scope, zk::Callback<void> then,
+                                                                                 zk::CallOptions options) {
     auto on_result = [vanishings, then = std::move(then)](zk::Result<void> made) mutable {
       if (!made) {
         made.error().outcome = zk::Outcome::not_executed;  // ensure_path() is idempotent, so it can always be retried.
@@ -93,7 +94,7 @@ void Retrier::ensure_path(const std::string& path, zk::CreateMode mode, zk::Call
       }
       then(std::move(made));
     };
-    scope.ensure_path(path, mode, std::move(on_result), options);
+    scope.ensure_path(path, mode, std::move(on_result), options, acl);
   };
   repeat<void>(std::move(call), std::move(done));
 }

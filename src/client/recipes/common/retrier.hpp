@@ -34,7 +34,8 @@ class Retrier {
   // A missing znode is not an error. It is reported with no children and a Stat of zeros.
   void children(const std::string& path, zk::Callback<zk::Children> done) const;
   void multi(std::vector<zk::Op> operations, zk::Callback<std::vector<zk::OpResult>> done) const;
-  void ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done) const;
+  void ensure_path(const std::string& path, zk::CreateMode mode, zk::Callback<void> done,
+                   const zk::Acl& acl = {}) const;
 
   void watch_data(const std::string& path, OnEvent on_event, zk::Callback<zk::Data> done) const;
   void watch_exists(const std::string& path, OnEvent on_event, zk::Callback<std::optional<zk::Stat>> done) const;

@@ -178,7 +178,7 @@ void Ticket::start() {
 void Ticket::create() {
   has_asked_width_ = false;
   prefix_ = session_prefix() + draw_hex(scope_.session().prng());
-  const zk::CreateOptions how{.mode = zk::CreateMode::ephemeral_sequential};
+  const zk::CreateOptions how{.mode = zk::CreateMode::ephemeral_sequential, .acl = acl_};
   const std::string stem = child_path(path_, prefix_);
   std::vector<zk::Op> operations{zk::Op::create(child_path(path_, ""), identifier_, how),
                                  zk::Op::create(stem + std::string(mark()), identifier_, how)};
@@ -203,13 +203,16 @@ void Ticket::created(const zk::Result<std::vector<zk::OpResult>>& result) {
   }
   prefix_.clear();
   if (result.error().code == zk::Code::no_node) {
-    calls().ensure_path(path_, zk::CreateMode::container, [this](const zk::Result<void>& made) {
-      if (made) {
-        create();
-      } else {
-        fail(made.error());
-      }
-    });
+    calls().ensure_path(
+        path_, zk::CreateMode::container,
+        [this](const zk::Result<void>& made) {
+          if (made) {
+            create();
+          } else {
+            fail(made.error());
+          }
+        },
+        acl_);
   } else if (result.error().code == zk::Code::node_exists) {
     fail(sequence_used_up(path_));  // Once the counter is exhausted, ZooKeeper repeats the last number.
   } else {

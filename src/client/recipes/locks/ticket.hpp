@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/recipes/common/retrier.hpp"
@@ -23,6 +24,8 @@ class Ticket {
   Ticket(Session& session, std::string path, LockKind kind, std::string identifier, SequenceLimits limits);
   ~Ticket() { withdraw({}); }
 
+  // Sets the ACL of the znodes that join() creates, including the missing ones on the path. The default is open.
+  void use_acl(zk::Acl acl) { acl_ = std::move(acl); }
   // Joins the queue, giving up any earlier place. `done` gets true when it is this contender's turn, or false if it
   // would have to wait and `blocking` is no. If the znodes or the session are lost meanwhile, it rejoins at the back.
   // On any result but true, the place has been given up.
@@ -64,6 +67,7 @@ class Ticket {
   LockKind kind_;
   std::string identifier_;
   SequenceLimits limits_;
+  zk::Acl acl_;
   bool has_asked_width_ = false;  // Whether this attempt has asked if the counters are wide.
   bool is_adopted_ = false;
   Blocking blocking_ = Blocking::yes;
