@@ -22,6 +22,7 @@ def command(options, server, *words):
 def exported(api, path, **more):
     answer = api.get("subtree/export", path=path, **more)
     same(answer.pop("status"), 200, f"the export {answer}")
+    check(answer.pop("zxid") and not answer.pop("stale"), "the point of the export")
     return answer
 
 

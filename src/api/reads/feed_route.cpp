@@ -1,8 +1,10 @@
 // GET changes: the change feed over HTTP.
 
+#include <algorithm>
 #include <cstddef>
 #include <fmt/format.h>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "api/reads/feed_waiters.hpp"
@@ -55,7 +57,13 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
     }
     is_incomplete_ = is_incomplete_ || page.is_incomplete;
     now_ms_ = page.time ? std::optional(page.time->now_ms) : now_ms_;
-    if (!page.changes.empty() || page.state == PageState::not_kept || gate_.host().now() >= until_) {
+    // A server that is cut off has nothing to wait for. The second lets an election finish, and slows down a client
+    // that asks again at once.
+    constexpr std::int64_t stale_wait_ms = 1000;
+    const MonoTime now = gate_.host().now();
+    stale_since_ = is_stale ? std::optional(stale_since_.value_or(now)) : std::nullopt;
+    const MonoTime until = stale_since_ ? std::min(until_, after_ms(*stale_since_, stale_wait_ms)) : until_;
+    if (!page.changes.empty() || page.state == PageState::not_kept || now >= until) {
       answer(page, is_stale);
     } else if (page.state == PageState::more) {
       ask_from(page.next);
@@ -64,7 +72,8 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
                       .is_recursive = request_.query.recursive,
                       .cluster_id = page.cluster_id,
                       .from = page.next,
-                      .until = until_,
+                      .until = until,
+                      .is_stale = is_stale,
                       .has_hung_up = [call = call_] { return call.has_hung_up(); },
                       .wake = [self = shared_from_this()](zk::Position from) { self->ask_from(from); }});
     }
@@ -105,6 +114,7 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
   FeedWaiters::Token place_;
   FeedWaiters::Token turn_;
   std::optional<std::int64_t> now_ms_;  // The cluster's time when a search by time began.
+  std::optional<MonoTime> stale_since_;
   bool is_incomplete_ = false;
 };
 

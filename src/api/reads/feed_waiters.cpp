@@ -69,7 +69,9 @@ void FeedWaiters::keep_ticking() {
     is_ticking_ = false;
     // After a revocation every request asks again, and those of the revoked identity are refused.
     const std::shared_ptr<const tree::AccessTable> before = std::exchange(logins_, host_.logins());
-    wake_if([&, now = host_.now()](const Sleeper& sleeper) { return sleeper.until <= now || logins_ != before; });
+    wake_if([&, now = host_.now(), has_leader = host_.has_leader()](const Sleeper& sleeper) {
+      return sleeper.until <= now || logins_ != before || (!has_leader && !sleeper.is_stale);
+    });
     give_turns();
     if (shared_query_.expired()) {
       ask_for_all();

@@ -30,6 +30,7 @@ class FeedWaiters {
     std::string cluster_id;
     zk::Position from;
     MonoTime until;
+    bool is_stale = false;  // It already knows that this server has no leader.
     std::function<bool()> has_hung_up;
     // Resumes the request at `from`. No change between the request's old position and `from` affects it.
     std::function<void(zk::Position from)> wake;
@@ -46,7 +47,8 @@ class FeedWaiters {
   void in_turn(std::function<void(Token)> ask);
   void end_turn(Token turn);
 
-  // Wakes the sleeper at its deadline, when its path may have changed, or when the server cannot tell whether it has.
+  // Wakes the sleeper at its deadline, when its path may have changed, when the server cannot tell whether it has, or
+  // when the server loses its leader.
   void sleep(Sleeper sleeper);
 
  private:

@@ -29,7 +29,7 @@ void write_contender(JsonWriter& json, const LockContender& contender, WallTime 
   json.end();
 }
 
-void write_locks(const ApiCall& call, LockSurvey& survey, WallTime now, bool may_be_outdated) {
+void write_locks(const ApiCall& call, LockSurvey& survey, WallTime now, const ReadPoint& point) {
   JsonWriter json;
   json.key("locks").begin_array();
   for (const LockState& lock : survey.take_locks()) {
@@ -47,7 +47,7 @@ void write_locks(const ApiCall& call, LockSurvey& survey, WallTime now, bool may
   json.end();
   json.field("examined", survey.examined());
   json.field("complete", survey.is_complete());
-  json.field("stale", may_be_outdated);
+  point.write(json);
   call.reply(json);
 }
 
@@ -61,13 +61,12 @@ void add_lock_listing(Handlers& routes, ReadGate& gate) {
     }
     const auto limit = static_cast<std::size_t>(call.integer("limit"));
     const auto survey = std::make_shared<LockSurvey>(*path, call.caller(), limit, call.flag("exact"));
-    gate.in_slices(call, [&gate, call, survey](MainLoop& loop, MonoTime until) {
-      SliceTimer timer(gate.host(), until);
+    gate.in_slices(call, [&gate, call, survey](MainLoop& loop, SliceTimer& timer, const ReadPoint& point) {
       if (survey->advance(loop.replica().tree(), timer)) {
         return true;
       }
-      gate.host().post([call, survey, now = loop.replica().node().clock().cluster_time(), stale = loop.is_stale()] {
-        write_locks(call, *survey, now, stale);
+      gate.host().post([call, survey, now = loop.replica().node().clock().cluster_time(), point] {
+        write_locks(call, *survey, now, point);
       });
       return false;
     });

@@ -1,12 +1,22 @@
 #include "api/reads/read_gate.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "api/reads/capped_read.hpp"
+#include "base/text.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::api {
+
+ReadPoint ReadPoint::of(MainLoop& loop) {
+  return {.zxid = loop.replica().tree().last_zxid(), .is_stale = loop.is_stale()};
+}
+
+void ReadPoint::write(JsonWriter& json) const {
+  json.field("zxid", hex_id(raw(zxid))).field("stale", is_stale);
+}
 
 bool require_complete_tree(const replica::Replica& replica, const ApiCall& call) {
   if (!replica.is_complete()) {
@@ -62,9 +72,12 @@ void ReadGate::on_loop(const ApiCall& call, std::move_only_function<void(MainLoo
   }
 }
 
-void ReadGate::in_slices(const ApiCall& call, LoopScans::Slice slice) {
-  auto checked = [call, slice = std::move(slice)](MainLoop& loop, MonoTime until) {
-    return require_complete_tree(loop.replica(), call) && slice(loop, until);
+void ReadGate::in_slices(const ApiCall& call, std::function<bool(MainLoop&, SliceTimer&, const ReadPoint&)> slice) {
+  auto checked = [this, call, slice = std::move(slice), point = std::optional<ReadPoint>()](MainLoop& loop,
+                                                                                            MonoTime until) mutable {
+    SliceTimer timer(host_, until);
+    point = point.value_or(ReadPoint::of(loop));
+    return require_complete_tree(loop.replica(), call) && slice(loop, timer, *point);
   };
   scans_.start(std::move(checked), [call](const HttpRefusal& refusal) { call.fail(refusal); });
 }

@@ -5,11 +5,23 @@
 
 #include "api/host.hpp"
 #include "api/reads/loop_scans.hpp"
+#include "api/reads/tree_walk.hpp"
 #include "api/routes/api_call.hpp"
 
 namespace quorate::api {
 
 class FeedWaiters;
+
+// Where a read stands in the order of changes. It shows everything up to `zxid`. One that takes several slices may also
+// show later changes.
+struct ReadPoint {
+  [[nodiscard]] static ReadPoint of(MainLoop& loop);
+  // Writes the keys of the schema ReadPoint.
+  void write(JsonWriter& json) const;
+
+  Zxid zxid{};
+  bool is_stale = false;
+};
 
 // The one way in which a request reads the tree. It reads this server's own, so that it needs no quorum. A request
 // passes the caps and its read level first, counts in the traffic, and never sees an incomplete tree.
@@ -24,7 +36,8 @@ class ReadGate {
   // incomplete.
   void on_loop(const ApiCall& call, std::move_only_function<void(MainLoop&)> task);
   // Runs long work in slices. Clients are served between slices, so the tree may change in between.
-  void in_slices(const ApiCall& call, LoopScans::Slice slice);
+  // `slice` returns true to be called again. Its point is that of the first slice.
+  void in_slices(const ApiCall& call, std::function<bool(MainLoop&, SliceTimer&, const ReadPoint&)> slice);
 
   [[nodiscard]] Host& host() const { return host_; }
   [[nodiscard]] LoopScans& scans() { return scans_; }

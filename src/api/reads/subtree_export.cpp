@@ -9,6 +9,7 @@
 
 #include "api/reads/tree_walk.hpp"
 #include "api/routes/znode_json.hpp"
+#include "base/text.hpp"
 #include "dump/dump_format.hpp"
 #include "history/tree_images.hpp"
 #include "tree/common/path.hpp"
@@ -87,7 +88,8 @@ class ExportWalk final : public TreeWalk {
   std::size_t bytes_ = 0;
 };
 
-void reply_with_dump(const ApiCall& call, history::Subtree& subtree, const std::string& root, bool with_acls) {
+void reply_with_dump(const ApiCall& call, history::Subtree& subtree, const std::string& root, bool with_acls,
+                     const ReadPoint& point) {
   std::map<std::string_view, std::int32_t> children;
   for (const std::string& path : std::views::keys(subtree) | std::views::drop(1)) {
     ++children[tree::parent_of(path)];
@@ -109,10 +111,11 @@ void reply_with_dump(const ApiCall& call, history::Subtree& subtree, const std::
       return;
     }
   }
-  call.reply(fmt::format("{}\n{}\n", text, dump::dump_trailer));
+  // Every release's quorate load skips further keys of the document.
+  call.reply(fmt::format("{}\n],\"zxid\":\"{}\",\"stale\":{}}}\n", text, hex_id(raw(point.zxid)), point.is_stale));
 }
 
-void answer_export(const ApiCall& call, ExportWalk& walk, bool with_acls) {
+void answer_export(const ApiCall& call, ExportWalk& walk, bool with_acls, const ReadPoint& point) {
   const std::string& root = walk.root();
   if (!walk.denied.empty()) {
     fail_with(call, tree::Status::no_auth, walk.denied);
@@ -129,7 +132,7 @@ void answer_export(const ApiCall& call, ExportWalk& walk, bool with_acls) {
         fmt::format("Reading the whole ACL of {} needs the admin permission. Leave the ACLs out, or use another login.",
                     walk.hidden_acl));
   } else {
-    reply_with_dump(call, walk.found, root, with_acls);
+    reply_with_dump(call, walk.found, root, with_acls, point);
   }
 }
 
@@ -137,15 +140,17 @@ void answer_export(const ApiCall& call, ExportWalk& walk, bool with_acls) {
 
 void export_subtree(ReadGate& gate, const ApiCall& call, const std::string& root, const CallTurns::Turn& turn) {
   const auto walk = std::make_shared<ExportWalk>(root, call.caller());
-  gate.in_slices(call, [&host = gate.host(), call, walk, turn](MainLoop& loop, MonoTime until) {
-    if (SliceTimer timer(host, until); walk->proceed(loop.replica().tree(), timer)) {
-      return true;
-    }
-    host.post([&host, call, walk, turn] {
-      host.execute(Host::Work::dump, [call, walk, turn] { answer_export(call, *walk, !call.flag("no_acl")); });
-    });
-    return false;
-  });
+  gate.in_slices(
+      call, [&host = gate.host(), call, walk, turn](MainLoop& loop, SliceTimer& timer, const ReadPoint& point) {
+        if (walk->proceed(loop.replica().tree(), timer)) {
+          return true;
+        }
+        host.post([&host, call, walk, turn, point] {
+          host.execute(Host::Work::dump,
+                       [call, walk, turn, point] { answer_export(call, *walk, !call.flag("no_acl"), point); });
+        });
+        return false;
+      });
 }
 
 }  // namespace quorate::api

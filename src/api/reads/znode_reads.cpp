@@ -47,7 +47,7 @@ void show_znode(ReadGate& gate, const ApiCall& call, const std::string& path, Ma
   write_acl(json, tree.acls().entries(znode->acl));
   write_permissions(json, "granted", granted);
   json.field("protected", tree::is_protected(path));
-  json.field("stale", loop.is_stale());
+  ReadPoint::of(loop).write(json);
   json.field("now_ms", raw(loop.replica().node().clock().cluster_time()));
   std::optional<std::string> data;
   if ((granted & tree::permission::read) != 0) {
@@ -68,8 +68,7 @@ void show_znode(ReadGate& gate, const ApiCall& call, const std::string& path, Ma
       });
 }
 
-void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree& tree) {
-  JsonWriter json;
+void write_children(JsonWriter& json, const Caller& caller, const ChildPage& page, const tree::Tree& tree) {
   json.field("total", tree.find(page.root()).value_or(tree::ZnodeView{}).stat.num_children);
   json.key("children").begin_array();
   for (const std::string& name : page.names()) {
@@ -77,7 +76,7 @@ void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree
     if (!child) {
       continue;
     }
-    const bool is_readable = call.caller().may(tree, child_path(page.root(), name), child->acl, tree::permission::read);
+    const bool is_readable = caller.may(tree, child_path(page.root(), name), child->acl, tree::permission::read);
     json.begin_object();
     json.field("name", name);
     json.field("readable", is_readable);
@@ -94,11 +93,9 @@ void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree
     json.field("next", nullptr);
   }
   json.field("complete", page.is_complete());
-  call.reply(json);
 }
 
-void write_matches(const ApiCall& call, const TreeSearch& search, const tree::Tree& /*tree*/) {
-  JsonWriter json;
+void write_matches(JsonWriter& json, const Caller& /*caller*/, const TreeSearch& search, const tree::Tree& /*tree*/) {
   json.key("matches").begin_array();
   for (const TreeSearch::Match& match : search.matches()) {
     json.begin_object();
@@ -109,19 +106,20 @@ void write_matches(const ApiCall& call, const TreeSearch& search, const tree::Tr
   json.end();
   json.field("visited", search.visits());
   json.field("complete", search.is_complete());
-  call.reply(json);
 }
 
 template <class Walk>
 void walk_then_answer(ReadGate& gate, const ApiCall& call, const std::shared_ptr<Walk>& walk,
-                      void (*answer)(const ApiCall&, const Walk&, const tree::Tree&)) {
-  gate.in_slices(call, [&gate, call, walk, answer](MainLoop& loop, MonoTime until) {
-    SliceTimer timer(gate.host(), until);
+                      void (*answer)(JsonWriter&, const Caller&, const Walk&, const tree::Tree&)) {
+  gate.in_slices(call, [call, walk, answer](MainLoop& loop, SliceTimer& timer, const ReadPoint& point) {
     if (walk->advance(loop.replica().tree(), timer)) {
       return true;
     }
     if (walk->status() == tree::Status::ok) {
-      answer(call, *walk, loop.replica().tree());
+      JsonWriter json;
+      answer(json, call.caller(), *walk, loop.replica().tree());
+      point.write(json);
+      call.reply(json);
     } else {
       fail_with(call, walk->status(), walk->root());
     }

@@ -39,6 +39,9 @@ Login
   cluster_name        string?
   cluster_color       string?
 
+ReadPoint
+  zxid                hex            The answer shows all changes up to this one, so GET changes can go on from here.
+  stale               boolean        The server has no leader or is catching up. False does not mean current; see read_level.
 Stat
   czxid               hex
   mzxid               hex
@@ -79,20 +82,19 @@ Value +Bytes
   data_truncated      boolean        Only its beginning is given: 1 MiB of a present znode.
   kind                persistent|ephemeral|container|ttl
   ttl_ms              integer?
-Znode +Value +Acl
+Znode +Value +Acl +ReadPoint
   path                string
   stat                Stat
   descendants         integer?       The number of znodes below it. Null without the read permission.
   granted             read|write|create|delete|admin[] The caller's permissions.
   protected           boolean        It cannot be deleted.
-  stale               boolean        The server has no leader or is catching up. False does not mean current; see read_level.
   now_ms              integer        The cluster's time, for comparison with the stat.
 Child
   name                string
   readable            boolean        The other keys are present only if it is true.
   num_children?       integer
   ephemeral?          boolean
-Children
+Children +ReadPoint
   total               integer
   children            Child[]        In byte order.
   next                string?        Null on the last page.
@@ -100,7 +102,7 @@ Children
 Match
   path                string
   in                  name|data
-Matches
+Matches +ReadPoint
   matches             Match[]
   visited             integer
   complete            boolean        False if a limit has cut the answer short.
@@ -133,7 +135,7 @@ Deleted +Applied
   deleted             integer
   done                boolean
 
-WholeAcl
+WholeAcl +ReadPoint
   stat                Stat
   acl                 AclEntry[]
 DigestId
@@ -157,7 +159,7 @@ DumpedZnode
   container?          boolean
   ttl_ms?             integer
   counter?            integer        The number of its next sequential child.
-Dump
+Dump +ReadPoint
   format              string
   version             integer
   znodes              DumpedZnode[]
@@ -525,11 +527,10 @@ Lock
   kind                lock|read_write_lock|election|semaphore
   total               integer
   contenders          Contender[]    The first ones, in order.
-Locks
+Locks +ReadPoint
   locks               Lock[]
   examined            integer        The number of sessions and znodes.
   complete            boolean        False if a limit has cut the answer short.
-  stale               boolean        The server has no leader or is catching up. False does not mean current; see read_level.
 )";
 
 std::string_view take_table_word(std::string_view& line) {

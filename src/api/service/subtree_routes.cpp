@@ -46,7 +46,8 @@ std::optional<zk::Acl> acl_parameter(const ApiCall& call) {
 }
 
 // Unlike GET znode it shows the password hashes, as getACL does to a client with the admin permission.
-void show_whole_acl(const ApiCall& call, const std::string& path, const tree::Tree& tree) {
+void show_whole_acl(const ApiCall& call, const std::string& path, MainLoop& loop) {
+  const tree::Tree& tree = loop.replica().tree();
   const std::optional<tree::ZnodeView> znode = tree.find(path);
   if (!znode || !call.caller().may(tree, path, znode->acl, tree::permission::admin)) {
     fail_with(call, call.caller().refusal_at(tree, path), path);
@@ -58,6 +59,7 @@ void show_whole_acl(const ApiCall& call, const std::string& path, const tree::Tr
     return;
   }
   JsonWriter json;
+  ReadPoint::of(loop).write(json);
   write_stat(json, znode->stat);
   json.key("acl").begin_array();
   for (const tree::AclEntry& entry : entries) {
@@ -119,8 +121,7 @@ void add_subtree_routes(Handlers& routes, ReadGate& gate, Gateway& gateway) {
   routes.emplace("znode/acl", changing(SubtreeCall::Change::set_acl));
   routes.emplace("acl", [&gate](const ApiCall& call) {
     if (const std::optional<std::string> path = call.path()) {
-      gate.on_loop(call,
-                   [call, wanted = *path](MainLoop& loop) { show_whole_acl(call, wanted, loop.replica().tree()); });
+      gate.on_loop(call, [call, wanted = *path](MainLoop& loop) { show_whole_acl(call, wanted, loop); });
     }
   });
   routes.emplace("acl/digest", [&gate](const ApiCall& call) { hash_password(call, gate.host().settings()); });
