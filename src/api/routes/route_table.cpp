@@ -50,6 +50,11 @@ Param read_level_parameter() {
                        "How recent the answer must be. At level session it is whatever this server has applied.");
 }
 
+Param new_acl_parameter() {
+  return Param::choice("acl", "parent open creator",
+                       "The ACL of the parent, one that allows everything to anyone, or one for the caller alone.");
+}
+
 Param dry_run_parameter() {
   return Param::flag("dry_run", "Make the same checks without changing a znode. It needs a quorum too.");
 }
@@ -81,11 +86,11 @@ ApiRoutes znode_table() {
   const Param version = version_parameter("The version that the znode must have; -1 matches any.");
   const Param mode = Param::choice("mode", "persistent sequential container ephemeral ephemeral_sequential",
                                    "The kind of znode. An ephemeral one needs a session.");
-  const Param acl =
-      Param::choice("acl", "parent open creator",
-                    "The ACL of the parent, one that allows everything to anyone, or one for the caller alone.");
+  const Param acl = new_acl_parameter();
   static const ApiParameters operation{
-      Param::choice("op", "check create set delete", "A check fails unless the znode exists.").required(),
+      Param::choice("op", "check create set delete absent",
+                    "A check fails unless the znode exists, and absent fails if it does.")
+          .required(),
       path_parameter(),
       data,
       data_hex,
@@ -145,7 +150,8 @@ ApiRoutes lock_table() {
           {path_parameter("The path of the lock or election. Missing znodes are created."), session,
            Param::text("identifier", "The name that others see, such as the address of a candidate."),
            Param::integer("wait_ms", 0, 30'000, "How long to wait. With 0, the session does not join the queue.")
-               .by_default("30000")},
+               .by_default("30000"),
+           new_acl_parameter()},
           "After the error Locked, the session keeps its place in the queue. A session has one place in each queue, so "
           "the request can be repeated after any error, at any server. GET locks names the holder or leader.")),
       for_data(post_route("lock/release", "Release a lock, resign as the leader, or leave the queue", "Released",
@@ -185,7 +191,7 @@ ApiRoutes subtree_table() {
                            czxid_parameter(), no_acl, dry_run_parameter()};
   return {
       get_route("subtree/export", "Export a subtree as quorate dump does", "Dump",
-                {root, Param::flag("no_acl", "Leave out the ACLs.")},
+                {root, Param::flag("no_acl", "Leave out the ACLs."), read_level_parameter()},
                 "It takes at most 50,000 znodes, and the answer at most 8 MiB."),
       post_route(
           "subtree/import", "Create a subtree from an export", "Imported",

@@ -46,9 +46,7 @@ zk::CreateOptions create_options_of(const ApiCall& call) {
                                 : mode == "ephemeral"            ? ephemeral
                                 : mode == "ephemeral_sequential" ? ephemeral_sequential
                                                                  : persistent};
-  if (call.parameter("acl") != "parent") {
-    how.acl = {call.parameter("acl") == "open" ? zk::AclEntry{} : zk::AclEntry{.scheme = "auth", .id = ""}};
-  }
+  how.acl = chosen_acl(call);
   return how;
 }
 
@@ -78,7 +76,10 @@ std::optional<zk::Op> operation_parameters(const ApiCall& call, std::string_view
   if (verb == "delete" && tree::is_protected(*path)) {
     return refuse("belongs to the server and cannot be deleted");
   }
-  return verb == "check" ? zk::Op::check(*path, version) : zk::Op::remove(*path, version);
+  if (verb == "absent" && (call.parameter("version") || call.parameter("czxid"))) {
+    return refuse("is to be absent, so it can have no version and no czxid");
+  }
+  return verb != "delete" ? zk::Op::check(*path, version) : zk::Op::remove(*path, version);
 }
 
 // `verb` is empty for a transaction, whose operations name their own.
@@ -94,10 +95,36 @@ void submit_writes(Gateway& gateway, const ApiCall& call, std::string_view verb)
     if (!operation) {
       return;
     }
-    steps.push_back({.operation = std::move(*operation), .czxid = item.integer("czxid", -1)});
+    steps.push_back({.operation = std::move(*operation),
+                     .czxid = item.integer("czxid", -1),
+                     .wants_absent = item.parameter("op") == "absent"});
   }
   const std::string_view name = verb.empty() ? "txn" : verb == "set" ? "setData" : verb;
   gateway.submit(std::make_shared<TransactionCall>(gateway.host(), call, token, name, std::move(steps)));
+}
+
+// A request that finds no slot to wait in may still take a free lock or join the queue. Each of those in progress holds
+// a copy of `surplus`. They get only half of the remaining connections, so that the holder's keep-alives get through.
+void submit_acquire(Gateway& gateway, FeedWaiters& waiters, const FeedWaiters::Token& surplus, const ApiCall& call) {
+  const auto token = session_parameter(call);
+  const auto path = call.path();
+  if (!token || !path) {
+    return;
+  }
+  if (const zk::Result<void> checked = client::recipes::check_recipe_path(*path); !checked) {
+    call.fail(400, "BadArguments", as_sentence(checked.error().message));
+    return;
+  }
+  const Settings& settings = gateway.host().settings();
+  const FeedWaiters::Token slot = waiters.take_place();
+  if (!slot && std::cmp_greater(surplus.use_count(), (settings.requests_max - settings.waiting_max) / 2)) {
+    call.fail(503, "Busy",
+              "Too many requests for locks are in progress at this server. A session that has a place in the queue "
+              "keeps it, so ask again later, or ask another server.");
+    return;
+  }
+  gateway.submit(std::make_shared<AcquireCall>(gateway.host(), call, *token, *path, waiters, slot ? slot : surplus,
+                                               slot != nullptr));
 }
 
 void add_write_routes(Handlers& routes, Gateway& gateway) {
@@ -133,19 +160,8 @@ void add_session_routes(Handlers& routes, Gateway& gateway, FeedWaiters& waiters
       gateway.submit(std::make_shared<CloseCall>(gateway.host(), call, token, Subject{.operation = "closeSession"}));
     }
   });
-  routes.emplace("lock/acquire", [&gateway, &waiters](const ApiCall& call) {
-    const auto token = session_parameter(call);
-    const auto path = call.path();
-    if (!token || !path) {
-      return;
-    }
-    if (const zk::Result<void> checked = client::recipes::check_recipe_path(*path); !checked) {
-      call.fail(400, "BadArguments", as_sentence(checked.error().message));
-      return;
-    }
-    gateway.submit(std::make_shared<AcquireCall>(gateway.host(), call, *token, *path,
-                                                 [&waiters] { return waiters.take_place(); }));
-  });
+  routes.emplace("lock/acquire", [&gateway, &waiters, surplus = FeedWaiters::Token(std::make_shared<char>())](
+                                     const ApiCall& call) { submit_acquire(gateway, waiters, surplus, call); });
   routes.emplace("lock/release", [&gateway](const ApiCall& call) {
     const auto token = session_parameter(call);
     const auto key = call.path("key");

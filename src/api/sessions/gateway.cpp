@@ -6,7 +6,29 @@
 
 namespace quorate::api {
 
+namespace {
+
+std::string link_key_of(const GatewayCall& call) {
+  const Caller& caller = call.request().caller();
+  const std::string purpose = call.owns_session() ? "own " + call.sequel_key() : call.token() ? "new" : "shared";
+  return fmt::format("{} {} {} {} {}", call.request().parameter("session").value_or(purpose), caller.ip,
+                     caller.is_super(), caller.identity ? caller.identity->permit : "", caller.login_key());
+}
+
+}  // namespace
+
 void Gateway::submit(const std::shared_ptr<GatewayCall>& call) {
+  if (!call->may_skip_link()) {
+    use_link(call);
+    return;
+  }
+  for (auto [each, last] = links_.equal_range(link_key_of(*call)); each != last; ++each) {
+    each->second->make_way_for(*call);
+  }
+  direct_.add(call);
+}
+
+void Gateway::use_link(const std::shared_ptr<GatewayCall>& call) {
   GatewayLink* const link = link_for(*call);
   if (link == nullptr) {
     call->fail({503, "Busy", "Too many sessions have requests in progress. Try again."});
@@ -31,11 +53,7 @@ void Gateway::submit(const std::shared_ptr<OperationCall>& call, CallTurns& turn
 
 // A call without a session takes only an idle link, so that a write which waits for a cap delays no other.
 GatewayLink* Gateway::link_for(const GatewayCall& call) {
-  const Caller& caller = call.request().caller();
-  const std::string purpose = call.owns_session() ? "own " + call.sequel_key() : call.token() ? "new" : "shared";
-  const std::string key =
-      fmt::format("{} {} {} {} {}", call.request().parameter("session").value_or(purpose), caller.ip, caller.is_super(),
-                  caller.identity ? caller.identity->permit : "", caller.login_key());
+  const std::string key = link_key_of(call);
   // Without a leader, a write on an open link would end in doubt. A new link fails before it sends the write.
   const bool has_leader = host_.has_leader();
   for (auto [each, last] = links_.equal_range(key); each != last; ++each) {

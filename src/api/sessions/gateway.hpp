@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "api/sessions/direct_calls.hpp"
 #include "api/sessions/gateway_link.hpp"
 #include "api/sessions/operation_call.hpp"
 
@@ -22,12 +23,14 @@ class Gateway {
   [[nodiscard]] Host& host() const { return host_; }
 
  private:
+  void use_link(const std::shared_ptr<GatewayCall>& call);
   // Returns null if there are too many links.
   [[nodiscard]] GatewayLink* link_for(const GatewayCall& call);
   [[nodiscard]] bool make_room();
   void restart(const std::shared_ptr<GatewayCall>& call);
 
   Host& host_;
+  DirectCalls direct_{host_, [this](const std::shared_ptr<GatewayCall>& call) { use_link(call); }};
   // Keyed by the caller and the session. Of the links of a caller's own session, all but one are retired.
   std::multimap<std::string, std::shared_ptr<GatewayLink>> links_;
 };

@@ -13,7 +13,8 @@ GatewayCall::GatewayCall(Host& host, ApiCall request, std::optional<SessionToken
       token_(std::move(token)),
       subject_(std::move(subject)),
       arrival_(host.now()),
-      deadline_(after_ms(arrival_, request_.integer("wait_ms") + call_ms_max)) {}
+      wait_end_(after_ms(arrival_, request_.integer("wait_ms"))),
+      deadline_(after_ms(wait_end_, call_ms_max)) {}
 
 void GatewayCall::on_session_ended() {
   fail({404, "NoSession",
@@ -50,9 +51,18 @@ void GatewayCall::conclude(bool is_success) {
 }
 
 // The caller counts from when it sent the request. That was before the arrival, so no delay can lengthen the lease.
-void GatewayCall::write_lease(JsonWriter& json, const client::Session& session, MonoTime end) const {
-  json.field("id", hex_id(session.id())).field("timeout_ms", session.timeout().count());
+void GatewayCall::write_lease(JsonWriter& json, std::int64_t session, zk::Duration timeout, MonoTime end) const {
+  json.field("id", hex_id(session)).field("timeout_ms", timeout.count());
   json.field("lease_ms", std::max<std::int64_t>(0, elapsed_us(arrival_, end) / 1000));
+}
+
+void supersede(GatewayCall& one, GatewayCall& other) {
+  if (!one.exclusive_key().empty() && one.exclusive_key() == other.exclusive_key() && one.token() == other.token() &&
+      !one.is_answered() && !other.is_answered()) {
+    GatewayCall& earlier = other.arrival() <= one.arrival() ? other : one;
+    earlier.fail({409, "Superseded", "A later request of this session has taken over the wait for this lock."});
+    earlier.stop();
+  }
 }
 
 }  // namespace quorate::api

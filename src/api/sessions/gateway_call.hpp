@@ -10,6 +10,7 @@
 #include "api/host.hpp"
 #include "api/routes/api_call.hpp"
 #include "api/sessions/session_token.hpp"
+#include "api/sessions/standing.hpp"
 #include "api/sessions/write_checks.hpp"
 
 namespace quorate::api {
@@ -44,6 +45,11 @@ class GatewayCall {
   // Such a session is kept if the call has left work for a later one with the same key.
   [[nodiscard]] virtual std::string sequel_key() const { return {}; }
   [[nodiscard]] virtual bool has_sequel() const { return false; }
+  // Whether the call may do without a link. If so, it first gets its session's standing, and then answers, goes on
+  // waiting for its place, or asks for a link after all.
+  enum class Next : std::uint8_t { stay, use_link };
+  [[nodiscard]] virtual bool may_skip_link() const { return false; }
+  [[nodiscard]] virtual Next take_standing(const Standing& /*standing*/) { return Next::use_link; }
   virtual void on_session_ended();
 
   // Answers that the server has not carried the call out, or that the outcome is unknown.
@@ -51,6 +57,7 @@ class GatewayCall {
   void fail(const ApiError& error, JsonWriter json = JsonWriter());
   [[nodiscard]] bool is_answered() const { return is_answered_; }
   [[nodiscard]] MonoTime arrival() const { return arrival_; }
+  [[nodiscard]] MonoTime wait_end() const { return wait_end_; }
   [[nodiscard]] MonoTime deadline() const { return deadline_; }
   [[nodiscard]] const ApiCall& request() const { return request_; }
   [[nodiscard]] const std::optional<SessionToken>& token() const { return token_; }
@@ -61,7 +68,7 @@ class GatewayCall {
   void reply(JsonWriter& json);
   void fail_for(const zk::Error& error);
   // Writes the keys of the schema Lease. The session is certain to live until `end`.
-  void write_lease(JsonWriter& json, const client::Session& session, MonoTime end) const;
+  void write_lease(JsonWriter& json, std::int64_t session, zk::Duration timeout, MonoTime end) const;
   [[nodiscard]] Host& host() const { return host_; }
   void lift_deadline() { deadline_ = client::end_of_time; }
   [[nodiscard]] Subject& subject() { return subject_; }
@@ -74,9 +81,13 @@ class GatewayCall {
   const std::optional<SessionToken> token_;
   Subject subject_;
   const MonoTime arrival_;
+  const MonoTime wait_end_;
   MonoTime deadline_;
   std::uint32_t restarts_ = 0;
   bool is_answered_ = false;
 };
+
+// If both calls wait for one lock in one session, the earlier one is refused and stopped (W-301).
+void supersede(GatewayCall& one, GatewayCall& other);
 
 }  // namespace quorate::api

@@ -44,18 +44,20 @@ GatewayLink::~GatewayLink() {
 }
 
 void GatewayLink::add(std::shared_ptr<GatewayCall> call) {
-  if (const std::string_view key = call->exclusive_key(); !key.empty()) {
-    for (const Calls* calls : {&waiting_, &running_}) {
-      for (const auto& other : *calls) {
-        if (other->exclusive_key() == key && !other->is_answered()) {
-          GatewayCall& earlier = other->arrival() <= call->arrival() ? *other : *call;
-          earlier.fail({409, "Superseded", "A later request of this session has taken over the wait for this lock."});
-          earlier.stop();
-        }
-      }
+  make_way_for(*call);
+  waiting_.push_back(std::move(call));
+  wake();
+}
+
+void GatewayLink::make_way_for(GatewayCall& call) {
+  if (call.exclusive_key().empty()) {
+    return;
+  }
+  for (const Calls* calls : {&waiting_, &running_}) {
+    for (const auto& other : *calls) {
+      supersede(call, *other);
     }
   }
-  waiting_.push_back(std::move(call));
   wake();
 }
 

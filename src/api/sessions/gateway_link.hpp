@@ -24,6 +24,8 @@ class GatewayLink : public std::enable_shared_from_this<GatewayLink> {
   GatewayLink& operator=(const GatewayLink&) = delete;
 
   void add(std::shared_ptr<GatewayCall> call);
+  // See supersede().
+  void make_way_for(GatewayCall& call);
   // Takes no more calls, and ends once the present ones are answered.
   void retire();
   [[nodiscard]] bool is_retired() const { return is_retired_; }

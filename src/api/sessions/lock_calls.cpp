@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "base/excerpt.hpp"
 #include "base/text.hpp"
 #include "tree/common/path.hpp"
 
@@ -34,7 +33,49 @@ void withdraw_ticket(const LockTicket& ticket, zk::Callback<void> done) {
   });
 }
 
+JsonWriter kept_place(const std::string& key) {
+  JsonWriter json;
+  if (!key.empty()) {
+    json.field("key", key);
+  }
+  return json;
+}
+
 }  // namespace
+
+// Only a link grants a lock, because its resume keeps an earlier request's withdrawal from taking effect afterwards.
+GatewayCall::Next AcquireCall::take_standing(const Standing& standing) {
+  acl_ = request().parameter("acl") == "parent" ? standing.acl : chosen_acl(request());
+  has_had_place_ = has_had_place_ || !standing.key.empty();
+  if (standing.state != Standing::State::waiting || (has_joined_ && request().integer("wait_ms") == 0)) {
+    return Next::use_link;
+  }
+  if (standing.holder.empty()) {
+    (void)take_slot(standing.key);
+  } else {
+    refuse_as_held(standing.holder, standing.key);
+  }
+  return Next::stay;
+}
+
+bool AcquireCall::take_slot(const std::string& key) {
+  if (FeedWaiters::Token slot = has_slot_ ? admission_ : waiters_.take_place()) {
+    admission_ = std::move(slot);
+    has_slot_ = true;
+  } else {
+    fail({503, "Busy",
+          "Too many requests are waiting at this server. The session keeps its place in the queue, so ask again later, "
+          "or ask another server."},
+         kept_place(key));
+  }
+  return has_slot_;
+}
+
+void AcquireCall::refuse_as_held(std::string_view holder, const std::string& key) {
+  const std::string_view advice =
+      key.empty() ? "" : " This session keeps its place in the queue: repeat the request, or release the key.";
+  fail({409, "Locked", fmt::format("{} is held by {}.{}", path_, holder, advice)}, kept_place(key));
+}
 
 void AcquireCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
   scope_ = std::make_unique<client::Scope>(session);
@@ -66,8 +107,11 @@ void AcquireCall::on_adopted(bool has_place) {
     refuse({.code = zk::Code::no_node});
   } else if (request().has_hung_up()) {
     give_up();
+  } else if (!acl_) {
+    refuse(acl_.error());
   } else {
     has_joined_ = true;
+    ticket_->use_acl(*acl_);
     ticket_->join(Blocking::no, done);
   }
 }
@@ -81,18 +125,11 @@ void AcquireCall::on_turn(const zk::Result<bool>& is_first) {
     grant();
     return;
   }
-  const bool waits = request().integer("wait_ms") > 0;
-  if (waits && !waiting_slot_) {
-    waiting_slot_ = take_slot_();
-  }
-  if (waiting_slot_) {
-    ticket_->await_turn(Blocking::yes, [this](const zk::Result<bool>& next) { on_turn(next); });
-    check_wait();
-  } else if (waits) {
-    fail({503, "Busy",
-          "Too many requests are waiting at this server. The session keeps its place in the queue, so ask again later, "
-          "or ask another server."},
-         kept_place());
+  if (request().integer("wait_ms") > 0) {
+    if (take_slot(key())) {
+      ticket_->await_turn(Blocking::yes, [this](const zk::Result<bool>& next) { on_turn(next); });
+      check_wait();
+    }
   } else if (has_joined_) {
     withdraw_ticket(ticket_, [this](const zk::Result<void>& withdrawn) {
       if (withdrawn) {
@@ -110,7 +147,7 @@ void AcquireCall::on_turn(const zk::Result<bool>& is_first) {
 void AcquireCall::check_wait() {
   constexpr std::int64_t hangup_check_ms = 250;
   const MonoTime now = scope_->session().now();
-  const MonoTime end = after_ms(arrival(), request().integer("wait_ms"));
+  const MonoTime end = wait_end();
   if (request().has_hung_up()) {
     give_up();
   } else if (now >= end) {
@@ -130,7 +167,7 @@ void AcquireCall::grant() {
     }
     JsonWriter json;
     json.field("key", hold->path).field("fence", hex_id(hold->fence));
-    write_lease(json, scope_->session(), hold->deadline.end_at);
+    write_lease(json, scope_->session().id(), scope_->session().timeout(), hold->deadline.end_at);
     reply(json);
   });
 }
@@ -138,15 +175,7 @@ void AcquireCall::grant() {
 // Only the first znode is read, because a thousand waiters may time out together.
 void AcquireCall::report_holder() {
   const auto answer = [this](const zk::Result<zk::Data>& holder) {
-    const std::string who =
-        holder ? fmt::format("'{}' (session {})", excerpt(holder->bytes), hex_id(holder->stat.ephemeral_owner))
-               : "another client";
-    fail({409, "Locked",
-          fmt::format("{} is held by {}.{}", path_, who,
-                      ticket_->paths().empty()
-                          ? ""
-                          : " This session keeps its place in the queue: repeat the request, or release the key.")},
-         kept_place());
+    refuse_as_held(holder ? holder_text(holder->bytes, holder->stat.ephemeral_owner) : "another client", key());
   };
   scope_->children(path_, [this, answer](const zk::Result<zk::Children>& listed) {
     const auto line = client::recipes::parse_line(listed.value_or(zk::Children()).names);
@@ -163,6 +192,13 @@ void AcquireCall::report_holder() {
 // If the key is gone or its number is too high, the place's other znodes are deleted, so that they block nobody. After
 // any other error the place stays, because an earlier request may have been told that it holds the lock.
 void AcquireCall::refuse(const zk::Error& error) {
+  if (error.code == zk::Code::no_auth) {
+    ApiError refusal = api_error_of(error);
+    refusal.message +=
+        R"( The znodes of a lock get the ACL of their parent. To open a new lock to anyone, pass "acl": "open".)";
+    fail(refusal);
+    return;
+  }
   if (error.code != zk::Code::no_node && error.code != zk::Code::limit_reached) {
     fail_for(error);
     return;
@@ -176,14 +212,6 @@ void AcquireCall::refuse(const zk::Error& error) {
       fail_for(error);
     }
   });
-}
-
-JsonWriter AcquireCall::kept_place() const {
-  JsonWriter json;
-  if (!ticket_->paths().empty()) {
-    json.field("key", ticket_->paths().front());
-  }
-  return json;
 }
 
 void ReleaseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {

@@ -2,7 +2,10 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 
+#include "api/reads/feed_waiters.hpp"
 #include "api/sessions/gateway_call.hpp"
 #include "client/recipes/locks/tenure.hpp"
 #include "client/recipes/locks/ticket.hpp"
@@ -13,18 +16,20 @@ namespace quorate::api {
 // repeated request takes it over (W-301).
 class AcquireCall final : public GatewayCall {
  public:
-  // Takes one of the slots for waiting requests, or returns null if none is free. Destroying the result frees it.
-  using TakeWaitingSlot = std::function<std::shared_ptr<void>()>;
-
+  // `admission` is held for as long as the call lasts. It is a slot of `waiters`, unless `has_slot` is false.
   AcquireCall(Host& host, const ApiCall& request, const SessionToken& token, const std::string& path,
-              TakeWaitingSlot take_slot)
+              FeedWaiters& waiters, FeedWaiters::Token admission, bool has_slot)
       : GatewayCall(host, request, token, {.operation = "acquireLock", .path = path}),
         path_(path),
-        take_slot_(std::move(take_slot)) {}
+        waiters_(waiters),
+        admission_(std::move(admission)),
+        has_slot_(has_slot) {}
 
   void start(client::Session& session, const std::function<void()>& wake) override;
   void stop() override;
   [[nodiscard]] std::string_view exclusive_key() const override { return path_; }
+  [[nodiscard]] bool may_skip_link() const override { return true; }
+  [[nodiscard]] Next take_standing(const Standing& standing) override;
 
  private:
   void on_adopted(bool has_place);
@@ -33,11 +38,16 @@ class AcquireCall final : public GatewayCall {
   void grant();
   void report_holder();
   void refuse(const zk::Error& error);
-  [[nodiscard]] JsonWriter kept_place() const;
+  // Returns false after refusing the call, if too many wait.
+  [[nodiscard]] bool take_slot(const std::string& key);
+  void refuse_as_held(std::string_view holder, const std::string& key);
+  [[nodiscard]] std::string key() const { return ticket_->paths().empty() ? "" : ticket_->paths().front(); }
 
   const std::string path_;
-  const TakeWaitingSlot take_slot_;
-  std::shared_ptr<void> waiting_slot_;
+  FeedWaiters& waiters_;
+  FeedWaiters::Token admission_;
+  bool has_slot_;
+  zk::Result<zk::Acl> acl_;  // That of a new place, and of the missing znodes above it.
   bool has_had_place_ = false;
   bool has_joined_ = false;  // This call has asked for a new place.
   // These exist between start() and stop().

@@ -18,9 +18,22 @@ void LeaseCall::start(client::Session& session, const std::function<void()>& /*w
                                 .password = session.password()};
       json.field("session", encode_session_token(opened, request().caller()));
     }
-    write_lease(json, session, client::recipes::deadline_after_sync(session, synced->sent_at).end_at);
+    write_lease(json, session.id(), session.timeout(),
+                client::recipes::deadline_after_sync(session, synced->sent_at).end_at);
     reply(json);
   });
+}
+
+GatewayCall::Next LeaseCall::take_standing(const Standing& standing) {
+  if (standing.state != Standing::State::renewed) {
+    return Next::use_link;
+  }
+  const zk::Duration timeout(standing.timeout_ms);
+  JsonWriter json;
+  write_lease(json, token().value_or(SessionToken()).id, timeout,
+              after_us(standing.renewed_at, 2 * timeout.count() * 1000 / 3));
+  reply(json);
+  return Next::stay;
 }
 
 void CloseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {

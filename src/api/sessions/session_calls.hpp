@@ -13,6 +13,8 @@ class LeaseCall final : public GatewayCall {
 
   void start(client::Session& session, const std::function<void()>& wake) override;
   void stop() override { scope_.reset(); }
+  [[nodiscard]] bool may_skip_link() const override { return request().parameter("session").has_value(); }
+  [[nodiscard]] Next take_standing(const Standing& standing) override;
 
  private:
   std::optional<client::Scope> scope_;

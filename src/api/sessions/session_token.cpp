@@ -32,22 +32,29 @@ std::string encode_session_token(const SessionToken& token, const Caller& caller
   return std::string(token_version) + bytes_to_hex(bytes);
 }
 
-std::expected<SessionToken, HttpRefusal> decode_session_token(std::string_view text, const Caller& caller) {
+std::optional<SessionToken> parse_session_token(std::string_view text) {
   const std::string bytes =
       text.starts_with(token_version) ? hex_to_bytes(text.substr(token_version.size())).value_or("") : "";
   if (bytes.size() != token_number_bytes + limits::password_bytes + token_checksum_bytes) {
+    return std::nullopt;
+  }
+  wire::Reader reader(bytes);
+  return SessionToken{.id = reader.read_long(),
+                      .timeout_ms = reader.read_int(),
+                      .password = bytes.substr(token_number_bytes, limits::password_bytes)};
+}
+
+std::expected<SessionToken, HttpRefusal> decode_session_token(std::string_view text, const Caller& caller) {
+  const std::optional<SessionToken> token = parse_session_token(text);
+  if (!token) {
     return std::unexpected(HttpRefusal{
         400, "BadArguments", "The parameter 'session' must be the token in the answer of POST session/open."});
   }
-  wire::Reader reader(bytes);
-  SessionToken token{.id = reader.read_long(),
-                     .timeout_ms = reader.read_int(),
-                     .password = bytes.substr(token_number_bytes, limits::password_bytes)};
-  if (token.id == 0 || token.timeout_ms <= 0 || encode_session_token(token, caller) != text) {
+  if (token->id == 0 || token->timeout_ms <= 0 || encode_session_token(*token, caller) != text) {
     return std::unexpected(
         HttpRefusal{403, "ForeignSession", "The session was opened by another login, or its token is damaged."});
   }
-  return token;
+  return *token;
 }
 
 }  // namespace quorate::api

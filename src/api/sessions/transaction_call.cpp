@@ -7,6 +7,7 @@
 
 #include "api/routes/znode_json.hpp"
 #include "base/text.hpp"
+#include "formats/feature_level.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::api {
@@ -33,12 +34,14 @@ bool inherits_acl(const TransactionCall::Step& step) {
   return step.operation.kind == zk::Op::Kind::create && step.operation.options.acl.empty();
 }
 
-std::string_view verb_of(const zk::Op& operation) {
+std::string_view verb_of(const TransactionCall::Step& step) {
   using enum zk::Op::Kind;
-  return operation.kind == create  ? "create"
-         : operation.kind == set   ? "set"
-         : operation.kind == check ? "check"
-                                   : "delete";
+  const zk::Op& operation = step.operation;
+  return step.wants_absent          ? "absent"
+         : operation.kind == create ? "create"
+         : operation.kind == set    ? "set"
+         : operation.kind == check  ? "check"
+                                    : "delete";
 }
 
 // Runs on the main loop. Fails with bad_version if a znode's czxid is not the expected one.
@@ -130,16 +133,37 @@ void TransactionCall::inspect(Next next) {
   }
 }
 
+// The rehearsal leaves out the checks of absence, which it cannot send yet. Unlike a czxid, absence is never checked
+// apart from the write, because that is all that the caller wants of it.
 void TransactionCall::enable_guards() {
-  context_->prepare_guards(operations(), [this](const zk::Result<void>& prepared) {
+  std::vector<zk::Op> rehearsed;
+  std::vector<std::size_t> rehearsed_steps;
+  for (std::size_t at = 0; at < steps_.size(); ++at) {
+    if (!steps_[at].wants_absent) {
+      rehearsed.push_back(steps_[at].operation);
+      rehearsed_steps.push_back(at);
+    }
+  }
+  const auto go_on = [this, rehearsed_steps](zk::Result<void> prepared) {
     if (!prepared) {
+      std::optional<std::size_t>& failed = prepared.error().failed_operation;
+      failed = failed.transform([&](std::size_t at) { return rehearsed_steps.at(at); });
       refuse(prepared.error());
     } else if (context_->has_guards()) {
       send();
+    } else if (checks_absence()) {
+      fail({409, "Refused", fmt::format("The operation absent {}.", context_->needs_text(formats::counters_level))});
     } else {
       inspect(&TransactionCall::send);
     }
-  });
+  };
+  context_->prepare_guards(
+      std::move(rehearsed), go_on,
+      checks_absence() ? "check that a znode is absent" : "check the czxid as a part of the write");
+}
+
+bool TransactionCall::checks_absence() const {
+  return std::ranges::any_of(steps_, &Step::wants_absent);
 }
 
 std::vector<zk::Op> TransactionCall::operations() const {
@@ -151,7 +175,9 @@ std::vector<zk::Op> TransactionCall::operations() const {
 void TransactionCall::send() {
   std::vector<client::Guard> guards;
   std::vector<std::size_t> guarded;
+  std::vector<bool> absent(steps_.size());
   for (std::size_t at = 0; at < steps_.size(); ++at) {
+    absent[at] = steps_[at].wants_absent;
     if (steps_[at].czxid >= 0 && context_->are_checks_atomic()) {
       guards.push_back({.path = steps_[at].operation.path, .czxid = steps_[at].czxid});
       guarded.push_back(at);
@@ -162,8 +188,8 @@ void TransactionCall::send() {
     send_alone(steps_.front().operation);
     return;
   }
-  context_->scope().guarded_multi(guards, operations(),
-                                  [this, guarded](Results results) { on_results(std::move(results), guarded); });
+  context_->scope().guarded_multi(
+      guards, operations(), [this, guarded](Results results) { on_results(std::move(results), guarded); }, absent);
 }
 
 // A plain request leaves more room for the value than a multi does, and has its own name in the audit log.
@@ -195,7 +221,8 @@ void TransactionCall::on_results(Results results, const std::vector<std::size_t>
   const std::size_t failed = error.failed_operation.value_or(guarded.size());
   const bool is_guard = failed < guarded.size();
   const std::size_t step = is_guard ? guarded[failed] : failed - guarded.size();
-  if (error.code == zk::Code::unimplemented && !guarded.empty() && !std::exchange(has_prepared_, true)) {
+  if (error.code == zk::Code::unimplemented && (!guarded.empty() || checks_absence()) &&
+      !std::exchange(has_prepared_, true)) {
     inspect(&TransactionCall::enable_guards);
   } else if (is_guard && error.code == zk::Code::no_auth && !lists_results_) {
     // The write of one znode also serves a caller who may not read it. A transaction is refused instead.
@@ -217,7 +244,7 @@ void TransactionCall::succeed(const std::vector<zk::OpResult>& results) {
     for (std::size_t at = 0; at < results.size(); ++at) {
       const auto& [path, stat] = results[at];
       json.begin_object();
-      json.field("op", verb_of(steps_[at].operation)).field("path", path.empty() ? steps_[at].operation.path : path);
+      json.field("op", verb_of(steps_[at])).field("path", path.empty() ? steps_[at].operation.path : path);
       if (stat) {
         write_stat(json, tree_stat_of(*stat));
       }
@@ -266,7 +293,7 @@ void TransactionCall::refuse(const zk::Error& error) {
     json.field("failed_operation", error.failed_operation).key("results").begin_array();
     for (std::size_t at = 0; at < steps_.size(); ++at) {
       json.begin_object();
-      json.field("op", verb_of(steps_[at].operation)).field("path", steps_[at].operation.path);
+      json.field("op", verb_of(steps_[at])).field("path", steps_[at].operation.path);
       json.field("error", at == error.failed_operation ? answer.code : "RolledBack").end();
     }
     json.end();

@@ -16,6 +16,7 @@ class TransactionCall final : public GatewayCall, private subtree::Host {
   struct Step {
     zk::Op operation;  // A create without an ACL gets that of its parent.
     std::int64_t czxid = -1;
+    bool wants_absent = false;  // The operation is a check that its znode does not exist.
   };
 
   // `name` is the operation in the audit log. With "txn", the answer has a result for each step.
@@ -41,6 +42,7 @@ class TransactionCall final : public GatewayCall, private subtree::Host {
   void refuse(const zk::Error& error);
   void warn(const std::string& message) override { warnings_.push_back(as_sentence(message)); }
   [[nodiscard]] std::vector<zk::Op> operations() const;
+  [[nodiscard]] bool checks_absence() const;
 
   const bool lists_results_;
   std::vector<Step> steps_;

@@ -45,6 +45,13 @@ ApiError api_error_of(const zk::Error& error, subtree::Cause cause) {
   return {.status = status, .code = code, .message = std::move(message)};
 }
 
+zk::Acl chosen_acl(const ApiCall& call) {
+  if (call.parameter("acl") == "parent") {
+    return {};
+  }
+  return {call.parameter("acl") == "open" ? zk::AclEntry{} : zk::AclEntry{.scheme = "auth", .id = ""}};
+}
+
 zk::Result<zk::Acl> read_whole_acl(const tree::Tree& tree, const Caller& caller, const std::string& path) {
   if (!caller.may_know(tree, path)) {
     return zk::error(zk::Code::no_auth, path + ": this login has no grant for it");

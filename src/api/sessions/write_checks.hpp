@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/routes/caller.hpp"
+#include "api/routes/api_call.hpp"
 #include "subtree/context.hpp"
 
 namespace quorate::api {
@@ -19,6 +19,9 @@ struct ApiError {
   std::string message;
 };
 [[nodiscard]] ApiError api_error_of(const zk::Error& error, subtree::Cause cause = subtree::Cause::other);
+
+// The ACL that the parameter `acl` names. It is empty for that of the parent.
+[[nodiscard]] zk::Acl chosen_acl(const ApiCall& call);
 
 // These two read the tree directly, because a caller who may write need not have the read permission.
 [[nodiscard]] zk::Result<zk::Acl> read_whole_acl(const tree::Tree& tree, const Caller& caller, const std::string& path);

@@ -1,0 +1,162 @@
+#include "api/sessions/standing.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <fmt/format.h>
+#include <optional>
+#include <utility>
+
+#include "api/sessions/write_checks.hpp"
+#include "base/excerpt.hpp"
+#include "base/text.hpp"
+#include "client/recipes/common/znode_names.hpp"
+#include "replica/sessions/session_renewals.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::api {
+
+namespace {
+
+// Returns the name of a contender that is ahead of `key`, or "" if there is none. The znode just before the key is the
+// same contender's second one (docs/internals/spec/recipes.md, 2.1).
+std::string contender_ahead(const tree::Tree& tree, std::string_view key, bool wants_first) {
+  std::int64_t lowest = wire::sequence_number(key).value_or(0) - 1;
+  std::string ahead;
+  tree.for_each_child_after(tree::parent_of(key), "", [&](const tree::ChildView& child) {
+    if (const std::int64_t number = wire::sequence_number(child.name).value_or(lowest); number < lowest) {
+      lowest = number;
+      ahead = child.name;
+    }
+    return wants_first || ahead.empty();
+  });
+  return ahead;
+}
+
+// Returns "" if it finds none. The search is bounded, and the recipe on a link then finds what it has missed.
+std::string place_of(const tree::Tree& tree, const StandingQuery& query) {
+  constexpr std::size_t looks_max = 2000;
+  const std::string prefix =
+      child_path(query.lock, "q_" + hex_digits(static_cast<std::uint64_t>(query.token.id)) + "_");
+  std::string key;
+  tree.for_each_ephemeral(SessionId{query.token.id}, [&, looks = std::size_t{0}](std::string_view path) mutable {
+    if (path.starts_with(prefix) && tree::parent_of(path) == query.lock &&
+        tree::name_of(path).contains(wire::lock_mark)) {
+      key = path;
+    }
+    return key.empty() && ++looks < looks_max;
+  });
+  return key;
+}
+
+// Returns the ACL of the lock's path, or of its nearest ancestor that exists. A contender in a path that it has created
+// with too narrow an ACL could never leave the queue, so that is refused.
+zk::Result<zk::Acl> inherited_lock_acl(const tree::Tree& tree, const Caller& caller, const std::string& lock) {
+  std::string nearest = "/";
+  for (std::size_t end = 0; end != std::string::npos;) {
+    end = lock.find('/', end + 1);
+    if (!tree.find(std::string_view(lock).substr(0, end))) {
+      break;
+    }
+    nearest = lock.substr(0, end);
+  }
+  const tree::AclId acl = tree.find(nearest).value_or(tree::ZnodeView{}).acl;
+  for (const std::int32_t permission : {tree::permission::read, tree::permission::remove}) {
+    if (nearest != lock && !caller.may(tree, lock, acl, permission)) {
+      return zk::error(zk::Code::no_auth, lock + ": this login could not read and delete its own znodes there");
+    }
+  }
+  return read_whole_acl(tree, caller, nearest);
+}
+
+Standing standing_in_queue(const tree::Tree& tree, const StandingQuery& query) {
+  Standing standing{.state = Standing::State::needs_link, .key = place_of(tree, query)};
+  if (standing.key.empty()) {
+    standing.acl = inherited_lock_acl(tree, query.caller, query.lock);
+    return standing;
+  }
+  const auto readable = [&](const std::string& path) {
+    const std::optional<tree::ZnodeView> znode = tree.find(path);
+    return znode && query.caller.may(tree, path, znode->acl, tree::permission::read) ? znode : std::nullopt;
+  };
+  const std::string ahead = contender_ahead(tree, standing.key, query.names_holder);
+  if (ahead.empty() || !readable(query.lock)) {
+    return standing;
+  }
+  standing.state = Standing::State::waiting;
+  if (query.names_holder) {
+    const std::optional<tree::ZnodeView> holder = readable(child_path(query.lock, ahead));
+    standing.holder = holder ? holder_text(holder->data, holder->stat.ephemeral_owner) : "another client";
+  }
+  return standing;
+}
+
+// One question, from its request to the leader until its last read barrier.
+struct StandingSearch {
+  void after_barrier(MainLoop& loop, bool is_fresh) {
+    using enum Standing::State;
+    replica::Replica& replica = loop.replica();
+    const tree::Session* const session = session_of(replica.tree(), query.token);
+    if (!is_fresh || !replica.is_complete() || (session != nullptr && !round)) {
+      done({.state = unknown});
+    } else if (session == nullptr) {
+      done({.state = ended});
+    } else if (session->is_revoked() || replica.logins().is_revoked(session->id)) {
+      done({.state = needs_link, .acl = zk::error(zk::Code::session_expired, "the session is revoked")});
+    } else if (!query.lock.empty()) {
+      done(standing_in_queue(replica.tree(), query));
+    } else if (replica.renewals().is_confirmed(session->id, *round)) {
+      done({.state = renewed, .timeout_ms = session->timeout_ms, .renewed_at = asked_at});
+    } else if (--barriers_left > 0) {
+      loop.await_fresh(/*by_lease=*/false, std::bind_front(&StandingSearch::after_barrier, *this));
+    } else {
+      done({.state = needs_link});
+    }
+  }
+
+  StandingQuery query;
+  std::function<void(Standing)> done;
+  MonoTime asked_at{};
+  // It is empty if this server has not known the session, which it may have yet to apply.
+  std::optional<replica::SessionRenewals::Round> round{};
+  // The leader's answer normally arrives before the first barrier passes. A leader of 0.6.0 sends none.
+  int barriers_left = 3;
+};
+
+}  // namespace
+
+void find_standing(MainLoop& loop, const Clock& clock, const StandingQuery& query, std::function<void(Standing)> done) {
+  replica::Replica& replica = loop.replica();
+  const MonoTime now = clock.now();
+  const MonoTime too_late = after_ms(replica.node().contact().last_contact(), leaderless_ms_max(query.token));
+  if (!replica.is_complete() || (loop.is_stale() && now >= too_late)) {
+    done({.state = Standing::State::cut_off});
+    return;
+  }
+  StandingSearch search{.query = query, .done = std::move(done), .asked_at = now};
+  if (const tree::Session* const session = session_of(replica.tree(), query.token)) {
+    search.round = session->is_revoked() ? replica::SessionRenewals::Round()
+                                         : replica.renewals().ask(session->id, query.caller.credentials(), now);
+  }
+  loop.await_fresh(/*by_lease=*/false, std::bind_front(&StandingSearch::after_barrier, std::move(search)));
+}
+
+bool is_still_waiting(const tree::Tree& tree, const std::string& key) {
+  return tree.find(key) && !contender_ahead(tree, key, /*wants_first=*/false).empty();
+}
+
+const tree::Session* session_of(const tree::Tree& tree, const SessionToken& token) {
+  tree::Password password{};
+  std::ranges::copy(token.password.substr(0, password.size()), password.begin());
+  const SessionId id{token.id};
+  return tree.sessions().password_matches(id, password) ? tree.sessions().find(id) : nullptr;
+}
+
+std::int64_t leaderless_ms_max(const SessionToken& token) {
+  return std::clamp(token.timeout_ms / 2, 1000, 5000);
+}
+
+std::string holder_text(std::string_view identifier, std::int64_t session) {
+  return fmt::format("'{}' (session {})", excerpt(identifier), hex_id(session));
+}
+
+}  // namespace quorate::api
