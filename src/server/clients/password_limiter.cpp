@@ -38,6 +38,11 @@ bool PasswordLimiter::has_room(const std::string& address, MonoTime now, std::in
   return fits;
 }
 
+bool PasswordLimiter::is_delayed(const std::string& address, MonoTime now) {
+  const std::lock_guard lock(mutex_);
+  return failures_.next_token(address, now) > now;
+}
+
 MonoTime PasswordLimiter::turn(const std::string& address, bool is_failure, MonoTime now) {
   const std::lock_guard lock(mutex_);
   return turn_under_lock(address, is_failure, now);

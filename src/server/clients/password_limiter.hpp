@@ -28,6 +28,8 @@ class PasswordLimiter {
 
   // Returns false if an attempt would wait longer than `wait_ms_max`. Refuse it then without checking its password.
   [[nodiscard]] bool has_room(const std::string& address, MonoTime now, std::int64_t wait_ms_max);
+  // Whether the address has spent its budget, so that its attempts wait or are refused.
+  [[nodiscard]] bool is_delayed(const std::string& address, MonoTime now);
   // Records an attempt that has_room() allowed, and returns when it may be answered. That is `now` while budget is
   // left.
   [[nodiscard]] MonoTime turn(const std::string& address, bool is_failure, MonoTime now);

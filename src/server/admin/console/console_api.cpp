@@ -106,7 +106,12 @@ void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
 }
 
 void ConsoleApi::identify(const Request& request, const ApiCall& call, const Handler& then) {
-  router_.authenticator().identify(request, with_caller(call, then));
+  if (const std::optional<std::string_view> token = call.parameter("session")) {
+    router_.authenticator().identify_in_session(request, *token, router_.api_host().service().token_logins(),
+                                                with_caller(call, then));
+  } else {
+    router_.authenticator().identify(request, with_caller(call, then));
+  }
 }
 
 Authenticator::Receiver ConsoleApi::with_caller(const ApiCall& call, const Handler& then) const {

@@ -1,6 +1,8 @@
 #include "server/admin/http/authenticator.hpp"
 
+#include <memory>
 #include <optional>
+#include <vector>
 
 #include "base/text.hpp"
 #include "dump/base64.hpp"
@@ -78,6 +80,34 @@ void Authenticator::identify(const net::http::Request& request, const Receiver& 
   } else {
     then(std::unexpected(HttpRefusal{401, "LoginExpired", "The login has ended. Log in again."}));
   }
+}
+
+void Authenticator::identify_in_session(const net::http::Request& request, std::string_view token,
+                                        api::TokenLogins& known, const Receiver& then) {
+  const auto [scheme, secret] = authorization_of(request);
+  const std::optional<std::string> basic = basic_secret_of(request);
+  if ((!basic && scheme != "digest" && scheme != "sasl") ||
+      !passwords_.is_delayed(request.peer_host, net::monotonic_now())) {
+    identify(request, then);
+    return;
+  }
+  std::vector<replica::VerifiedIdentity> claimed;
+  for (const std::string_view each : {"sasl", "digest"}) {
+    if (auto login = basic || scheme == each ? claimed_identity(config_, each, basic ? *basic : secret, request)
+                                             : std::nullopt) {
+      claimed.push_back(std::move(*login));
+    }
+  }
+  const auto kept = std::make_shared<const net::http::Request>(request);
+  known.recognize(token, std::move(claimed), [this, kept, then](std::optional<replica::VerifiedIdentity> login) {
+    if (login) {
+      then(rules_.vet({.ip = kept->peer_host,
+                       .identity = std::move(login),
+                       .has_client_certificate = rules_.has_client_certificate(*kept)}));
+    } else {
+      identify(*kept, then);
+    }
+  });
 }
 
 // HTTP Basic does not name a ZooKeeper scheme, so the password is tried for both SASL and digest, which counts as one

@@ -12,6 +12,7 @@
 #include "api/reads/loop_scans.hpp"
 #include "api/routes/caller.hpp"
 #include "api/routes/refusal.hpp"
+#include "api/sessions/token_logins.hpp"
 #include "net/http/message.hpp"
 #include "net/http/service.hpp"
 #include "server/admin/http/digest_lookups.hpp"
@@ -48,6 +49,9 @@ class Authenticator {
 
   // Identifies the caller by the Authorization header. Without one, the caller is anonymous.
   void identify(const net::http::Request& request, const Receiver& then);
+  // Like identify(), for a request that names a session. A password that this session already knows is not delayed.
+  void identify_in_session(const net::http::Request& request, std::string_view token, api::TokenLogins& known,
+                           const Receiver& then);
   // Identifies the caller by `secret`, which is "user:password", or by the request's certificate.
   void verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
               const Receiver& then);
