@@ -7,6 +7,7 @@ import json
 import re
 import subprocess
 import time
+import urllib.parse
 
 from harness import cases, manual, protocol, servers, waiting, web
 from harness.cases import check, same
@@ -101,6 +102,119 @@ def sessions(options):
         same(watcher.exists("/kept").error, 0, "the ephemeral")
         up.post("session/close", at=2, session=kept)
         same(watcher.exists("/kept").error, -101, "the ephemeral")
+
+
+def read(up, route, at=1):
+    return json.loads(web.get(up.port(at), f"/api/v1/{route}", {"Authorization": "digest " + up.ready["auth"]}).body)
+
+
+def user(up, name, path):
+    """Makes a subtree that only this user may change, and returns the login."""
+    client = up.client()
+    client.auth("digest", f"{name}:pw")
+    client.create(path, acl=[(31, "auth", ""), (1, "world", "anyone")])
+    return f"{name}:pw"
+
+
+def waiting_writes_nothing(options):
+    """W-204, W-304, W-502"""
+    with Fixture(options) as up:
+        holder, waiter = ({"session": up.session(), "path": "/l"} for _ in range(2))
+        held = up.post("lock/acquire", **holder)
+        up.post("lock/acquire", error="Locked", wait_ms=1, **waiter)
+        before = read(up, "znode?path=/&read_level=linearizable")["zxid"]
+        for at in (1, 2, 3) * 2:
+            check(up.post("session/keepalive", at=at, session=holder["session"])["lease_ms"] >= 26666, "the lease")
+            check("super@" in up.post("lock/acquire", at=at, error="Locked", wait_ms=50, **waiter)["message"], "who")
+        same(read(up, "znode?path=/&read_level=linearizable")["zxid"], before, "the last zxid")
+        apart = next(each for each in (1, 2, 3) if str(each) != read(up, "cluster")["leader"])
+        other = 1 + apart % 3
+        feed = POOL.submit(read, up, "changes?path=/quiet&wait_ms=30000", apart)
+        stranded = POOL.submit(up.post, "lock/acquire", at=apart, error="Unavailable", **waiter)
+        up.run("up", "cut", apart)
+        same((feed.result(25)["stale"], read(up, "subtree/export?path=/l", apart)["stale"]), (True, True), "stale")
+        stranded.result(25)
+        same(read(up, "subtree/export?path=/l&read_level=linearizable", apart)["error"], "Unavailable", "the export")
+        up.post("session/keepalive", at=apart, session=holder["session"], error="Unavailable")
+        turn = POOL.submit(up.post, "lock/acquire", at=other, **waiter)
+        up.post("lock/release", at=other, session=holder["session"], key=held["key"])
+        check(int(turn.result(25)["fence"], 16) > int(held["fence"], 16), "the fence")
+
+
+def keepalives_pass_caps_and_failed_logins(options):
+    """W-204, W-205"""
+    with Fixture(options, count=1) as up:
+        ann, _ = user(up, "ann", "/ann"), user(up, "bob", "/bob")
+        hers = up.session(auth=ann)
+        up.run("limit", "set", "--identity", "digest:ann", "--requests", "1")
+        create = {"session": hers, "path": "/ann/n", "mode": "sequential"}
+        writes = []
+
+        def is_capped():
+            writes.extend(POOL.submit(up.send, "znode/create", create, auth=ann) for _ in range(3))
+            return sum(not each.done() for each in writes) > 9
+        waiting.until(is_capped, 30, "the writes wait for the cap", 0.2)
+        for _ in range(12):
+            up.post("session/keepalive", auth=ann, session=hers)
+        check(not all(each.done() for each in writes), "the keep-alives have waited for the cap")
+        guesses = [POOL.submit(up.send, "session/open", {}, auth="bob:old") for _ in range(50)]
+        waiting.until(lambda: sum(each.done() for each in guesses) > 12, 30, "the guesses are slowed down")
+        up.post("session/keepalive", auth=ann, session=hers)
+        check(not all(each.done() for each in guesses), "the keep-alive has waited for the guesses")
+        up.post("session/keepalive", auth="ann:wrong", session=hers, error="AuthFailed")
+        check(sum(each.done() for each in guesses) > 45, "a session's token has let a guess pass the others")
+
+
+def locks_inherit_their_acl(options):
+    """W-305"""
+    with Fixture(options, count=1) as up:
+        ann, bob, stranger = user(up, "ann", "/ann"), user(up, "bob", "/bob"), up.client()
+        hers, his = {"auth": ann, "session": up.session(auth=ann)}, {"auth": bob, "session": up.session(auth=bob)}
+        key = up.post("lock/acquire", path="/ann/locks/l", **hers)["key"]
+        for path in ("/ann/locks", "/ann/locks/l", key):
+            same(read(up, f"acl?path={path}")["acl"], read(up, "acl?path=/ann")["acl"], f"the ACL of {path}")
+        same(stranger.call(2, protocol.path_and_number(key, -1)).error, -102, "a stranger's delete")
+        check('"acl": "open"' in up.post("lock/acquire", path="/ann/locks/l", error="NoAuth", **his)["message"], "how")
+        up.post("lock/acquire", path="/ann/shared", acl="open", **hers)
+        up.post("lock/acquire", path="/ann/shared", wait_ms=1, error="Locked", **his)
+        stranger.create("/inbox", acl=[(5, "world", "anyone")])
+        up.post("lock/acquire", path="/inbox/l", error="NoAuth", **his)
+        same(stranger.exists("/inbox/l").error, -101, "a lock that could never be released")
+
+
+def absence(options):
+    """W-101"""
+    def guarded(path):
+        return [{"op": "absent", "path": path}, {"op": "create", "path": "/n", "mode": "sequential"}]
+    with Fixture(options, count=1) as up, Fixture(options, "maxFeatureLevel=1", count=1) as pinned:
+        done = up.post("txn", operations=guarded("/a/b"))
+        check(done["results"][0]["op"] == "absent" and "absent" in done["warnings"][0], done)
+        failed = up.post("txn", error="NodeExists", operations=[{"op": "create", "path": "/a"}, *guarded("/a")])
+        same((failed["failed_operation"], up.client().exists("/a").error), (1, -101), "the failure")
+        up.post("txn", error="BadArguments", operations=[{"op": "absent", "path": "/a", "version": 0}])
+        check("maxFeatureLevel" in pinned.post("txn", error="Refused", operations=guarded("/a"))["message"], "why")
+
+
+def mirror_history_and_traffic(options):
+    """W-103, W-501"""
+    with Fixture(options, count=1) as up:
+        made = up.post("znode/create", path="/m", data="right")
+        for route in ("subtree/export", "children", "znode", "acl", "locks", "search"):
+            answer = read(up, f"{route}?path=/m" + "&text=x" * (route == "search"))
+            same((answer["zxid"], answer["stale"]), (made["zxid"], False), route)
+        up.post("znode/set", path="/m", data="wrong", version=-1)
+        up.post("znode/create", path="/m/order")
+        changes = read(up, f"changes?path=/m&recursive=true&zxid={made['zxid']}")["changes"]
+        same([each["path"] for each in changes], ["/m", "/m", "/m/order"], "the feed")
+        undo = read(up, "history?path=/m&recursive=true&entries=true")["rows"][1]["entry"]["undo"]
+        up.post("undo", plan=read(up, "undo/plan?" + urllib.parse.urlencode(undo))["plan"], **undo)
+        same((up.client().get("/m").body[0], up.client().exists("/m/order").error), (b"right", 0), "after the undo")
+        for _ in range(20):
+            read(up, "children?path=/m/order")
+        traffic = read(up, "traffic")
+        (row,) = (each for each in traffic["paths"] if each["path"] == "/m/order")
+        check(row["reads"] >= 10 and row["reply_bytes"] > 0, row)
+        check("0x0" not in (each["session"] for each in traffic["clients"]), traffic)
 
 
 def one_session_at_all_servers(options):
@@ -232,6 +346,8 @@ if __name__ == "__main__":
     given = servers.arguments(__doc__).parse_args()
     report = cases.Report(given.only)
     for case in (the_manual, transactions, races_for_a_czxid, sessions, one_session_at_all_servers, order_and_repeats,
-                 deleted_keys, a_cap_delays_only_its_subtree, waiters_are_bounded, logins_and_bad_input):
+                 deleted_keys, a_cap_delays_only_its_subtree, waiters_are_bounded, logins_and_bad_input,
+                 waiting_writes_nothing, keepalives_pass_caps_and_failed_logins, locks_inherit_their_acl, absence,
+                 mirror_history_and_traffic):
         report.run(case.__name__.replace("_", " "), case, given)
     report.finish()
