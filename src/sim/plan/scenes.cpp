@@ -321,7 +321,8 @@ void crash_ahead_of_disk(Scene& scene) {
   scene.add(Kind::slow_disk, 100, 400, slow, scene.part(scene.draw(5, 120)));
   scene.add(Kind::snapshot, scene.draw(150, 300), 0, slow);
   const Kind ending = endings.at(static_cast<std::size_t>(scene.draw(0, std::ssize(endings) - 1)));
-  scene.add(ending, scene.draw(200, 450), scene.draw(20, 200), slow);
+  const std::int64_t ends_at = scene.draw(200, 450);
+  scene.add(ending, ends_at, scene.draw(20, 200), slow, ending == Kind::bad_disk ? 1 : 0);
 }
 
 // For a fifth of the seeds, fills the plan with that scene and returns true.
