@@ -773,6 +773,10 @@ export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
         Locks: {
+            /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
+            zxid: string;
+            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            stale: boolean;
             locks: components["schemas"]["Lock"][];
             /**
              * Format: int64
@@ -781,8 +785,6 @@ export interface components {
             examined: number;
             /** @description False if a limit has cut the answer short. */
             complete: boolean;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
-            stale: boolean;
         };
         Lock: {
             path: string;
@@ -942,7 +944,7 @@ export interface components {
             new_sessions: number;
             /** Format: int64 */
             resumed_sessions: number;
-            /** @description The protocol's name, createSession, resumeSession, watchEvent or other. */
+            /** @description The protocol's name, a route, createSession, resumeSession, watchEvent or other. */
             operation: string;
         };
         ClientTraffic: {
@@ -2142,6 +2144,10 @@ export interface components {
             requests: number;
         };
         Dump: {
+            /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
+            zxid: string;
+            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            stale: boolean;
             format: string;
             /** Format: int64 */
             version: number;
@@ -2189,6 +2195,10 @@ export interface components {
             id: string;
         };
         WholeAcl: {
+            /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
+            zxid: string;
+            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            stale: boolean;
             stat: components["schemas"]["Stat"];
             acl: components["schemas"]["AclEntry"][];
         };
@@ -2293,6 +2303,10 @@ export interface components {
             path: string;
         };
         Matches: {
+            /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
+            zxid: string;
+            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            stale: boolean;
             matches: components["schemas"]["Match"][];
             /** Format: int64 */
             visited: number;
@@ -2305,6 +2319,10 @@ export interface components {
             in: "name" | "data";
         };
         Children: {
+            /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
+            zxid: string;
+            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            stale: boolean;
             /** Format: int64 */
             total: number;
             /** @description In byte order. */
@@ -2342,6 +2360,10 @@ export interface components {
              * @description The number of all entries.
              */
             acl_entries: number;
+            /** @description The answer shows all changes up to this one, so GET changes can go on from here. */
+            zxid: string;
+            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
+            stale: boolean;
             path: string;
             stat: components["schemas"]["Stat"];
             /**
@@ -2353,8 +2375,6 @@ export interface components {
             granted: ("read" | "write" | "create" | "delete" | "admin")[];
             /** @description It cannot be deleted. */
             protected: boolean;
-            /** @description The server has no leader or is catching up. False does not mean current; see read_level. */
-            stale: boolean;
             /**
              * Format: int64
              * @description The cluster's time, for comparison with the stat.
@@ -2798,10 +2818,10 @@ export interface operations {
                     /** @description They run in order. If one fails, none has any effect. */
                     operations: {
                         /**
-                         * @description A check fails unless the znode exists.
+                         * @description A check fails unless the znode exists, and absent fails if it does.
                          * @enum {string}
                          */
-                        op: "check" | "create" | "set" | "delete";
+                        op: "check" | "create" | "set" | "delete" | "absent";
                         /** @description The path of the znode. */
                         path: string;
                         /** @description The value as text. */
@@ -2956,6 +2976,12 @@ export interface operations {
                      * @default 30000
                      */
                     wait_ms?: number;
+                    /**
+                     * @description The ACL of the parent, one that allows everything to anyone, or one for the caller alone.
+                     * @default parent
+                     * @enum {string}
+                     */
+                    acl?: "parent" | "open" | "creator";
                 };
             };
         };
@@ -3187,6 +3213,8 @@ export interface operations {
                 path: string;
                 /** @description Leave out the ACLs. */
                 no_acl?: boolean;
+                /** @description How recent the answer must be. At level session it is whatever this server has applied. */
+                read_level?: "session" | "linearizable" | "lease";
             };
             header?: never;
             path?: never;
