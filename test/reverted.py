@@ -79,6 +79,43 @@ def a_survivor_without_weight(options):
     a_survivor_that_answers(options, 0)
 
 
+def an_observer_that_knows_better(options, voters=3):
+    """R-147. The voters wait, and the doctor goes on from the observer's data."""
+    settings = {**SETTINGS, "db.autocreate": "true", "standaloneEnabled": "false"}
+    with running(trio(options, settings, count=voters + 1, observers=[voters + 1])) as cluster:
+        *others, observer = cluster
+        synced(observer)
+        save(*others)
+        observer.wait_until_serving()
+        same(synced(observer).create("/owner", b"first").error, 0, "the write")
+        for server in others:
+            server.kill()
+            revert(server)
+        launch(*others)
+        check(others[0].logs(f"only server {observer.number} has the newest writes, and it is an observer", 60),
+              others[0].log_tail())
+        serves_nobody(others, 1)
+        Operator(options, cluster.members, observer.home, None).work(others[0])
+        all_have_the_write(cluster)
+
+
+def an_observer_of_a_sole_voter(options):
+    an_observer_that_knows_better(options, 1)
+
+
+def an_observer_that_is_silent(options):
+    """R-147. Neither a paused nor a dead observer keeps voters from starting."""
+    with running(trio(options, {**SETTINGS, "db.autocreate": "true"}, count=4, observers=[4])) as cluster:
+        *voters, observer = cluster
+        same(synced(observer).create("/owner", b"first").error, 0, "the write")
+        for silence in (observer.pause, observer.kill):
+            silence()
+            for server in voters:
+                server.kill()
+            launch(*voters)
+            all_have_the_write(voters)
+
+
 def a_late_survivor(options):
     """R-141. The others use a term again, and compact their logs."""
     with guarded_cluster(options) as cluster:
@@ -199,7 +236,8 @@ def a_host_without_its_lines(options):
 
 
 if __name__ == "__main__":
-    CASES = (a_survivor_that_answers, a_survivor_without_weight, a_late_survivor, a_moved_directory,
+    CASES = (a_survivor_that_answers, a_survivor_without_weight, an_observer_that_knows_better,
+             an_observer_of_a_sole_voter, an_observer_that_is_silent, a_late_survivor, a_moved_directory,
              moved_directories, back_to_the_originals, back_to_the_originals_beside_the_leader,
              a_host_without_its_lines)
     run_together(servers.arguments(__doc__).parse_args(), [(each.__name__.replace("_", " "), each) for each in CASES])

@@ -14,7 +14,7 @@ run_packages=(g++ cmake make ninja-build pkg-config ccache
   zlib1g-dev libsnappy-dev libpcre2-dev
   libsasl2-dev libsasl2-modules libsasl2-modules-gssapi-mit libkrb5-dev
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
-quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs)
+quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs rsync)
 site_packages=(git mkdocs mkdocs-material python3-markdown-it python3-pygments)
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev

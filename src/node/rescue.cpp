@@ -54,6 +54,7 @@ void hand_to_rescuer(raft::Recovered& log, formats::SnapshotHeader& header) {
   // Clear the doubts about lost entries, because no other server is left to restore them.
   log.may_lack_last = false;
   log.loss.reset();
+  log.awaits_vote_floor = false;  // The rescuer has no peers to ask.
 }
 
 // The node gets only one tick, because further ticks would make it continue the old cluster's membership changes. It

@@ -29,6 +29,12 @@ Core::Core(Config config, Recovered recovered, Blob noop_payload, Prng prng) : s
   if (recovered.loss) {
     repairer_.begin(std::move(*recovered.loss));
   }
+  const auto has_run = [this](const Member& member) { return member.id != self() && !is_awaited(member); };
+  if (recovered.awaits_vote_floor && state_.electorate.is_alone(self()) &&
+      std::ranges::any_of(configuration().members, has_run)) {
+    is_start_held_ = true;
+    state_.vote_floor = unbounded;
+  }
   election_.campaign_if_alone();
 }
 
@@ -70,6 +76,12 @@ void Core::tick(MonoTime now) {
   state_.now = now;
   timer_.tick(passed_us);
   doubt_.tick(passed_us);
+  if (is_start_held_ && state_.log.last() >= state_.vote_floor) [[unlikely]] {
+    is_start_held_ = false;
+    if (role() == Role::follower && leader() == NodeId{}) {
+      election_.campaign_if_alone();
+    }
+  }
   switch (role()) {
     case Role::follower:
       tick_follower();

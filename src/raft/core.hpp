@@ -271,6 +271,7 @@ class Core {
   Repairer repairer_{state_, outbox_, roles_, follower_log_, apply_queue_, repair_, doubt_, incoming_, stickiness_};
   SnapshotReceiver snapshot_receiver_{state_,       disk_,     outbox_, roles_,  follower_log_, append_receiver_,
                                       apply_queue_, incoming_, doubt_,  repair_, repairer_};
+  bool is_start_held_ = false;  // This sole voter has yet to elect itself, because it waits for its learners.
 };
 
 }  // namespace quorate::raft

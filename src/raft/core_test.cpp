@@ -47,6 +47,20 @@ struct Serving {
   }
 };
 
+TEST(Core, a_sole_voter_with_a_learner_waits_for_its_vote_floor) {
+  Recovered recovered = fresh();
+  recovered.awaits_vote_floor = true;
+  recovered.configuration.members.push_back({.id = NodeId{2}, .role = MemberRole::learner});
+  EXPECT_EQ(make_core(recovered).role(), Role::leader) << "this learner has never run";
+  recovered.configuration.members.back().incarnation_high = 1;
+  Core core = make_core(recovered);
+  core.tick(MonoTime{1});
+  EXPECT_EQ(core.role(), Role::follower);
+  core.set_vote_floor({});
+  core.tick(MonoTime{2});
+  EXPECT_EQ(core.role(), Role::leader);
+}
+
 TEST(Core, each_start_leads_a_new_term_and_votes_for_itself_durably) {
   Recovered recovered = fresh();
   recovered.hard_state = HardState{.term = Term{4}, .vote = NodeId{1}};

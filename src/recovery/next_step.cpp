@@ -255,7 +255,8 @@ std::vector<NodeId> Diagnosis::find_copies_to_trust() const {
              : std::vector<NodeId>();
 }
 
-// Whether a damaged or weightless voter runs, and is ahead of all that may lead. They then elect nobody.
+// Whether an observer or a damaged or weightless voter runs, and is ahead of all that may lead. They then elect nobody
+//
 bool Diagnosis::is_outvoting_barred() const {
   const QuorumSystem quorums = voter_sets_.front().quorums();
   if (quorums.voters.size() > raft::voters_max) {
@@ -263,7 +264,7 @@ bool Diagnosis::is_outvoting_barred() const {
   }
   const raft::VoterSet voters(quorums.voters, quorums.groups);
   return std::ranges::any_of(rows_, [&](const ServerRow& holder) {
-    return holder.is_running() && holder.directory == Directory::own && voters.contains(holder.server) &&
+    return holder.is_running() && holder.directory == Directory::own &&
            std::ranges::none_of(rows_, [&](const ServerRow& row) {
              return voters.has_weight(row.server) && row.is_running() && is_member(row) && row.damage == Damage::none &&
                     covers(row.end, holder.end);

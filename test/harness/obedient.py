@@ -24,10 +24,14 @@ class Operator:
         self.announced = None  # A step has said that it loses the writes after this zxid.
         self.transcript = ""
         (folder / "quorate").symlink_to(os.path.abspath(options.quorate))
+        # All servers are on this machine, so rsync gets a remote shell that drops the host and runs the command here.
+        (folder / "local-shell").write_text('#!/bin/sh\nshift\nexec sh -c "$*"\n')
+        (folder / "local-shell").chmod(0o755)
 
     def shell(self, command):
+        settings = {"PATH": f"{self.folder}:{os.environ['PATH']}", "RSYNC_RSH": str(self.folder / "local-shell")}
         done = subprocess.run(command, shell=True, cwd=self.folder, capture_output=True, text=True, timeout=60,
-                              env={**os.environ, "PATH": f"{self.folder}:{os.environ['PATH']}"}, check=False)
+                              env={**os.environ, **settings}, check=False)
         self.transcript += f"$ {command}\n{done.stdout}{done.stderr}"
         check(done.returncode in (0, 26, 27), f"a printed command exits with {done.returncode}")
         return done.stdout

@@ -35,6 +35,20 @@ bool is_commit_notice(const formats::PeerEnvelope& envelope) {
   return append != nullptr && append->sequence == 0;
 }
 
+std::string describe_holder(NodeId holder, const raft::Configuration& configuration) {
+  if (raft::is_voter(configuration, holder)) {
+    return fmt::format(
+        "no leader can be elected, because only server {} has the newest writes, and it has no weight. Run quorate "
+        "doctor",
+        raw(holder));
+  }
+  return fmt::format(
+      "no leader can be elected, because only server {0} has the newest writes, and it is an observer. The voters that "
+      "run lack committed writes, so their disks may have gone back in time. Keep server {0} running, because they "
+      "would otherwise go on without those writes. Start any other voter, and run quorate doctor",
+      raw(holder));
+}
+
 paxos::FoundingState member_of(const paxos::Cluster& cluster) {
   paxos::FoundingState state;
   state.cluster = cluster;
@@ -346,9 +360,7 @@ void PeerService::tell_withheld_vote(MonoTime now) {
     warn_of_vote_ = after_ms(now, difference_patience_ms);
     options_.logger.warning(
         awaited.empty()
-            ? fmt::format("no leader can be elected, because only server {} has the newest writes, and it "
-                          "has no weight. Run quorate doctor",
-                          raw(verdict.holder))
+            ? describe_holder(verdict.holder, node_.core().configuration())
             : fmt::format(
                   "this server does not vote, because its data directory is a copy, and {} may "
                   "have later writes. Start all servers, with 0.6.0 or later. If you cannot, but the directory was "

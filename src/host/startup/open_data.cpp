@@ -326,6 +326,7 @@ Started<void> StartDriver::open_log(storage::Plan plan) {
   }
   node::StoredLog stored = stored_log(*directory_, cluster, recovery);
   stored.log.is_copy = directory_->is_doubted_copy();
+  stored.log.awaits_vote_floor = !options_.cluster.is_alone();
   stored.lineage = storage::read_lineage(*directory_);
   stored.is_forming = *awaits_voters;
   opened_ = OpenedData{.directory = std::move(directory_),

@@ -257,7 +257,7 @@ void HistoryGate::call_roll(std::int64_t passed_us) {
         answers[id] = peer.standing && is_recent(peer.heard) ? &*peer.standing : nullptr;
       }
     }
-    verdict_ = roll_call_.judge(answers, core_.doubts_copy(), passed_us);
+    verdict_ = roll_call_.judge(answers, core_.configuration(), core_.doubts_copy(), passed_us);
     if (is_superseded_ || (core_.config().has_leases && roll_call_.age_us() < promise_us_max)) {
       verdict_.floor = raft::unbounded;
     }

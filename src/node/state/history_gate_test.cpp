@@ -172,6 +172,94 @@ TEST_F(Gate, a_voter_that_comes_and_goes_does_not_renew_its_wait) {  // R-142
   }
 }
 
+// Server 4 is an observer, which is not connected at first.
+class GateWithObserver : public Gate {
+ protected:
+  void start_with(std::size_t voters) {
+    disk.configuration.members.resize(voters);
+    disk.configuration.members.push_back({.id = NodeId{4}, .incarnation_high = 4, .role = raft::MemberRole::learner});
+    disk.awaits_vote_floor = true;
+    start();
+    observer = same;
+    observer.may_lead = false;
+    for (std::uint64_t id = 2; id <= voters; ++id) {
+      answers[id] = same;
+    }
+  }
+
+  formats::Standing observer;
+};
+
+TEST_F(GateWithObserver, its_committed_position_is_not_outvoted) {
+  start_with(3);
+  observer.commit = observer.last = at(1, 5);
+  answers[4] = observer;
+  run(300);
+  EXPECT_EQ(core->vote_floor(), at(1, 5));
+  EXPECT_EQ(core->role(), raft::Role::follower);
+  EXPECT_EQ(gate->roll_call().holder, NodeId{4});
+  answers[3].last = at(1, 5);
+  run(1);
+  EXPECT_EQ(gate->roll_call().holder, NodeId{}) << "server 3 can be elected";
+}
+
+TEST_F(GateWithObserver, one_that_joined_in_the_lost_entries_is_heard_too) {
+  start_with(3);
+  observer.commit = observer.last = at(1, 5);
+  answers[5] = observer;
+  run(30);
+  EXPECT_EQ(gate->roll_call().holder, NodeId{5});
+}
+
+TEST_F(GateWithObserver, its_uncommitted_entries_delay_nothing) {
+  start_with(3);
+  observer.last = at(1, 5);
+  answers[4] = observer;
+  run(1);
+  EXPECT_EQ(core->vote_floor(), at(1, 2));
+}
+
+TEST_F(GateWithObserver, a_dead_or_slow_one_is_awaited_as_long_as_a_voter) {
+  start_with(3);
+  run(4);
+  EXPECT_EQ(core->vote_floor(), raft::unbounded);
+  run(1);
+  EXPECT_EQ(core->vote_floor(), at(1, 2));
+  gate->connected(NodeId{4}, true);
+  run(9);
+  EXPECT_EQ(core->vote_floor(), raft::unbounded);
+  run(1);
+  EXPECT_EQ(core->vote_floor(), at(1, 2));
+  gate->disconnected(NodeId{4});
+  gate->connected(NodeId{4}, true);
+  run(1);
+  EXPECT_EQ(core->vote_floor(), at(1, 2)) << "a new connection does not renew the wait";
+}
+
+TEST_F(GateWithObserver, a_server_that_has_caught_up_never_waits_for_it) {
+  start_with(3);
+  gate->connected(NodeId{4}, true);
+  (void)gate->tick(now, true);
+  run(1);
+  EXPECT_EQ(core->vote_floor(), raft::LogId{});
+}
+
+TEST_F(GateWithObserver, a_sole_voter_hears_it_first) {
+  start_with(1);
+  observer.commit = observer.last = at(1, 5);
+  answers[4] = observer;
+  run(300);
+  EXPECT_EQ(core->role(), raft::Role::follower);
+  EXPECT_EQ(gate->roll_call().holder, NodeId{4});
+}
+
+TEST_F(GateWithObserver, a_sole_voter_leads_as_soon_as_it_has_the_answer) {
+  start_with(1);
+  answers[4] = observer;
+  run(2);
+  EXPECT_EQ(core->role(), raft::Role::leader);
+}
+
 TEST_F(Gate, a_superseded_directory_does_not_vote) {
   answers = {{2, same}, {3, same}};
   gate->note_superseded();

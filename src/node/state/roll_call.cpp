@@ -69,14 +69,16 @@ NodeId find_holder(const RollCall::Answers& answers, raft::LogId floor) {
 
 }  // namespace
 
-RollCall::Verdict RollCall::judge(const Answers& answers, bool is_copy, std::int64_t passed_us) {
+RollCall::Verdict RollCall::judge(const Answers& answers, const raft::Configuration& logged, bool is_copy,
+                                  std::int64_t passed_us) {
   age_us_ += passed_us;
   std::set<NodeId> voters;
   for (const QuorumSystem& set : newest_voters(answers)) {
     voters.insert(set.voters.begin(), set.voters.end());
   }
   const bool has_quorum = has_any_quorum(answers);
-  Verdict verdict{.awaited = is_copy ? find_awaited(answers, voters) : std::vector<NodeId>()};
+  Verdict verdict{.floor = bound_of_observers(answers, logged, voters, passed_us),
+                  .awaited = is_copy ? find_awaited(answers, voters) : std::vector<NodeId>()};
   for (const NodeId id : voters) {
     verdict.floor = std::max(verdict.floor, bound_of(id, answers, has_quorum, passed_us));
     if (const formats::Standing* const answer = answer_in(answers, id); is_copy && answer != nullptr) {
@@ -87,18 +89,44 @@ RollCall::Verdict RollCall::judge(const Answers& answers, bool is_copy, std::int
   return verdict;
 }
 
-raft::LogId RollCall::bound_of(NodeId id, const Answers& answers, bool has_quorum, std::int64_t passed_us) {
+bool RollCall::waits_for(NodeId id, const Answers& answers, std::int64_t passed_us) {
   if (!answers.contains(id)) {
-    return age_us_ < election_us_ / 2 ? raft::unbounded : raft::LogId{};
+    return age_us_ < election_us_ / 2;
   }
-  Voter& voter = voters_[id];
-  const formats::Standing* const answer = answers.at(id);
+  if (answers.at(id) != nullptr) {
+    return false;
+  }
+  Timers& timers = timers_[id];
+  timers.unanswered_us += passed_us;
+  return timers.unanswered_us < election_us_;
+}
+
+raft::LogId RollCall::bound_of(NodeId id, const Answers& answers, bool has_quorum, std::int64_t passed_us) {
+  const formats::Standing* const answer = answer_in(answers, id);
   if (answer == nullptr) {
-    voter.unanswered_us += passed_us;
-    return voter.unanswered_us < election_us_ ? raft::unbounded : raft::LogId{};
+    return waits_for(id, answers, passed_us) ? raft::unbounded : raft::LogId{};
   }
-  voter.preferred_us += has_quorum ? passed_us : 0;
-  return answer->may_lead && voter.preferred_us < preferred_timeouts * election_us_ ? answer->last : answer->commit;
+  Timers& timers = timers_[id];
+  timers.preferred_us += has_quorum ? passed_us : 0;
+  return answer->may_lead && timers.preferred_us < preferred_timeouts * election_us_ ? answer->last : answer->commit;
+}
+
+// An observer's last position does not count, because it may end in entries that no voter has kept. An answer counts
+// even if this server's log does not list its sender, which may have joined in the entries that were lost.
+raft::LogId RollCall::bound_of_observers(const Answers& answers, const raft::Configuration& logged,
+                                         const std::set<NodeId>& voters, std::int64_t passed_us) {
+  raft::LogId bound;
+  for (const auto& [id, answer] : answers) {
+    if (answer != nullptr && !voters.contains(id)) {
+      bound = std::max(bound, answer->commit);
+    }
+  }
+  for (const raft::Member& member : logged.members) {
+    if (!voters.contains(member.id) && !raft::is_awaited(member) && waits_for(member.id, answers, passed_us)) {
+      bound = raft::unbounded;
+    }
+  }
+  return bound;
 }
 
 }  // namespace quorate::node

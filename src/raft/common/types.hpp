@@ -57,6 +57,9 @@ struct Recovered {
   bool may_lack_last = false;
   std::optional<Loss> loss = {};
   bool is_copy = false;  // The files are a copy, and may be much older than the original.
+  // The host asks the other members for their positions, and then calls Core::set_vote_floor(). Until then, a sole
+  // voter with learners does not elect itself.
+  bool awaits_vote_floor = false;
 };
 
 enum class Role : std::uint8_t { follower, candidate, leader };
