@@ -55,7 +55,7 @@ def cluster_round_trip(options):
         leader = cluster.leader()
         follower, other = cluster.followers(leader)
         file = leader.home / "backup"
-        client = protocol.opened(leader.port, 30000)
+        client = protocol.opened(leader.port, 40000)
         large = [secrets.token_bytes(900_000) for _ in range(6)]
         for number, data in enumerate(large):
             same(client.create(f"/large{number}", data).error, 0, "create")
@@ -102,7 +102,7 @@ def cluster_round_trip(options):
         reader = synced(other)
         same([reader.get(f"/large{number}").body[0] for number in range(6)] == large, True, "the data is restored")
         same(reader.get("/large0").body[1], stat, "a stat")
-        same([reader.exists(path).error for path in ("/ephemeral", "/later")], [-101, -101], "what is not restored")
+        same([reader.exists(path).error for path in ("/ephemeral", "/later")], [0, -101], "a lock and a later write")
         writer.acknowledged, writer.register_acknowledged = acknowledged, register
         writer.verify(reader, reader.children("/load").body[0])
         same(reader.create("/new").error, 0, "create")

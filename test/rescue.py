@@ -7,8 +7,9 @@ What the command says about loss is held against what clients were told, write b
 import re
 import shutil
 import subprocess
+import time
 
-from harness import cases, protocol, servers, waiting
+from harness import cases, protocol, servers, waiting, web
 from harness.cases import check
 from harness.cluster import Cluster, role, synced
 from harness.segments import flip_a_bit, newest_segment, records
@@ -99,7 +100,7 @@ class Drill:
         for zxid, path in self.written.items():
             cases.same(path in names, zxid <= self.last_kept, f"{path} of zxid {zxid:x} is there; kept up to {self.last_kept:x}")
         check(any(path.startswith("/lost") and path not in names for path in self.written.values()), "nothing was lost: no drill")
-        check("/lock" not in names, "an ephemeral outlived its session")
+        check("/lock" in names, "the lock is free while its holder may still work")
         reply = reader.create("/afterwards", b"x")
         check(reply.zxid > max(self.written), f"zxid {reply.zxid:x} was given before")
         reader.close_session()
@@ -168,6 +169,40 @@ def repaired(options):
             each.destroy()
 
 
+def locks_pass_on_late(options):
+    """R-439. Each lock stays for its holder's timeout, and nobody takes their expiry for a fault of the clients."""
+    timeouts = {"/short": 2, "/middle": 4, "/long": 6}
+    server = web.with_admin(servers.tested(options, {"tickTime": "200", "maxSessionTimeout": "30000"})).start()
+    try:
+        idle = protocol.opened(server.port, 30000)
+        holders = {path: protocol.opened(server.port, 1000 * seconds) for path, seconds in reversed(timeouts.items())}
+        for path, holder in holders.items():
+            cases.same(holder.create(path, flags=1).error, 0, "a lock")
+        server.kill()
+
+        def run(*words):
+            return subprocess.run([options.quorate, *map(str, words)], capture_output=True, text=True, timeout=60).stdout
+
+        said = run("rescue", server.data, server.data, "--set-aside", "--yes")
+        for words in ("3 ephemeral znodes stay", "up to 6 s", "old cluster has stopped", "keep clients away for 60 s"):
+            check(words in said, said)
+        began = time.monotonic()
+        second = protocol.opened(server.start().port, 30000)
+        for session in (each.session for each in (idle, *holders.values())):
+            resumed = protocol.Connection(server.port).connect(30000, session.id, session.password)
+            cases.same(resumed.timeout, 0, "the timeout of an old session")
+        for path, seconds in timeouts.items():
+            waiting.until(lambda path=path: second.create(path, flags=1).error == 0, 60, "the lock passes on")
+            check(time.monotonic() - began >= seconds, f"{path} passed on before its timeout")
+        admin = ("--admin", f"127.0.0.1:{server.admin_port}")
+        said = run("why", "session", hex(holders["/long"].session.id), *admin)
+        check("before a recovery" in " ".join(said.split()), said)
+        said = run("doctor", "--json", *admin)
+        check("findings" in said and "expiring_sessions" not in said, said)
+    finally:
+        server.destroy()
+
+
 def put_back(options):
     """Two disks come back as they were hours ago: who still has what was acknowledged since stops with a word, and its data can be read."""
     cluster = Cluster(options)
@@ -229,6 +264,7 @@ def main():
         if not report.run(name, case, before_failure=drill.cluster.log_tails):
             break
     drill.cluster.destroy()
+    report.run("locks pass on after their timeouts", locks_pass_on_late, options)
     report.run("disks that were put back", put_back, options)
     report.run("a repaired server gets others", repaired, options)
     report.finish()

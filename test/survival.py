@@ -90,7 +90,7 @@ class Source:
                  "Sequence counters": int(client.create("/app/n", flags=2).body[0][-10:]) >= 2,
                  "ACLs": client.call(protocol.OPCODES["getACL"], protocol.buffer("/app/private")).body[0] == ACL,
                  "Quotas": "count=77" in str(client.get("/zookeeper/quota/app/zookeeper_limits").body),
-                 "Sessions": resumed.timeout > 0,
+                 "Sessions": resumed.timeout > 0, "Ephemeral znodes": client.exists("/lock").error == 0,
                  "Grants": "/team" in rules and "/closed" in rules,
                  "Revocations": "sasl:gone" in rules, "Operators": "sasl:deputy" in rules,
                  "Caps": is_quorate and "/capped" in self.run("limit", "list", server=server),
@@ -154,9 +154,9 @@ class Source:
         done = subprocess.run([self.options.quorate, "dump", "/", *SUPER, *at(self.first)], capture_output=True,
                               text=True, check=True)
         server = self.serve("loaded")
-        subprocess.run([self.options.quorate, "load", "/", *SUPER, *at(server)], input=done.stdout, text=True,
-                       capture_output=True, check=True)
-        return server, done.stderr
+        loaded = subprocess.run([self.options.quorate, "load", "/", *SUPER, *at(server)], input=done.stdout, text=True,
+                                capture_output=True, check=True)
+        return server, done.stderr + loaded.stderr
 
     def export(self):
         said = quorate(self.options, "export", self.home / "whole", self.home / "exported")

@@ -22,7 +22,7 @@ tree::Status put_image(tree::Tree& tree, std::string_view path, const zk::ZnodeI
   return tree.put_back(path, {.data = image.is_null ? null_bytes : ByteView(image.data),
                               .acl = acl,
                               .kind = static_cast<tree::ZnodeKind>(image.kind),
-                              .owner_or_ttl = image.ttl_ms,
+                              .owner_or_ttl = is_ephemeral_image(&image) ? image.ephemeral_owner : image.ttl_ms,
                               .czxid = Zxid{image.czxid},
                               .mzxid = Zxid{image.mzxid},
                               .ctime = WallTime{image.ctime},
@@ -30,6 +30,13 @@ tree::Status put_image(tree::Tree& tree, std::string_view path, const zk::ZnodeI
                               .version = image.version,
                               .aversion = image.aversion,
                               .counter = counter});
+}
+
+// Returns whether the tree now has the session of this ephemeral znode.
+bool add_owner(tree::Tree& tree, const zk::ZnodeImage& image, std::int32_t timeout_ms) {
+  const SessionId id{image.ephemeral_owner};
+  return tree.sessions().find(id) != nullptr ||
+         tree.put_back_session({.id = id, .timeout_ms = -timeout_ms, .generation = 1}) == tree::Status::ok;
 }
 
 std::unexpected<Error> misfit(std::string_view path) {
@@ -75,15 +82,15 @@ Subtree subtree_of(const tree::Tree& tree, std::string_view top) {
   return subtree;
 }
 
-Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction direction) {
+Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction direction,
+                       std::int32_t session_timeout_ms) {
   const auto target_of = [direction](const NetChange& net) {
-    const std::optional<zk::ZnodeImage>& image = direction == Direction::back ? net.before : net.after;
-    return image && image->kind != zk::ZnodeKind::ephemeral ? &*image : nullptr;
+    return address_of(direction == Direction::back ? net.before : net.after);
   };
   for (const auto& [path, net] : std::views::reverse(changes.paths())) {
     const bool exists = (direction == Direction::back ? net.after : net.before).has_value();
     // The journal does not record updates of quota statistics, so that znode is re-created to recompute them.
-    const bool must_go = target_of(net) == nullptr ||
+    const bool must_go = target_of(net) == nullptr || is_ephemeral_image(target_of(net)) ||
                          (is_within(path, tree::quota_root_path) && tree::name_of(path) == tree::quota_stats_name);
     if (exists != tree.find(path).has_value() || (exists && must_go && tree.take_out(path) != tree::Status::ok)) {
       return misfit(path);
@@ -91,6 +98,9 @@ Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction di
   }
   for (const auto& [path, net] : changes.paths()) {
     const zk::ZnodeImage* target = target_of(net);
+    if (is_ephemeral_image(target) && !add_owner(tree, *target, session_timeout_ms)) {
+      return misfit(path);
+    }
     if (target != nullptr && path != tree::members_path &&
         put_image(tree, path, *target, net.highest_counter) != tree::Status::ok) {
       return misfit(path);
@@ -98,7 +108,7 @@ Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction di
   }
   for (const auto& [path, counters] : changes.counters()) {
     const std::optional<tree::ZnodeState> state = tree.state_of(path);
-    if (state && state->counter < counters.after &&
+    if (state && state->kind != tree::ZnodeKind::ephemeral && state->counter < counters.after &&
         put_image(tree, path, image_of_state(*state), counters.after) != tree::Status::ok) {
       return misfit(path);
     }

@@ -2,6 +2,7 @@
 
 // Converts between a whole tree, such as that of a backup, and the history's znode images.
 
+#include <cstdint>
 #include <string_view>
 
 #include "base/result.hpp"
@@ -22,9 +23,10 @@ enum class Direction : std::uint8_t {
 };
 
 // Applies or reverts the changes on an offline tree (H-507). The changes must cover the whole tree, whose zxid must be
-// at least that of the last change. Changed ephemeral znodes are left out, because a restore ends all sessions. The
-// member list is not touched, and sequence counters are never lowered. Fails with `corrupt` if the changes do not match
-// the tree, which is then unusable.
-Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction direction);
+// at least that of the last change. A journal does not record sessions, so if the tree lacks an ephemeral znode's
+// session, it gets a revoked one with `session_timeout_ms`. The member list is not touched, and sequence
+// counters are never lowered. Fails with `corrupt` if the changes do not match the tree, which is then unusable.
+Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction direction,
+                       std::int32_t session_timeout_ms);
 
 }  // namespace quorate::history

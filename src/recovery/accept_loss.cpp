@@ -40,7 +40,7 @@ std::string describe_acceptance(NodeId self, Index kept, Index ceiling, const st
   }
   return text +
          fmt::format(
-             "closed: all sessions and their ephemeral znodes; new zxids lie above all lost ones\n"
+             "closed: all sessions; new zxids lie above all lost ones\n"
              "next: a new cluster starts from this data once a majority of the listed voters{} runs. Each member "
              "keeps its old data in damaged/ and resyncs, and so does an absent one when it returns\n"
              "risk: a change of members among the lost entries may have left no trace here. If there was one, "

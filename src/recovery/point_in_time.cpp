@@ -10,6 +10,7 @@
 #include "journal/corrections_file.hpp"
 #include "journal/journal.hpp"
 #include "recovery/journal_rules.hpp"
+#include "replica/survivor.hpp"
 #include "tree/access/access_table.hpp"
 
 namespace quorate::recovery {
@@ -148,7 +149,8 @@ Result<ReachedPoint> move_to_point(const Environment& environment, replica::Rest
     backup.log.time = backup.tree.last_time();
   }
   const history::Direction direction = wanted < own ? history::Direction::back : history::Direction::forward;
-  if (const Result<void> moved = history::move_tree(backup.tree, *changes, direction); !moved) {
+  const std::int32_t timeout_ms = replica::assumed_session_timeout_ms(backup.tree);
+  if (const Result<void> moved = history::move_tree(backup.tree, *changes, direction, timeout_ms); !moved) {
     return std::unexpected(moved.error());
   }
   const Result<std::string> warnings = move_rules(journal, backup.tree, own, wanted);

@@ -24,8 +24,7 @@ constexpr const char* finished_text =
     "done\naccess: changes of rules that came after this data are lost; check quorate access list\n";
 
 std::string describe_closed(std::size_t sessions) {
-  return fmt::format("closed: {} sessions and their ephemeral znodes; their clients must create new sessions\n",
-                     sessions);
+  return fmt::format("closed: {} sessions; their clients must create new sessions\n", sessions);
 }
 
 std::string describe_next(const TargetOptions& to, NodeId node) {

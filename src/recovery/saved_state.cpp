@@ -1,5 +1,6 @@
 #include "recovery/saved_state.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 
 #include "base/checksum.hpp"
@@ -36,6 +37,32 @@ Result<void> apply_log(const Environment& environment, replica::Restored& restor
   header.zxid_base = Zxid{raw(header.zxid_base) - static_cast<std::int64_t>(raw(header.point.index) - raw(last.index))};
   restored = state_of_snapshot(std::move(header), std::move(tree)).restored;
   return {};
+}
+
+int whole_seconds(std::int32_t milliseconds) {
+  return milliseconds / 1000 + (milliseconds % 1000 > 0 ? 1 : 0);
+}
+
+// Says how long locks stay with their holders, and what protects the locks that the data does not show.
+std::string describe_locks(const replica::Survivor& survivor) {
+  const tree::Tree& tree = survivor.tree();
+  std::int32_t longest_ms = 0;
+  tree.sessions().for_each([&](const tree::Session& each) {
+    longest_ms = std::max(longest_ms, tree.ephemeral_count(each.id) > 0 ? each.expiry_ms() : 0);
+  });
+  const std::string kept =
+      tree.ephemeral_count() == 0
+          ? "this data has no ephemeral znodes"
+          : fmt::format(
+                "{} ephemeral znodes stay for their session timeouts (up to {} s), counted from the new cluster's "
+                "first "
+                "leader, so that no lock passes on while its holder may still work. This assumes that the old cluster "
+                "has stopped serving by then",
+                tree.ephemeral_count(), whole_seconds(longest_ms));
+  return fmt::format(
+      "locks: {}\nclients: lost writes may have granted locks that this data does not show. Once the old cluster has "
+      "stopped serving, keep clients away for {} s, or for its maxSessionTimeout if that is longer\n",
+      kept, whole_seconds(survivor.session_timeout_ms()));
 }
 
 }  // namespace
@@ -124,12 +151,14 @@ std::string describe_longer_journal(const storage::DataDirectory& directory, con
 }
 
 std::string describe_kept_state(replica::Survivor& survivor, std::uint64_t zxid) {
-  return fmt::format(
-      "access: {} rules of quorate access are kept. Grants, closed paths, operators and revocations that came after "
-      "zxid 0x{:x} are lost, and so are removals; repeat those changes\n"
-      "cluster: it starts at feature level {}, and takes its members, groups and weights from the configuration "
-      "files\n",
-      survivor.tree().access().size(), zxid, survivor.node().state().feature_level());
+  return describe_locks(survivor) +
+         fmt::format(
+             "access: {} rules of quorate access are kept. Grants, closed paths, operators and revocations that came "
+             "after "
+             "zxid 0x{:x} are lost, and so are removals; repeat those changes\n"
+             "cluster: it starts at feature level {}, and takes its members, groups and weights from the configuration "
+             "files\n",
+             survivor.tree().access().size(), zxid, survivor.node().state().feature_level());
 }
 
 }  // namespace quorate::recovery

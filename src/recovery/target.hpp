@@ -1,8 +1,8 @@
 #pragma once
 
 // Target is the data directory into which `restore`, `rescue` or `repair` writes the first state of a new cluster. All
-// three get the same guarantees from it: every session ends, no zxid is used again, no old data is deleted, and
-// an interrupted command can be run again.
+// three get the same guarantees from it: no session can be resumed, no zxid is used again, no old data is
+// deleted, and an interrupted command can be run again.
 
 #include <string>
 

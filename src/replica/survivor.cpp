@@ -1,5 +1,6 @@
 #include "replica/survivor.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@ namespace quorate::replica {
 namespace {
 
 constexpr std::size_t entries_a_step = 8192;
+constexpr std::int32_t default_max_session_timeout_ms = 60'000;  // That is 20 times the default tickTime.
 
 ReplicaConfig survivor_config(Prng prng) {
   ReplicaConfig config;
@@ -28,6 +30,18 @@ Restored for_rescuer(Restored restored) {
   return restored;
 }
 
+// The password changes too, because releases before 0.6.0 would let a client resume a revoked session.
+tree::Session revoked(tree::Session session) {
+  if (!session.is_revoked()) {
+    session.timeout_ms = -session.timeout_ms;
+    for (char& byte : session.password) {
+      byte = static_cast<char>(~byte);
+    }
+  }
+  session.owner = NodeId{};
+  return session;
+}
+
 }  // namespace
 
 Survivor::Survivor(Restored restored, Prng prng)
@@ -35,6 +49,7 @@ Survivor::Survivor(Restored restored, Prng prng)
   replica_.attach(0, mail_, watches_);
   node::replay_alone(replica_.node(), [this] { return apply_some(); });
   ensure(replica_.node().is_serving(), "the only voter becomes the leader");
+  session_timeout_ms_ = assumed_session_timeout_ms(tree());
   // End a live migration, so that the copy of ZooKeeper's tree accepts writes (M-207).
   if (!replica_.service().owns_tree()) {
     was_migrating_ = true;
@@ -78,7 +93,14 @@ Result<std::size_t> Survivor::end_sessions() {
   }
   std::vector<tree::Session> sessions;
   replica_.tree().sessions().for_each([&](const tree::Session& session) { sessions.push_back(session); });
+  std::size_t holders = 0;
   for (const tree::Session& session : sessions) {
+    if (tree().ephemeral_count(session.id) > 0) {
+      const tree::Status status = replica_.tree().put_back_session(revoked(session));
+      ensure(status == tree::Status::ok, "an existing session can be overwritten");
+      ++holders;
+      continue;
+    }
     const Submission submission{.kind = wire::CommandKind::client_request,
                                 .session = session.id,
                                 .generation = session.generation,
@@ -92,7 +114,7 @@ Result<std::size_t> Survivor::end_sessions() {
     }
   }
   settle();
-  ensure(replica_.tree().sessions().size() == 0, "all sessions have been closed");
+  ensure(replica_.tree().sessions().size() == holders, "only revoked sessions are left");
   return sessions.size();
 }
 
@@ -115,6 +137,12 @@ formats::SnapshotHeader Survivor::first_header(const node::NewCluster& cluster) 
   // log from which to rebuild one.
   header.extensions = wire::encode_snapshot_extensions({.migration = replica_.migration()});
   return header;
+}
+
+std::int32_t assumed_session_timeout_ms(const tree::Tree& tree) {
+  std::int32_t longest_ms = default_max_session_timeout_ms;
+  tree.sessions().for_each([&](const tree::Session& each) { longest_ms = std::max(longest_ms, each.expiry_ms()); });
+  return longest_ms;
 }
 
 Result<void> rescue_after_loss(Restored restored, Prng prng, const node::NewCluster& cluster,

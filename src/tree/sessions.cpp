@@ -47,6 +47,22 @@ Status Tree::resume_session(const ApplyContext& /*context*/, SessionId id, const
   return Status::ok;
 }
 
+Status Tree::put_back_session(const Session& wanted) {
+  TreeState& state = *state_;
+  if (Session* const known = state.sessions.find_mutable(wanted.id)) {
+    state.before_session_change(wanted.id);
+    state.session_digest -= session_term(*known);
+    *known = wanted;
+  } else if (is_ephemeral_owner(raw(wanted.id)) || (state.switches.has_ff_sessions && is_ttl_owner(raw(wanted.id)))) {
+    state.sessions.insert(wanted);
+    state.mark_new_session(wanted.id);
+  } else {
+    return Status::bad_arguments;
+  }
+  state.session_digest += session_term(wanted);
+  return Status::ok;
+}
+
 // Ephemerals are reported to the history in path order, because the order of a session's list differs between replicas.
 Status Tree::close_session(const ApplyContext& context, SessionId id, std::size_t at_once_max) {
   constexpr std::size_t leftover_sessions_max = 256;

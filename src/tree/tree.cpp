@@ -28,18 +28,30 @@ void add_founding_znode(TreeState& state, std::string_view parent_path, std::str
   state.data_size += static_cast<std::int64_t>((parent.slot == state.root ? 0 : parent_path.size()) + 1 + name.size());
 }
 
+// Returns the value of the znode's owner field, which also encodes its kind.
+std::int64_t owner_in(const ZnodeState& znode) {
+  if (znode.kind == ZnodeKind::ephemeral) {
+    return znode.owner_or_ttl;
+  }
+  if (znode.kind == ZnodeKind::ttl) {
+    return ttl_owner(znode.owner_or_ttl);
+  }
+  return znode.kind == ZnodeKind::container ? container_owner : 0;
+}
+
 // Overwrites an existing znode with `wanted`, except for the ACL.
 void overwrite_znode(TreeState& state, const Located& znode, const ZnodeState& wanted) {
   state.replace_data(znode, wanted.data);
   state.znode_digest -= state.stat_term_of(znode.slot, znode.key);
-  if (const std::int64_t owner = state.owner_of(znode.slot); owner != 0) {
-    state.delist(znode.slot, owner);
-  }
   Extra& extra = state.znodes.extra(znode.slot);
-  extra.owner = wanted.kind == ZnodeKind::container ? container_owner : 0;
-  extra.owner = wanted.kind == ZnodeKind::ttl ? ttl_owner(wanted.owner_or_ttl) : extra.owner;
-  if (extra.owner != 0) {
-    state.enlist(znode.slot, extra.owner);
+  if (const std::int64_t owner = owner_in(wanted); owner != extra.owner) {
+    if (extra.owner != 0) {
+      state.delist(znode.slot, extra.owner);
+    }
+    extra.owner = owner;
+    if (owner != 0) {
+      state.enlist(znode.slot, owner);
+    }
   }
   extra.aversion = wanted.aversion;
   // A backup may be older than the widening of the counters that its journal shows.
@@ -130,8 +142,11 @@ Status Tree::put_back_rule(const AccessChange& step) {
 Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
   TreeState& state = *state_;
   const bool is_bad_ttl = wanted.kind == ZnodeKind::ttl && (wanted.owner_or_ttl < 1 || wanted.owner_or_ttl > ttl_bits);
-  if (!is_valid_path(path) || wanted.kind == ZnodeKind::ephemeral || is_bad_ttl || wanted.czxid > wanted.mzxid ||
-      wanted.mzxid > state.last_zxid) {
+  if (!is_valid_path(path) || is_bad_ttl || wanted.czxid > wanted.mzxid || wanted.mzxid > state.last_zxid) {
+    return Status::bad_arguments;
+  }
+  if (wanted.kind == ZnodeKind::ephemeral &&
+      (state.find(path).slot != no_slot || state.sessions.find(SessionId{wanted.owner_or_ttl}) == nullptr)) {
     return Status::bad_arguments;
   }
   const Located parent = state.find(parent_of(path));
@@ -149,6 +164,7 @@ Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
                                .name = name_of(path),
                                .data = empty_bytes,
                                .acl = state.take_acl(true),
+                               .owner = owner_in(wanted),
                                .zxid = state.last_zxid});
     state.set_counter(parent, counter);  // The parent's counter has counted this znode when it was first created.
   }

@@ -108,10 +108,12 @@ class Tree {
   Stat publish_members(const ApplyContext& context, ByteView text);
 
   // These serve a point-in-time restore (H-507), on a tree without clients. put_back() creates or overwrites a
-  // non-ephemeral znode, and never lowers its create counter. take_out() deletes a znode. Errors: no_node (the znode or
-  // its parent), not_empty, no_children_for_ephemerals, bad_arguments.
+  // znode, and never lowers its create counter. An ephemeral znode must be new, and its session must exist. take_out()
+  // deletes a znode. Errors: no_node (the znode or its parent), not_empty, no_children_for_ephemerals, bad_arguments.
   Status put_back(std::string_view path, const ZnodeState& wanted);
   Status take_out(std::string_view path);
+  // Creates or overwrites a session. Returns bad_arguments if no session can have that id.
+  Status put_back_session(const Session& wanted);
   // Does the same for a rule; see AccessTable::replay().
   Status put_back_rule(const AccessChange& step);
   // The views in the result are valid until the next change.

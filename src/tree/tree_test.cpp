@@ -552,6 +552,23 @@ TEST_F(TreeTest, sessions_resume_with_their_password_alone) {  // R-713, R-714.
       tree.create_session({.zxid = Zxid{1}, .time = {}, .session = {}, .credentials = {}}, NodeId{1}, 1, password));
 }
 
+TEST_F(TreeTest, an_ephemeral_that_is_put_back_ends_with_its_session) {  // R-439, H-507
+  const SessionId owner{77};
+  const ZnodeState lock{.data = "d", .kind = ZnodeKind::ephemeral, .owner_or_ttl = raw(owner)};
+  EXPECT_EQ(tree.put_back("/lock", lock), Status::bad_arguments) << "the session does not exist";
+  EXPECT_EQ(tree.put_back_session({.id = SessionId{}}), Status::bad_arguments);
+  ASSERT_EQ(tree.put_back_session({.id = owner, .timeout_ms = 4000}), Status::ok);
+  ASSERT_EQ(tree.put_back("/lock", lock), Status::ok);
+  EXPECT_EQ(tree.put_back("/lock", lock), Status::bad_arguments) << "the znode exists";
+  ASSERT_EQ(tree.put_back_session({.id = owner, .timeout_ms = -4000}), Status::ok);
+  EXPECT_EQ(stat("/lock").ephemeral_owner, raw(owner));
+  EXPECT_EQ(tree.ephemeral_path_bytes(owner), 5U);
+  EXPECT_EQ(tree.digest(), tree.recompute_digest());
+  next();
+  EXPECT_EQ(tree.close_session(context(), owner), Status::ok);
+  EXPECT_FALSE(tree.find("/lock"));
+}
+
 TEST_F(TreeTest, closing_a_session_takes_its_ephemerals_under_one_zxid) {  // Protocol 8.5.
   ASSERT_EQ(create("/p").status, Status::ok);
   const SessionId mine = session;

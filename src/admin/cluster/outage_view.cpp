@@ -343,7 +343,7 @@ std::int64_t age_ms_of(const Survey& survey, const EndReport& end) {
 }
 
 std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& end, const ClientReport* client) {
-  if (end.cause != SessionCause::expired) {
+  if (end.cause != SessionCause::expired || end.owner == NodeId{}) {  // A recovery has cleared the owner.
     return std::nullopt;
   }
   const Suspicion suspicion = suspicion_of(survey, end, client);

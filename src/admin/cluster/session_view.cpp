@@ -63,7 +63,8 @@ std::string explain_live(const Survey& survey, const LiveSession& session, const
   }
   if (session.is_revoked) {
     return fmt::format(
-        "It is revoked, and cannot be resumed. It keeps its ephemeral znodes until its timeout of {} has passed.",
+        "It {}, and cannot be resumed. It keeps its ephemeral znodes until its timeout of {} has passed.",
+        session.owner == NodeId{} ? "dates from before a recovery" : "is revoked",
         duration_text(static_cast<std::uint64_t>(session.timeout_ms)));
   }
   if (client == nullptr) {
@@ -140,6 +141,10 @@ std::string explain(const EndReport& end, const ClientReport* client, bool with_
                          with_identities && !name.empty() ? fmt::format(" ({})", name) : "", raw(end.ended_on));
     }
     case SessionCause::expired:
+      if (end.owner == NodeId{}) {
+        return fmt::format("It dated from before a recovery, and kept its ephemeral znodes for its timeout of {}.",
+                           timeout);
+      }
       if (client == nullptr) {
         return fmt::format(
             "No server heard from its client for its timeout of {}. It was last connected to server {}, which is "

@@ -154,7 +154,8 @@ void check_expiries(const Survey& survey, Diagnoses& findings) {
   std::map<std::string, Expiries> hosts;
   for (const MemberAnswer& answer : survey.members) {
     for (const EndReport& end : answer.report.ends) {
-      if (end.cause == SessionCause::expired && age_ms_of(survey, end) <= window_ms) {
+      // A session without a server dates from before a recovery, so it had to expire.
+      if (end.cause == SessionCause::expired && end.owner != NodeId{} && age_ms_of(survey, end) <= window_ms) {
         const ClientReport* client = latest_client(survey, end.session);
         Expiries& expiries = hosts[client == nullptr ? "" : client->address.substr(0, client->address.rfind(':'))];
         expiries.sessions[end.zxid] = end.session;

@@ -144,7 +144,7 @@ std::string DepartureStage::describe() const {
   if (departure_->time == WallTime{}) {
     return fmt::format(
         "the directories are under other server numbers, so the cluster starts anew from entry {} of this one, and all "
-        "sessions end. The old data is kept in {}",
+        "sessions end. Their ephemeral znodes stay for their timeouts. The old data is kept in {}",
         raw(departure_->last.index), aside);
   }
   if (departure_->follows == NodeId{}) {

@@ -28,7 +28,10 @@ class WayOn : public ::testing::Test {
     std::optional<std::int64_t> zxid;
     if (Client client(site); site.run(1000, [this] { return machine.takes_clients(); })) {
       const tree::Tree& tree = machine.member()->replica().tree();
-      EXPECT_TRUE(tree.find(oracle.path_of(3)) && !tree.find("/lock-1") && tree.sessions().size() == 0);
+      EXPECT_TRUE(tree.find(oracle.path_of(3)) && tree.find("/lock-1"));
+      tree.sessions().for_each([&tree](const tree::Session& each) {
+        EXPECT_TRUE(each.is_revoked() && tree.ephemeral_count(each.id) > 0) << "only lock holders stay (R-439)";
+      });
       zxid = client.connect(machine) ? client.create("/next", tree::CreateMode::persistent) : std::nullopt;
     }
     machine.stop();
@@ -101,6 +104,14 @@ TEST_F(WayOn, zxids_rise_from_restore_to_restore_and_stay_exact_in_json) {
     EXPECT_GT(zxid, std::exchange(last, zxid));
   }
   EXPECT_LT(last, std::int64_t{1} << 53);
+}
+
+TEST_F(WayOn, the_report_says_how_long_locks_stay_and_clients_must_wait) {
+  const std::string report = restore(true).value();
+  for (const char* const words : {"1 ephemeral znodes stay for their session timeouts (up to 40 s)",
+                                  "assumes that the old cluster has stopped serving", "keep clients away for 60 s"}) {
+    EXPECT_TRUE(report.contains(words)) << report;
+  }
 }
 
 TEST(ObedientOperator, an_unmounted_voter_does_not_elect_a_backup_beside_an_intact_member) {

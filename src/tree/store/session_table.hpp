@@ -18,8 +18,8 @@ namespace quorate::tree {
 struct Session {
   SessionId id{};
   Password password{};
-  std::int32_t timeout_ms = 0;   // It is negated when the session is revoked.
-  NodeId owner{};                // The server that created or last resumed it.
+  std::int32_t timeout_ms = 0;   // It is negated when the session is revoked.
+  NodeId owner{};                // The server that created or last resumed it, or none if an earlier cluster did.
   std::uint32_t generation = 0;  // Incremented by each resume. A write from another generation is not applied.
 
   [[nodiscard]] bool is_revoked() const { return timeout_ms < 0; }
