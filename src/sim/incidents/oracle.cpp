@@ -55,13 +55,6 @@ bool Oracle::write(std::size_t count) {
   return writes_.size() == goal;
 }
 
-bool Oracle::take_lock() {
-  Machine* const machine = site_.find_serving();
-  Client& holder = holders_.emplace_back(site_);
-  return machine != nullptr && holder.connect(*machine) &&
-         holder.create(fmt::format("/lock-{}", holders_.size()), tree::CreateMode::ephemeral);
-}
-
 void Oracle::begin(std::size_t best, std::vector<std::size_t> shown) {
   before_incident_ = writes_.size();
   best_ = best;
@@ -90,6 +83,7 @@ std::size_t Oracle::count_kept(const Machine& machine) const {
 }
 
 void Oracle::watch() {
+  locks_.watch();
   const Machine* const first = before_incident_ == 0 ? nullptr : site_.find_serving();
   if (first == nullptr) {
     return;
@@ -132,8 +126,7 @@ void Oracle::judge_service(const Machine& machine) {
     return fate != Fate::old_copy && fate != Fate::mounted_over;
   });
   const bool has_witness = std::ranges::any_of(site_.machines, [&](const Machine& each) {
-    return raw(each.id()) <= incident_.voters && each.member() &&
-           each.member()->cluster() == machine.member()->cluster() && count_kept(each) > kept;
+    return each.member() && each.member()->cluster() == machine.member()->cluster() && count_kept(each) > kept;
   });
   is_outdated_ = !has_witness && quorums.is_quorum([&](NodeId id) {
     const Fate fate = incident_.fates[raw(id) - 1];
@@ -188,22 +181,12 @@ void Oracle::judge() {
   if (const auto gain = restrictions_.find_silent_gain(machine.member()->replica().tree()); checks_losses() && gain) {
     judges.violate("R-430", *gain);
   }
-  if (lost_ > 0 &&
-      judges.checks("R-432", unless("outdated-majority", is_outdated_), unless("unguarded-empty", is_unguarded_))) {
-    judge_locks(machine);
+  const bool is_loss = lost_ > 0 && judges.checks("R-432", unless("outdated-majority", is_outdated_),
+                                                  unless("unguarded-empty", is_unguarded_));
+  if (is_loss && writes_.back().zxid <= writes_[before_incident_ - 1].zxid) {
+    judges.violate("R-432", "a fencing token decreases");
   }
-}
-
-// A lost entry may have passed any lock on, so no earlier holder may get its session back.
-void Oracle::judge_locks(Machine& machine) {
-  if (writes_.back().zxid <= writes_[before_incident_ - 1].zxid) {
-    site_.judges.violate("R-432", "a fencing token decreases");
-  }
-  for (Client& holder : holders_) {
-    if (holder.connect(machine)) {
-      site_.judges.violate("R-432", fmt::format("session {:x} and its lock outlive a loss", raw(holder.session())));
-    }
-  }
+  locks_.judge(machine, is_loss);
 }
 
 }  // namespace quorate::sim::incidents

@@ -4,13 +4,13 @@
 // writes were acknowledged, which of them each disk was left with, and the bytes on all disks, including those that are
 // not mounted.
 
-#include <deque>
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "sim/incidents/client.hpp"
+#include "sim/incidents/held_locks.hpp"
 #include "sim/incidents/restrictions.hpp"
 
 namespace quorate::sim::incidents {
@@ -22,7 +22,8 @@ class Oracle {
   // Makes acknowledged writes. Returns false if the cluster does not take them.
   bool write(std::size_t count);
   // Lets a new client take a lock of its own.
-  bool take_lock();
+  bool take_lock() { return locks_.take(); }
+  [[nodiscard]] const HeldLocks& locks() const { return locks_; }
   // The number of acknowledged writes so far.
   [[nodiscard]] std::size_t written() const { return writes_.size(); }
   [[nodiscard]] const std::string& path_of(std::size_t write) const { return writes_[write].path; }
@@ -50,14 +51,13 @@ class Oracle {
   [[nodiscard]] std::size_t count_kept(const Machine& machine) const;
   [[nodiscard]] std::set<std::string> find_on_disks() const;
   void judge_service(const Machine& machine);
-  void judge_locks(Machine& machine);
   [[nodiscard]] bool checks_losses();
 
   Site& site_;
   const Incident& incident_;
   std::vector<Write> writes_;
   std::size_t attempts_ = 0;
-  std::deque<Client> holders_;
+  HeldLocks locks_{site_};
   Restrictions restrictions_;
   std::size_t before_incident_ = 0;  // The number of writes before the incident. It is 0 until then.
   std::size_t best_ = 0;

@@ -104,6 +104,7 @@ Report run_incident(const Plan& plan, const Trace::Sink& sink) {
   report.goals["members that returned late"] = returns ? 1 : 0;
   report.goals["trial starts"] = incident.has_trials && incident.voters > 1 ? 1 : 0;
   report.goals["access rules changed"] = oracle.restrictions().size();
+  report.goals["locks that a new cluster kept"] = oracle.locks().inherited();
   report.goals["incidents that lost writes"] = oracle.lost() > 0 ? 1 : 0;
   for (const auto& [kind, count] : person.steps()) {
     if (count > 0) {
