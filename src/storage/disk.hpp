@@ -33,6 +33,9 @@ class File {
   virtual Result<void> sync() = 0;
   // Makes only the contents durable. That is enough if the size has not changed since the last sync().
   virtual Result<void> sync_data() = 0;
+  // Asks the kernel to start writing this range to the disk, and does not wait for that. It makes nothing durable, and
+  // the next sync reports any error.
+  virtual void start_write_back(std::uint64_t /*offset*/, std::uint64_t /*bytes*/) {}
   virtual Result<void> truncate(std::uint64_t bytes) = 0;
   // Tells the kernel that the current contents will not be read, so it can drop them from the page cache.
   virtual void forget_contents() {}

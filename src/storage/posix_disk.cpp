@@ -150,6 +150,12 @@ class PosixFile final : public File {
   Result<void> sync() override { return synced(::fsync(descriptor_.value())); }
   Result<void> sync_data() override { return synced(::fdatasync(descriptor_.value())); }
 
+  // The flags that wait must not be added, because they would consume an error that the next sync has to report.
+  void start_write_back(std::uint64_t offset, std::uint64_t bytes) override {
+    (void)::sync_file_range(descriptor_.value(), static_cast<off_t>(offset), static_cast<off_t>(bytes),
+                            SYNC_FILE_RANGE_WRITE);
+  }
+
   void forget_contents() override { (void)::posix_fadvise(descriptor_.value(), 0, 0, POSIX_FADV_DONTNEED); }
 
   Result<void> truncate(std::uint64_t bytes) override {

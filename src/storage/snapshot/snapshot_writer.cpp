@@ -18,6 +18,9 @@ namespace {
 constexpr std::size_t buffer_bytes = 8U << 20;
 // The file is synced after this many bytes, because one sync of hundreds of megabytes would stall the log's syncs.
 constexpr std::uint64_t written_unsynced_bytes_max = 4U << 20;
+// Each piece of this size goes to the disk once it is complete, so that a flush of the log waits behind one piece at
+// most, and not behind all that a sync has to write.
+constexpr std::uint64_t write_back_bytes = 256U << 10;
 
 // Whether another program has deleted the file. That is not a disk failure.
 bool was_removed(const Error& error) {
@@ -175,7 +178,11 @@ Result<void> SnapshotWriter::State::append(ByteView bytes) {
   if (auto written = file->write(offset, bytes); !written) {
     return written;
   }
+  const std::uint64_t started = offset - (offset % write_back_bytes);
   offset += bytes.size();
+  if (const std::uint64_t complete = offset - (offset % write_back_bytes); complete > started) {
+    file->start_write_back(started, complete - started);
+  }
   unsynced += bytes.size();
   if (unsynced >= written_unsynced_bytes_max) {
     unsynced = 0;
