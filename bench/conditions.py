@@ -25,6 +25,7 @@ LARGE_KEYS = ("--root", "/large", "--value-bytes", 100_000, "--keys", 50)
 LARGE_SECONDS_MIN = 2  # Large writes go in bursts, and a shorter run may see none of them.
 USER = "bench:bench"
 FAR_ROUND_TRIP_MS = 40
+TROUBLE_FILE = "disk-trouble"  # While a server's folder has this file, its disk has the model's trouble.
 
 Results = dict[str, dict[str, Any]]  # By figure: its unit, and for each system the value of every round.
 Say = Callable[[str], None]
@@ -35,6 +36,9 @@ class Model:
     title: str
     flush_us: int
     round_trip_ms: int | None = None  # Between two servers. None: they talk without a relay.
+    troubled_flush_us: int = 0  # If set, a flush of a troubled disk takes this long instead.
+    stall_us: int = 0  # A troubled disk completes no flush for this long, once in each `stall_every_us`.
+    stall_every_us: int = 0
 
 
 @dataclasses.dataclass(frozen=True)
@@ -79,6 +83,10 @@ def modelled(system: systems.System, model: Model, folder: pathlib.Path) -> Iter
     """Servers that start meanwhile run under the model. All are ended afterwards."""
     preload = build(folder, "slow_machine.so", "cc", "-shared", "-fPIC", "slow_machine.c")
     system.environment = {"LD_PRELOAD": str(preload), "BENCH_FLUSH_US": str(model.flush_us)}
+    if model.troubled_flush_us or model.stall_us:
+        system.environment |= {
+            "BENCH_TROUBLE_FILE": TROUBLE_FILE, "BENCH_TROUBLED_FLUSH_US": str(model.troubled_flush_us),
+            "BENCH_STALL_US": str(model.stall_us), "BENCH_STALL_EVERY_US": str(model.stall_every_us)}
     with contextlib.ExitStack() as stack:
         if model.round_trip_ms is not None:
             pairs = [f"{server.peer_port}:{systems.free_port()}" for server in system.listed]

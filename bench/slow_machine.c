@@ -1,5 +1,8 @@
 // Preloaded into the servers of a benchmark, so that they meet a cloud's disks and links on one machine.
 //   BENCH_FLUSH_US=N            fsync() and fdatasync() sleep so long, and flush nothing.
+//   BENCH_TROUBLE_FILE=PATH     while this file exists, the next two lines apply.
+//   BENCH_TROUBLED_FLUSH_US=N   a flush sleeps so long instead.
+//   BENCH_STALL_US=N, BENCH_STALL_EVERY_US=M   a flush that starts in the first N of each M waits for their end.
 //   BENCH_RELAYS=PORT:RELAY,... a connection to PORT goes to RELAY instead, where bench/relay.cpp listens.
 //   BENCH_READ_BYTES_A_SECOND=N all calls of pread() together get no more, as from a disk without a cache.
 #define _GNU_SOURCE
@@ -19,6 +22,10 @@
 enum { relays_max = 16, microseconds_a_second = 1000000 };
 
 static long flush_us;
+static const char* trouble_file;
+static long troubled_flush_us;
+static long stall_us;
+static long stall_every_us;
 static double read_bytes_a_second;
 static pthread_mutex_t disk = PTHREAD_MUTEX_INITIALIZER;
 static struct {
@@ -28,9 +35,17 @@ static struct {
 static int relay_count;
 static int (*next_connect)(int, const struct sockaddr*, socklen_t);
 
+static long number_in(const char* variable) {
+  const char* const text = getenv(variable);
+  return text != NULL ? atol(text) : 0;
+}
+
 __attribute__((constructor)) static void read_environment(void) {
-  const char* const flush = getenv("BENCH_FLUSH_US");
-  flush_us = flush != NULL ? atol(flush) : 0;
+  flush_us = number_in("BENCH_FLUSH_US");
+  trouble_file = getenv("BENCH_TROUBLE_FILE");
+  troubled_flush_us = number_in("BENCH_TROUBLED_FLUSH_US");
+  stall_us = number_in("BENCH_STALL_US");
+  stall_every_us = number_in("BENCH_STALL_EVERY_US");
   const char* const reading = getenv("BENCH_READ_BYTES_A_SECOND");
   read_bytes_a_second = reading != NULL ? atof(reading) : 0;
   const char* rest = getenv("BENCH_RELAYS");
@@ -50,9 +65,20 @@ static void sleep_us(long us) {
   }
 }
 
+static long rest_of_stall_us(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  const long now_us = now.tv_sec * microseconds_a_second + now.tv_nsec / 1000;
+  return stall_every_us > 0 && now_us % stall_every_us < stall_us ? stall_us - now_us % stall_every_us : 0;
+}
+
 int fdatasync(int file) {
   (void)file;
-  sleep_us(flush_us);
+  if (trouble_file != NULL && access(trouble_file, F_OK) == 0) {
+    sleep_us(rest_of_stall_us() + (troubled_flush_us > 0 ? troubled_flush_us : flush_us));
+  } else {
+    sleep_us(flush_us);
+  }
   return 0;
 }
 

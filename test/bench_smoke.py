@@ -167,6 +167,20 @@ def costs(generator):
         check(rows and all(len(row["Quorate"]) == 1 for row in rows.values()), f"{part}: {rows}")
 
 
+def disks(generator):
+    """bench/disks, as short as it goes. So short a run may miss a goal, which is the exit code 1."""
+    with tempfile.TemporaryDirectory(dir=servers.ROOT / "build") as folder:
+        file = os.path.join(folder, "figures.json")
+        command = [servers.ROOT / "bench/disks", "--only-quorate", "--quorate", generator.binary, "--rounds", "1"]
+        command += ["--seconds", "0.6", "--warmup", "0.1", "--znodes", "1000", "--folder", folder, "--json", file]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+        check(done.returncode in (0, 1) and os.path.exists(file), f"bench/disks:\n{done.stdout}{done.stderr}")
+        with open(file) as text:
+            measured = json.load(text)
+    same({part: len(rows) for part, rows in measured.items()}, {"unequal": 4, "stalls": 2, "snapshots": 1}, "rows")
+    check(all(len(row["measured"]) == 1 for rows in measured.values() for row in rows), measured)
+
+
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
@@ -180,6 +194,7 @@ def main():
     report.run("bad arguments", bad_arguments, generator)
     report.run("comparison", comparison, generator)
     report.run("costs", costs, generator)
+    report.run("disks", disks, generator)
     server.destroy()
     report.finish()
 
