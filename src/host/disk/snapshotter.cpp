@@ -16,8 +16,12 @@ namespace {
 
 // How many items are serialized between two checks of the write queue. It is low because an item may take a megabyte.
 constexpr std::size_t items_a_step = 8;
-constexpr std::int64_t slice_us_min = 500;
+// A request that arrives during a slice waits for its end, and a write meets several slices on its way.
+constexpr std::int64_t short_slice_us = 50;
+constexpr std::int64_t long_slice_us = 500;
 constexpr std::int64_t slice_us_max = 1000;
+// From this rate on, the log counts as growing fast.
+constexpr std::int64_t fast_entries_a_ms = 10;
 // The worker reports back after this many blocks, so that the loop learns that the queue has space again.
 constexpr int blocks_a_job = 4;
 // A snapshot that blocks writes is abandoned if the disk makes no progress for this long.
@@ -159,14 +163,22 @@ bool Snapshotter::can_walk() const {
   return walking_ && !awaits_log_ && writer_->has_room() && !node_.application().is_snapshot_waiting();
 }
 
-// Serializes the next portion of the state. The longer this loop iteration has taken, the more time the snapshot gets.
-// A busy server must finish its snapshot soon, because its log grows fast and a restart would have to replay it all.
+// The longer this loop iteration has taken, the more time the snapshot gets, so that a busy loop cannot starve it. If
+// the log grows fast, the snapshot must also finish soon, because a restart would have to replay all of that log.
+std::int64_t Snapshotter::slice_us(MonoTime turn, MonoTime now) const {
+  const auto entries = static_cast<std::int64_t>(raw(node_.applied()) - raw(point_.index));
+  const bool grows_fast =
+      entries > fast_entries_a_ms * (elapsed_us(began_, now) / 1000) || node_.snapshots().log_exceeds_memory();
+  return std::clamp(elapsed_us(turn, now) / 4, grows_fast ? long_slice_us : short_slice_us, slice_us_max);
+}
+
+// Serializes the next portion of the state.
 void Snapshotter::walk(MonoTime turn) {
-  const std::int64_t slice_us = std::clamp(elapsed_us(turn, environment_.now()) / 4, slice_us_min, slice_us_max);
   bool done = false;
-  // Start the timer inside exclusively(), because waiting for the lock could otherwise use up all of `slice_us`.
+  // Start the timer inside exclusively(), because waiting for the lock could otherwise use up the whole slice.
   environment_.exclusively([&] {
-    const MonoTime end = after_us(environment_.now(), slice_us);
+    const MonoTime now = environment_.now();
+    const MonoTime end = after_us(now, slice_us(turn, now));
     std::size_t left = options_.snapshot_items_a_turn;
     do {
       const std::size_t items = std::min(items_a_step, left);

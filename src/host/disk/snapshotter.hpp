@@ -86,6 +86,7 @@ class Snapshotter {
   void purge(std::size_t retain);  // Runs on the worker thread.
   void purged(const Purge& purge);
   [[nodiscard]] bool can_walk() const;
+  [[nodiscard]] std::int64_t slice_us(MonoTime turn, MonoTime now) const;
   void walk(MonoTime turn);
   void hand_over();
   void took(const Result<bool>& more);
