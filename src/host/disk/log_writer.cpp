@@ -130,8 +130,9 @@ void LogWriter::flush_on_thread() {
 
 void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
   const raft::PersistToken durable = wal_.finish(std::move(flush));
+  latest_flush_us_ = elapsed_us(flush_began_, environment_.now());
   // One stall must not move the average far.
-  const std::int64_t waited_us = std::min(elapsed_us(flush_began_, environment_.now()), (2 * usual_flush_us_) + 1000);
+  const std::int64_t waited_us = std::min(latest_flush_us_, (2 * usual_flush_us_) + 1000);
   usual_flush_us_ += (waited_us - usual_flush_us_) / 8;
   if (outcome.took_us > options_.inline_us_max) {
     quick_since_ = after_ms(environment_.now(), options_.wary_ms);

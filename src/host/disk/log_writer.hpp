@@ -60,6 +60,8 @@ class LogWriter {
   [[nodiscard]] bool is_busy() const { return wal_.flush_under_way(); }
   // A moving average of the time from starting a flush until the loop learns of its end, or 0 before the first one.
   [[nodiscard]] std::int64_t usual_flush_us() const { return usual_flush_us_; }
+  // The same time for the latest flush alone.
+  [[nodiscard]] std::int64_t latest_flush_us() const { return latest_flush_us_; }
   [[nodiscard]] const storage::Wal& wal() const { return wal_; }
   [[nodiscard]] const LogStats& stats() const { return stats_; }
 
@@ -91,6 +93,7 @@ class LogWriter {
   MonoTime quick_since_{};  // After a slow flush, the time from which the loop thread may flush again.
   MonoTime flush_began_{};
   std::int64_t usual_flush_us_ = 0;
+  std::int64_t latest_flush_us_ = 0;
   raft::PersistToken durable_{};
   bool has_synced_ = false;  // An fsync has completed since the last take_durable().
   bool is_keeping_house_ = false;

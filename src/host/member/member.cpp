@@ -75,6 +75,7 @@ void Member::turn(Wakeup wakeup) {
   if (peers_) {
     peers_->flush();
   }
+  advance_snapshot();
   end_turn(wakeup);
 }
 
@@ -85,6 +86,7 @@ void Member::carry_out_output() {
   observer_.before_tick(now_);
   node_.tick(now_, wall);
   node_.take_output(output_);
+  disk_handover_.observe(now_, storage_.log().latest_flush_us());
   observer_.after_output(output_);
   storage_.log().stage(output_);
   if (!node_.core().peers().empty()) {
@@ -114,9 +116,9 @@ bool Member::report_durable() {
   return token.has_value();
 }
 
-// Applies entries, advances the snapshot and delivers replies. Each step may call the user's code, which can take any
-// time, so no call starts after `peers_due`, when the peers need attention again. If applying uses up all the time, the
-// next turn skips it, so that a long backlog of entries cannot starve the other two steps.
+// Applies entries and delivers replies. Both steps may call the user's code, which can take any time, so no call starts
+// after `peers_due`, when the peers need attention again. If applying uses up all the time, the next turn skips it, so
+// that a long backlog of entries cannot starve the replies and the snapshot.
 void Member::run_application() {
   const MonoTime peers_due = after_ms(now_, application_budget_ms);
   const bool skips_apply = std::exchange(is_catching_up_, false);
@@ -124,22 +126,23 @@ void Member::run_application() {
     carry_out_output();
     has_work_ = !storage_.log().is_busy();  // The next turn flushes the new requests, after the replies have left.
   }
-  const MonoTime applied = environment_.now();
-  is_catching_up_ = !skips_apply && applied >= peers_due;
-  if (!is_catching_up_ && !is_state_wrong()) {
-    has_work_ = storage_.step_snapshot(application_.wants_snapshot(now_), now_) || has_work_;
-    application_.after_snapshot_step(elapsed_us(applied, environment_.now()));
-  }
-  // Send no replies if the state has just turned out to be corrupt.
+  is_catching_up_ = !skips_apply && environment_.now() >= peers_due;
+  // Send no replies once the state has turned out to be corrupt.
   if (!is_state_wrong()) {
     application_.deliver(peers_due);
   }
   has_work_ = has_work_ || is_catching_up_ || skips_apply || node_.has_batch();
 }
 
+void Member::advance_snapshot() {
+  if (!is_catching_up_ && !is_state_wrong()) {
+    has_work_ = storage_.step_snapshot(application_.wants_snapshot(now_), now_) || has_work_;
+  }
+}
+
 void Member::end_turn(Wakeup wakeup) {
   application_.end_turn(now_);
-  return_leadership();
+  move_leadership();
   const bool is_quiet = wakeup == Wakeup::timeout || now_ >= idle_from_;
   storage_.end_turn(is_quiet && !has_work_ && !application_.has_work());
   if (rows_ && rows_->own().state != ServerRow::State::serving && node_.is_serving() &&
@@ -218,13 +221,20 @@ Result<void> Member::hand_over(NodeId successor, HandoverCause cause) {
 void Member::note_priority(NodeId peer, unsigned priority, bool is_ready) {
   node_.mutable_core().set_priority_of(peer, priority);
   preferred_.note_readiness(peer, is_ready);
+  disk_handover_.note_readiness(peer, is_ready);
 }
 
-void Member::return_leadership() {
+void Member::move_leadership() {
   if (const NodeId preferred = preferred_.choose(now_);
       preferred != NodeId{} && hand_over(preferred, HandoverCause::preferred)) {
     logger_.info(
         fmt::format("transferring leadership to server {}, which has a higher electionPriority", raw(preferred)));
+  }
+  if (const NodeId faster = disk_handover_.choose(now_);
+      faster != NodeId{} && hand_over(faster, HandoverCause::slow_disk)) {
+    logger_.warning(
+        fmt::format("transferring leadership to server {}, whose disk is faster: a log flush takes {} ms here",
+                    raw(faster), storage_.log().latest_flush_us() / 1000));
   }
 }
 

@@ -14,6 +14,7 @@
 #include "host/peers/member_observer.hpp"
 #include "host/peers/peer_service.hpp"
 #include "host/startup/divergence_mark.hpp"
+#include "node/members/disk_handover.hpp"
 #include "node/members/preferred_leader.hpp"
 #include "node/node.hpp"
 
@@ -34,6 +35,7 @@ namespace quorate::host {
 //   therefore does not conclude that its peers were silent.
 // - The log gets the node's output before any message is sent, and the node learns that an entry is durable only after
 //   its flush.
+// - Replies and peers' messages leave before a snapshot is advanced, so they never wait for this turn's slice of it.
 // - The application's work is bounded in time. No call into the user's code starts later than 10 ms into a turn, so a
 //   heartbeat is delayed by at most those 10 ms plus one such call.
 class Member {
@@ -72,7 +74,7 @@ class Member {
   Result<void> change_members(std::vector<raft::Member> target, const std::optional<QuorumGroups>& groups = {}) {
     return node_.mutable_core().change_members(std::move(target), false, groups);
   }
-  // Records the election priority that a follower has announced, and whether it is ready to lead.
+  // Records the election priority that a follower has announced, and whether it is ready to lead.
   void note_priority(NodeId peer, unsigned priority, bool is_ready);
 
   // Updates this member's row, and asks the other listed servers for theirs.
@@ -103,8 +105,9 @@ class Member {
   void carry_out_output();
   bool report_durable();
   void run_application();
+  void advance_snapshot();
   void end_turn(Wakeup wakeup);
-  void return_leadership();
+  void move_leadership();
   void update_row();
   void watch_rows();
   void finish_application();
@@ -121,6 +124,7 @@ class Member {
   const std::shared_ptr<RowExchange> rows_;
   std::unique_ptr<PeerService> peers_;
   node::PreferredLeader preferred_;
+  node::DiskHandover disk_handover_{node_.core()};
 
   node::Output output_;
   MonoTime now_{};  // When the node was last given the time.

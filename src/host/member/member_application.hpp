@@ -20,7 +20,7 @@ class MemberEnvironment {
   virtual void flush_all() = 0;
 };
 
-enum class HandoverCause : std::uint8_t { shutdown, requested, drained, preferred };
+enum class HandoverCause : std::uint8_t { shutdown, requested, drained, preferred, slow_disk };
 
 // The side of an application that faces its clients. node::Application is the side that executes entries.
 //
@@ -48,12 +48,10 @@ class MemberApplication {
   // Applies committed entries until `budget_ms` has passed. Returns true if applying has produced new requests, which
   // the member then proposes in the same loop iteration.
   virtual bool apply(std::int64_t budget_ms) = 0;
-  // Returns whether the application wants a snapshot that the node has not asked for.
-  [[nodiscard]] virtual bool wants_snapshot(MonoTime /*now*/) { return false; }
-  // Reports how long this turn's work on a snapshot has taken.
-  virtual void after_snapshot_step(std::int64_t /*took_us*/) {}
   // Sends the replies. It must not start a user's callback after the time `until`.
   virtual void deliver(MonoTime until) = 0;
+  // Returns whether the application wants a snapshot that the node has not asked for.
+  [[nodiscard]] virtual bool wants_snapshot(MonoTime /*now*/) { return false; }
   virtual void end_turn(MonoTime /*now*/) {}
   // This is called once a second, at the end of a turn.
   virtual void tick(MonoTime /*now*/) {}

@@ -111,7 +111,10 @@ class Server : private host::DiskEnvironment,
   [[nodiscard]] Disk& disk() { return disk_; }
   [[nodiscard]] const Disk& disk() const { return disk_; }
   [[nodiscard]] Clock& clock() { return clock_; }
-  void set_flush_lag(std::int64_t microseconds) { flush_lag_us_ = microseconds; }
+  void set_flush_lag(std::int64_t microseconds) {
+    flush_lag_us_ = microseconds;
+    has_had_flush_lag_ = has_had_flush_lag_ || microseconds > 0;
+  }
   // While this is set, new writes never complete (F-308).
   void set_hung(bool is_hung) { is_hung_ = is_hung; }
   [[nodiscard]] bool is_hung() const { return is_hung_; }
@@ -280,6 +283,7 @@ class Server : private host::DiskEnvironment,
   void deliver(MonoTime until) override;
   void end_turn(MonoTime now) override;
   void tick(MonoTime now) override;
+  void on_handover(NodeId successor, host::HandoverCause cause) override;
   void before_link_event(const host::LinkEvent& event) override;
   void before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) override;
   void after_message(const Result<void>& taken) override;
@@ -349,6 +353,7 @@ class Server : private host::DiskEnvironment,
   std::uint32_t newest_version_ = 0;
   MonoTime paused_until_{};
   std::int64_t flush_lag_us_ = 0;
+  bool has_had_flush_lag_ = false;
   bool is_hung_ = false;
   std::int64_t speed_percent_ = 100;
   std::shared_ptr<host::RowExchange> rows_;

@@ -64,6 +64,14 @@ void Server::judge_handover() const {
   }
 }
 
+// all machines have the same kind of disk, so only a fault can make one clearly slower than another.
+void Server::on_handover(NodeId successor, host::HandoverCause cause) {
+  if (cause == host::HandoverCause::slow_disk && around_.judges.checks("R-509") && !has_had_flush_lag_) {
+    around_.judges.violate(
+        "R-509", fmt::format("server {} hands over to server {}, whose disk is no faster", raw(id_), raw(successor)));
+  }
+}
+
 void Server::finish_member() {
   process_->member->finish();
   if (!process_->node->has_diverged()) {
