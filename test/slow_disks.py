@@ -2,7 +2,9 @@
 """Disks that are slow, file systems that need space to overwrite, and ones that cannot fsync a directory."""
 
 import contextlib
+import json
 import re
+import subprocess
 
 from harness import cases, protocol, servers, waiting, web
 from harness.cases import check, same
@@ -149,6 +151,42 @@ def leader_flush_exceeds_sync_limit(options):
         waiting.until(lambda: role(leader) == "follower", 30, "the old leader follows")
 
 
+def one_disk_stays_behind(options):
+    """R-509, R-510: a leader's slow disk is named everywhere, and loses the leadership until it has recovered."""
+    cluster = Cluster(options, settings={"electionPriority": "50", "leaderReturnDelay": "500"})
+    slow = cluster.members[1]
+    slow.settings["electionPriority"] = "100"
+    machines = {member: Machine(member) for member in cluster}
+    admin_port = web.with_admin(cluster.members[2]).admin_port
+
+    def api(route):
+        return json.loads(web.get(admin_port, f"/api/v1/{route}").body)
+
+    def write_until(holds, what):
+        waiting.until(lambda: all(writer.set("/", b"x").error == 0 for _ in range(5)) and holds(), 90, what, every=0.02)
+
+    with running(cluster):
+        writer = protocol.opened(cluster.members[2].port, 40000)
+        write_until(lambda: role(slow) == "leader", "the preferred server leads")
+        machines[slow].set_sync_delay(0.2)  # The other disks are real, and may be slow on a busy machine too.
+        write_until(lambda: role(slow) == "follower" and figures(slow).get("disk_slow") == "1", "it hands over")
+        cluster.leader(besides=[slow])
+        same(api("leader/changes")["changes"][0]["cause"], "slow_disk", "the cause of the leader change")
+        check("Server 1 has a slow disk: its log flushes take" in api("cluster")["summary"], api("cluster")["summary"])
+        done = subprocess.run([options.quorate, "doctor", "--admin", f"http://127.0.0.1:{admin_port}", "--json"],
+                              capture_output=True, timeout=120)
+        check(["1"] in [each["servers"] for each in json.loads(done.stdout)["findings"] if each["id"] == "slow_flush"],
+              done.stdout)
+        before = elections(cluster)
+        for _ in range(30):
+            same(writer.set("/", b"x").error, 0, "a set")
+            waiting.let_pass(0.1)
+        same(elections(cluster), before, "elections while the preferred server's disk is slow")
+        machines[slow].set_sync_delay(0)
+        write_until(lambda: role(slow) == "leader", "the leadership returns")
+        same(figures(slow)["disk_slow"], "0", "the gauge")
+
+
 def overwrites_fail_everywhere(options):
     """R-902: on full ZFS pools every server goes on serving reads beyond syncLimit, and recovers without a restart."""
     with three(options, tickTime="1000", syncLimit="3") as (cluster, machines):
@@ -195,7 +233,8 @@ def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     for case in (no_disk_call_on_the_loop, follower_flush_stalls, crash_ahead_of_the_disk, all_disks_turn_slow,
-                 leader_flush_exceeds_sync_limit, overwrites_fail_everywhere, directories_have_no_fsync):
+                 leader_flush_exceeds_sync_limit, one_disk_stays_behind, overwrites_fail_everywhere,
+                 directories_have_no_fsync):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()
 

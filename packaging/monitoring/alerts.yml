@@ -88,6 +88,13 @@ groups:
         annotations:
           summary: "Log flushes on {{ $labels.instance }} take more than 250 ms."
 
+      - alert: QuorateDiskBehind
+        expr: quorate_disk_slow == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is much slower than that of another voter."
+
       - alert: QuorateSnapshotsFailing
         expr: increase(quorate_snapshots_failed_total[15m]) > 0
         labels: {severity: warning}

@@ -104,6 +104,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'quorate_disk_slow{job="quorate", instance="a"}', values: 1x20}
+      - {series: 'quorate_disk_slow{job="quorate", instance="b"}', values: 0x15 1x5}
+    alert_rule_test:
+      - alertname: QuorateDiskBehind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "The disk of a is much slower than that of another voter."}
+
+  - interval: 1m
+    input_series:
       - {series: 'quorate_snapshots_failed_total{job="quorate", instance="a"}', values: 0x15 1x4}
       - {series: 'quorate_snapshots_failed_total{job="quorate", instance="b"}', values: 3x20}
     alert_rule_test:

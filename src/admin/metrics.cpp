@@ -253,6 +253,8 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
   if (metrics != nullptr) {
     list.gauge("disk_full", metrics->is_disk_full ? 1 : 0,
                "1 while writes are refused because the log's disk is full.");
+    list.gauge("disk_slow", metrics->is_disk_slow ? 1 : 0,
+               "1 while log flushes take at least 20 ms, and four times as long as on another voter.");
     list.counter("writes_refused", metrics->replica.refused, "Writes refused before they entered the log.");
     list.counter("writes_refused_for_memory", metrics->replica.refused_for_memory,
                  "Writes refused because of treeMemoryLimitInMb.");

@@ -153,6 +153,7 @@ struct Metrics {
   std::optional<HistoryStatus> history;  // Empty if history.enabled is false.
   std::optional<MigrationStatus> migration;
   bool is_disk_full = false;  // Writes are refused until there is space again.
+  bool is_disk_slow = false;  // Flushes take clearly longer than on another voter.
   std::uint64_t high_counter_count = 0;
   // The highest counter comes first. A path marked as visible may be shown to any caller.
   std::vector<tree::HighCounter> high_counters;

@@ -85,7 +85,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
       admin_(config_,
              {replica_, clients_, storage_, service_log_.figures(), peers_, degradation_, inbox_, data.cluster.id,
               [this] { return migration_ ? std::optional(migration_->metrics()) : std::nullopt; },
-              [this] { return cluster_.unplanned_elections(); }}),
+              [this] { return cluster_.unplanned_elections(); }, [this] { return cluster_.is_disk_slow(); }}),
       cluster_(config_,
                {replica_, storage_.log(), storage_.repairs(), storage_.history(), degradation_, admin_, inbox_,
                 [this] { return migration_ ? migration_->old_leader() : ""; },

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/cluster/disk_comparison.hpp"
 #include "admin/cluster/json_fields.hpp"
 #include "admin/cluster/leader_history.hpp"
 #include "admin/cluster/outage_view.hpp"
@@ -32,7 +33,10 @@ std::string ailment_of(const MemberAnswer& answer) {
   if (report && !report->degradation.empty()) {
     return "is degraded: " + report->degradation;
   }
-  return report && !report->is_serving ? "is not serving clients" : "";
+  if (report && !report->is_serving) {
+    return "is not serving clients";
+  }
+  return report && report->slow_disk ? describe(*report->slow_disk) : "";
 }
 
 // Returns the leader of `term`. If that server has answered the survey, it must name itself, because its followers may
@@ -106,6 +110,7 @@ void write_member_report(JsonWriter& json, const MemberReport& report) {
     json.field("flush_p50_us", nullptr);
     json.field("flush_p99_us", nullptr);
   }
+  json.field("slow_disk", report.slow_disk.has_value());
   write_load(json, report.load);
   json.end();
 }

@@ -144,9 +144,9 @@ std::optional<LeaderChange> merge_vacancies(const Survey& survey) {
 }
 
 std::string_view name_of(LeaderCause cause) {
-  constexpr auto names = std::to_array<std::string_view>({"unknown", "startup", "unexplained", "timeout", "lost_quorum",
-                                                          "paused", "process_ended", "stalled_disk", "full_disk",
-                                                          "removed", "shutdown", "requested", "drained", "preferred"});
+  constexpr auto names = std::to_array<std::string_view>(
+      {"unknown", "startup", "unexplained", "timeout", "lost_quorum", "paused", "process_ended", "stalled_disk",
+       "full_disk", "removed", "shutdown", "requested", "drained", "preferred", "slow_disk"});
   return std::to_underlying(cause) < names.size() ? names.at(std::to_underlying(cause)) : names.front();
 }
 
@@ -186,6 +186,8 @@ std::string explain(const LeaderChange& change) {
       return fmt::format("Server {} handed over because an operator drained it.", previous);
     case LeaderCause::preferred:
       return fmt::format("Server {} handed over to a server with a higher priority.", previous);
+    case LeaderCause::slow_disk:
+      return fmt::format("Server {} handed over to a server with a faster disk.", previous);
   }
   return "A member with a newer release recorded the cause; ask that member.";
 }

@@ -31,6 +31,7 @@ enum class LeaderCause : std::uint8_t {
   requested,
   drained,
   preferred,
+  slow_disk,
 };
 
 struct LeaderChange {
@@ -103,6 +104,15 @@ struct HistoryReport {
   }
 };
 
+// A member's disk is clearly slower than that of the fastest other voter. See DiskComparison.
+struct SlowDisk {
+  std::uint64_t flush_us = 0;
+  NodeId fastest{};
+  std::uint64_t fastest_flush_us = 0;
+
+  static void fields(auto& it, auto& pass) { pass(it.flush_us, it.fastest, it.fastest_flush_us); }
+};
+
 struct MemberReport {
   std::string version = {};
   std::string role = {};  // "leader", "follower", "candidate", "observer", "learner" or "standalone".
@@ -126,11 +136,12 @@ struct MemberReport {
   bool is_https = false;
   std::optional<HistoryReport> history = {};   // Missing if its release is older than 0.3.0.
   std::vector<LeaderChange> interrupted = {};  // The vacancies during which earlier runs of the member ended.
+  std::optional<SlowDisk> slow_disk = {};
 
   static void fields(auto& it, auto& pass) {
     pass(it.version, it.role, it.term, it.leader, it.commit, it.applied, it.is_serving, it.degradation, it.uptime_ms,
          it.connections, it.watches, it.znodes, it.sessions, it.flushes, it.lags, it.changes, it.vacancy, it.load,
-         it.console_port, it.is_https, it.history, it.interrupted);
+         it.console_port, it.is_https, it.history, it.interrupted, it.slow_disk);
   }
 };
 
@@ -514,11 +525,12 @@ struct StatusMessage {
   std::optional<Inquiry> inquiry = {};
   std::optional<Report> report = {};
   std::optional<Abdication> abdication = {};
-  std::uint64_t priority = 0;     // The sender's electionPriority, or 0 if this message does not carry it.
-  bool is_ready_to_lead = false;  // It accompanies the priority.
+  std::uint64_t priority = 0;                  // The sender's electionPriority, or 0 if this message does not carry it.
+  bool is_ready_to_lead = false;               // It accompanies the priority.
+  std::optional<std::uint64_t> flush_us = {};  // How long the sender's flushes have taken lately.
 
   static void fields(auto& it, auto& pass) {
-    pass(it.number, it.inquiry, it.report, it.abdication, it.priority, it.is_ready_to_lead);
+    pass(it.number, it.inquiry, it.report, it.abdication, it.priority, it.is_ready_to_lead, it.flush_us);
   }
 };
 

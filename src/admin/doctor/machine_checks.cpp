@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "admin/cluster/disk_comparison.hpp"
 #include "admin/cluster/leader_history.hpp"
 #include "admin/doctor/checks.hpp"
 
@@ -96,6 +97,12 @@ void check_flushes(const MemberAnswer& answer, Diagnoses& findings) {
                         fmt::format("Log flushes on server {} took up to {} in the last 5 minutes, and over 100 ms in "
                                     "{} of the {} seconds with writes.",
                                     raw(answer.server), duration_text(worst_us / 1000), slow, active),
+                        next_step});
+  } else if (answer.report.member && answer.report.member->slow_disk) {
+    findings.push_back({warning,
+                        "slow_flush",
+                        {answer.server},
+                        fmt::format("Server {} {}.", raw(answer.server), describe(*answer.report.member->slow_disk)),
                         next_step});
   }
 }

@@ -329,6 +329,7 @@ MemberReport
   sessions            integer
   flush_p50_us        integer?
   flush_p99_us        integer?
+  slow_disk           boolean        Its flushes are clearly slower than those of another voter.
   load                Load
 Member
   id                  decimal?

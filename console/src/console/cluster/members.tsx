@@ -20,8 +20,9 @@ function Role({ member }: { member: Member }): JSX.Element {
   return <span class={`badge ${tone}`} title={member.problem ?? undefined}>{member.role ?? "connected"}</span>;
 }
 
-function flushOf({ report }: Member): string {
-  return report?.flush_p50_us == null || report.flush_p99_us === null ? NONE : `${latency(report.flush_p50_us)} / ${latency(report.flush_p99_us)}`;
+function flushOf({ report }: Member): JSX.Element | string {
+  const text = report?.flush_p50_us == null || report.flush_p99_us === null ? NONE : `${latency(report.flush_p50_us)} / ${latency(report.flush_p99_us)}`;
+  return report?.slow_disk ? <span class="badge warn" title="This disk is clearly slower than that of another voter.">{text}</span> : text;
 }
 
 export function Members({ cluster, onChange }: { cluster: Cluster; onChange: () => void }): JSX.Element {

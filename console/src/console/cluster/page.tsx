@@ -33,6 +33,7 @@ const CAUSES: Record<string, [title: string, tone: string]> = {
   paused: ["paused", "bad"],
   lost_quorum: ["lost quorum", "bad"],
   stalled_disk: ["stalled disk", "warn"],
+  slow_disk: ["slow disk", "warn"],
   full_disk: ["full disk", "warn"],
 };
 

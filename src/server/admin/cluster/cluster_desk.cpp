@@ -44,7 +44,7 @@ ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& so
       peers_(member.peers()),
       leaders_(config.node, config.cluster.election_ms),
       outages_(config, sources.replica, sources.log, sources.degradation),
-      reporter_(config, sources, leaders_, outages_.history(), archive_),
+      reporter_(config, sources, leaders_, outages_.history(), archive_, disks_),
       incidents_(directory, {replica_, leaders_, outages_.history(), reporter_}, archive_),
       last_number_(host::true_random() >> 32U) {}
 
@@ -124,6 +124,9 @@ void ClusterDesk::take_message(NodeId from, ByteView payload, MonoTime now) {
   if (message.priority > 0 && message.priority <= raft::priority_default) {
     member_.note_priority(from, static_cast<unsigned>(message.priority), message.is_ready_to_lead);
   }
+  if (message.flush_us) {
+    disks_.note_peer(from, *message.flush_us);
+  }
   if (message.report && message.number == clock_inquiry) {
     take_old_clock(from, message.report->time_ms);
   } else if (message.report) {
@@ -182,6 +185,8 @@ void ClusterDesk::explain_handover(NodeId successor, host::HandoverCause cause) 
       return abdicate(admin::LeaderCause::drained, successor);
     case host::HandoverCause::preferred:
       return abdicate(admin::LeaderCause::preferred, successor);
+    case host::HandoverCause::slow_disk:
+      return abdicate(admin::LeaderCause::slow_disk, successor);
   }
 }
 
@@ -218,11 +223,12 @@ void ClusterDesk::watch_leader(MonoTime now) {
   }
 }
 
-// A server that does not reach a quorum itself would depose the leader, and then lose the election.
+// A server that does not reach a quorum itself would depose the leader, and then lose the election. One with a
+// slow disk would hand the leadership back.
 bool ClusterDesk::is_ready_to_lead() const {
   const auto is_reached = [this](NodeId id) { return id == config_.node || peers_->port().is_connected(id); };
   return replica_.node().is_serving() && !replica_.core().is_in_doubt() && !peers_->is_leaving() &&
-         !degradation_.is_forced() && log_.space() == node::DiskSpace::enough &&
+         !degradation_.is_forced() && !is_disk_slow() && log_.space() == node::DiskSpace::enough &&
          replica_.core().electorate().has_quorum(is_reached);
 }
 
@@ -238,6 +244,30 @@ void ClusterDesk::announce_priority(MonoTime now) {
     was_ready_to_lead_ = is_ready;
     announced_term_ = core.term();
     announce_again_ = after_ms(now, interval_ms);
+  }
+}
+
+// An idle member sends nothing.
+void ClusterDesk::compare_disks(MonoTime now) {
+  if (now < compare_disks_again_) {
+    return;
+  }
+  compare_disks_again_ = after_ms(now, 1000);
+  const raft::Core& core = replica_.core();
+  const std::int64_t waiting_us = log_.is_disk_full() ? 0 : core.flush_wait_us();
+  if (const std::optional<std::uint64_t> flush_us = disks_.sample(log_.stats().flush_us, waiting_us, now)) {
+    const std::string payload = admin::encode_status({.flush_us = flush_us});
+    for (const raft::Member& member : core.configuration().members) {
+      if (member.id != config_.node) {
+        (void)peers_->send_status(member.id, payload);
+      }
+    }
+  }
+  const bool was_slow = is_disk_slow();
+  disks_.compare(
+      [&](NodeId peer) { return raft::is_voter(core.configuration(), peer) && peers_->port().is_connected(peer); });
+  if (const std::optional<admin::SlowDisk>& slow = disks_.slow_disk(); slow && !was_slow) {
+    log_warning("this server " + admin::describe(*slow));
   }
 }
 
@@ -281,6 +311,7 @@ void ClusterDesk::turn(MonoTime now) {
     for (const auto& [from, payload] : peers_->take_status()) {
       take_message(from, payload.view(), now);
     }
+    compare_disks(now);
     announce_priority(now);
     ask_old_clocks(now);
   }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/cluster/disk_comparison.hpp"
 #include "admin/cluster/leader_history.hpp"
 #include "admin/cluster/reports.hpp"
 #include "base/bytes.hpp"
@@ -46,6 +47,7 @@ class ClusterDesk {
   // Tells the other members why this leader has started to transfer its leadership.
   void explain_handover(NodeId successor, host::HandoverCause cause);
   [[nodiscard]] std::uint64_t unplanned_elections() const { return leaders_.unplanned(); }
+  [[nodiscard]] bool is_disk_slow() const { return disks_.slow_disk().has_value(); }
 
   // Call this in every loop iteration, after reading from the peers.
   void turn(MonoTime now);
@@ -67,6 +69,7 @@ class ClusterDesk {
   void watch_leader(MonoTime now);
   [[nodiscard]] bool is_ready_to_lead() const;
   void announce_priority(MonoTime now);
+  void compare_disks(MonoTime now);
   void ask_old_clocks(MonoTime now);
   void take_old_clock(NodeId from, std::uint64_t time_ms);
   void abdicate(admin::LeaderCause cause, NodeId successor);
@@ -80,6 +83,7 @@ class ClusterDesk {
   admin::LeaderHistory leaders_;
   OutageWatch outages_;
   admin::IncidentArchive archive_;
+  admin::DiskComparison disks_;
   MemberReporter reporter_;
   IncidentKeeper incidents_;
   std::map<std::uint64_t, Pending> surveys_;  // Keyed by inquiry number.
@@ -91,6 +95,7 @@ class ClusterDesk {
   MonoTime announce_again_{};   // When to repeat that announcement.
   bool was_ready_to_lead_ = false;
   MonoTime ask_clocks_again_{};
+  MonoTime compare_disks_again_{};
 };
 
 }  // namespace quorate::server

@@ -269,12 +269,14 @@ struct MemberReporter::Point {
 };
 
 MemberReporter::MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders,
-                               const admin::OutageHistory& outages, const admin::IncidentArchive& archive)
+                               const admin::OutageHistory& outages, const admin::IncidentArchive& archive,
+                               const admin::DiskComparison& disks)
     : config_(config),
       sources_(sources),
       leaders_(leaders),
       outages_(outages),
       archive_(archive),
+      disks_(disks),
       started_(net::monotonic_now()) {}
 
 void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
@@ -394,6 +396,7 @@ admin::MemberReport MemberReporter::describe_member(std::uint64_t load_seconds) 
       .changes = leaders_.changes(),
       .vacancy = leaders_.vacancy(),
       .load = load_.latest(load_seconds)};
+  report.slow_disk = disks_.slow_disk();
   report.history = sources_.history.report();
   report.console_port = config_.admin.has_console ? open_admin_port() : 0U;
   report.is_https = std::ranges::any_of(config_.admin.ports, [](const HttpPortConfig& port) {

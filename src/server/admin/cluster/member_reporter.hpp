@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 
+#include "admin/cluster/disk_comparison.hpp"
 #include "admin/cluster/incident_archive.hpp"
 #include "admin/cluster/leader_history.hpp"
 #include "admin/cluster/load_history.hpp"
@@ -39,7 +40,8 @@ class MemberReporter {
   using Receiver = std::move_only_function<void(admin::Report)>;
 
   MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders,
-                 const admin::OutageHistory& outages, const admin::IncidentArchive& archive);
+                 const admin::OutageHistory& outages, const admin::IncidentArchive& archive,
+                 const admin::DiskComparison& disks);
 
   // Calls `receiver` in a later loop iteration.
   void report(const admin::Inquiry& inquiry, Receiver receiver);
@@ -59,6 +61,7 @@ class MemberReporter {
   const admin::LeaderHistory& leaders_;
   const admin::OutageHistory& outages_;
   const admin::IncidentArchive& archive_;
+  const admin::DiskComparison& disks_;
   MonoTime started_;
   admin::LoadHistory load_;
   MachineProbe machine_{config_, sources_.inbox};

@@ -327,6 +327,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->unplanned_elections = sources_.unplanned_elections ? sources_.unplanned_elections() : 0;
   metrics->migration = sources_.migration ? sources_.migration() : std::nullopt;
   metrics->is_disk_full = sources_.storage.log().is_disk_full();
+  metrics->is_disk_slow = sources_.is_disk_slow && sources_.is_disk_slow();
   gather_tls(sources_.clients.tls(), *metrics);
   if (sources_.replica.is_complete()) {
     gather_high_counters(config_, sources_.replica.tree(), *metrics);

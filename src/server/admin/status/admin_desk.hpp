@@ -42,6 +42,7 @@ class AdminDesk {
     paxos::ClusterId cluster;
     std::function<std::optional<admin::MigrationStatus>()> migration = {};
     std::function<std::uint64_t()> unplanned_elections = {};
+    std::function<bool()> is_disk_slow = {};
   };
   AdminDesk(const Config& config, const Sources& sources);
 

@@ -172,6 +172,7 @@ const std::map<std::string_view, std::string_view> constant = {
     {"unrecoverable_error_count", "such an error ends the process"},
     {"snapshots_failed", "the disk takes them all"},
     {"disk_full", "it never is"},
+    {"disk_slow", "there is no other voter to compare with; test/slow_disks.py moves it"},
     {"peer_links_refused", "a server alone has no peers"},
     {"peer_links_broken", "a server alone has no peers"},
     {"max_file_descriptor_count", "the process' limit"},
