@@ -1358,6 +1358,8 @@ export interface components {
                 flush_p50_us: number | null;
                 /** Format: int64 */
                 flush_p99_us: number | null;
+                /** @description Its flushes are clearly slower than those of another voter. */
+                slow_disk: boolean;
                 load: components["schemas"]["Load"];
             } | null;
         };
