@@ -17,14 +17,16 @@ using namespace std::string_view_literals;
 TEST(status_codec, keeps_the_bytes_of_version_3) {
   const StatusMessage message{
       .number = 300, .abdication = Abdication{.term = Term{7}, .cause = LeaderCause::shutdown, .successor = NodeId{2}}};
-  EXPECT_EQ(encode_status(message), "\xac\x02\x00\x00\x01\x03\x07\x0a\x02\x00\x00"sv);
-  // The same from a release that lacks the last fields, priority and is_ready_to_lead.
+  EXPECT_EQ(encode_status(message), "\xac\x02\x00\x00\x01\x03\x07\x0a\x02\x00\x00\x00"sv);
+  // The same from a release that lacks the last fields: priority, is_ready_to_lead and flush_us.
   EXPECT_EQ(encode_status(decode_status("\xac\x02\x00\x00\x01\x03\x07\x0a\x02"sv).value()), encode_status(message));
-  EXPECT_EQ(encode_status({.priority = 50, .is_ready_to_lead = true}), "\x00\x00\x00\x00\x32\x01"sv);
+  EXPECT_EQ(encode_status({.priority = 50, .is_ready_to_lead = true}), "\x00\x00\x00\x00\x32\x01\x00"sv);
+  EXPECT_TRUE(decode_status("\x00\x00\x00\x00\x32\x01"sv).value().is_ready_to_lead);
+  EXPECT_EQ(encode_status({.flush_us = 100}), "\x00\x00\x00\x00\x00\x00\x01\x64"sv);
   EXPECT_EQ(decode_status("\x00\x00\x00\x00\x32"sv).value().priority, 50U);
   const Inquiry inquiry{.wants_member = true, .load_seconds = 5, .sessions = {SessionId{9}}, .ended = 3};
   const std::string payload = encode_status({.number = 1, .inquiry = inquiry});
-  EXPECT_EQ(payload, "\x01\x01\x0e\x01\x05\x01\x09\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"sv);
+  EXPECT_EQ(payload, "\x01\x01\x0e\x01\x05\x01\x09\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"sv);
   // The same from a release that lacks the last three fields.
   const auto released = "\x01\x01\x0b\x01\x05\x01\x09\x00\x03\x00\x00\x00\x00\x00\x00\x00"sv;
   EXPECT_EQ(encode_status(decode_status(released).value()), payload);

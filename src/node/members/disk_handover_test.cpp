@@ -88,6 +88,12 @@ class SlowLeader : public ::testing::Test {
         if (heartbeat != nullptr && (raw(to) == follower(1) || raw(to) == follower(2))) {
           EXPECT_TRUE(core.step(to, raft::HeartbeatReply{.term = core.term(), .round = heartbeat->round}));
         }
+        const auto* append = std::get_if<raft::AppendRequest>(&message);
+        if (append != nullptr && raw(to) == follower(2) && append->sequence != 0) {
+          EXPECT_TRUE(core.step(
+              to, raft::AppendReply{
+                      .term = core.term(), .is_accepted = true, .match = append->previous.index, .hint = {}}));
+        }
       }
       handover_.observe(now, 1000 * leader_flush_ms);
       choice = handover_.choose(now);
