@@ -28,6 +28,7 @@ Member::Member(const Parts& parts, const PeerOptions& options, const paxos::Clus
       observer_(parts.observer),
       logger_(options.logger),
       rows_(options.cluster.rows),
+      is_initial_member_(paxos::find_seat(paxos::seats_of(cluster), options.node) != nullptr),
       preferred_(node_.core(), options.cluster.leader_return_ms) {
   if (parts.transport != nullptr) {
     peers_ = std::make_unique<PeerService>(options, storage_, cluster, *parts.transport, node_, observer_);
@@ -178,7 +179,7 @@ void Member::watch_rows() {
   update_row();
   const std::uint64_t idle_before = rows_->own().idle_timeouts;
   rows_->tick(now_);
-  if (const NodeId holder = find_bypassed_data(node_.core(), *rows_); holder != NodeId{}) {
+  if (const NodeId holder = find_bypassed_data(node_.core(), *rows_); is_initial_member_ && holder != NodeId{}) {
     node_.halt_for_other_history(
         fmt::format("its weight has let it start an empty cluster without server {}, which holds the data of another "
                     "cluster. Its own volume may be lost or not mounted",

@@ -122,6 +122,7 @@ class Member {
   MemberObserver& observer_;
   const Logger logger_;
   const std::shared_ptr<RowExchange> rows_;
+  const bool is_initial_member_;
   std::unique_ptr<PeerService> peers_;
   node::PreferredLeader preferred_;
   node::DiskHandover disk_handover_{node_.core()};
