@@ -21,7 +21,7 @@ DAMAGED = 21
 # A start that does not exit has come to one of these lines.
 START_LINES = {"log entries, read in": "opens", "checking whether the other servers have a leader": "resyncs",
                "bootstrap: ": "waits", "restore: no answer": "waits", "holds a backup but": "waits",
-               "counts as a copy": "resyncs"}
+               "is a foreign directory": "resyncs"}
 
 
 def contents_of(place):
@@ -144,7 +144,7 @@ def is_new_rule(name, old, new):
         kept = re.search(r"kept: everything up to entry \d+\n", was["text"])
         return kept and kept[0] in now["text"] and "data/quarantine-1/identity" in now["files"]
     return name in ("rescue", "accept") and {*was["files"]} == {
-        path for path in now["files"] if path != "new/restored-from" and
+        path for path in now["files"] if not path.startswith("new/restored-") and
         (path in was["files"] or "accept-loss-" not in path)}
 
 

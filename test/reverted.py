@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Disks that go back in time, on real processes (docs/internals/spec/lineage.md)."""
 
+import re
 import shutil
 
 from damage import run, run_together, serves_nobody
@@ -9,7 +10,7 @@ from harness import servers, waiting
 from harness.cases import check, same
 from harness.cluster import running, synced
 from harness.obedient import Operator
-from incidents import SETTINGS, backup_command, guarded_cluster, put
+from incidents import SETTINGS, SUPER, backup_command, guarded_cluster, put
 
 
 def save(*group):
@@ -143,6 +144,54 @@ def a_late_survivor(options):
         all_have_the_write(cluster)
 
 
+def access(options, server, *words):
+    done = run(options, "access", *words, "--server", f"127.0.0.1:{server.port}", "--auth", SUPER)
+    same(done.returncode, 0, done.stderr)
+    return done.stdout
+
+
+def both_sides_of_a_fork(options):
+    """R-437, R-438. Each side has a revocation of its own, and the backup is of the first. Its term is used again."""
+    with guarded_cluster(options) as cluster:
+        survivor, *others = cluster
+        older, newer = survivor.home / "older", survivor.home / "newer"
+        access(options, survivor, "grant", "sasl:bob", "write", "/pay")
+        same(run(options, *backup_command(others[0], older)).returncode, 0, "the first backup")
+        save(*others)
+        cluster.leader().stop()
+        launch(*(each for each in cluster if not each.is_running()))
+        survivor.wait_until_serving()
+        access(options, survivor, "revoke", "x509:CN=alice smith")
+        same(run(options, *backup_command(survivor, newer)).returncode, 0, "the second backup")
+        access(options, survivor, "remove", "sasl:bob", "/pay")
+        write_and_stop(cluster, survivor)
+        shutil.rmtree(survivor.data / "history")  # Only the log shows the removal now.
+        for server in others:
+            revert(server)
+        launch(*others)
+        others[0].wait_until_serving(60)
+        for _ in range(50):
+            synced(others[0]).create("/other", flags=2)
+        access(options, others[0], "revoke", "digest:carol")
+        said = advice(options, others[0], "--backup", older)
+        check("It is not needed" in said, said)
+        said = advice(options, others[0], "--backup", newer)
+        check("it has another history" in said and "quorate access revoke 'x509:CN=alice smith'" in said, said)
+
+        flags = ("--mounts-checked", "1,2,3", "--admin", f"127.0.0.1:{others[0].settings['admin.serverPort']}",
+                 "--auth", SUPER)
+        said = advice(options, survivor, *flags, "--keep", "1")
+        check("NEXT STEP go_on" in said and "quorate access revoke digest:carol" in said, said)
+        operator = Operator(options, cluster.members, survivor.home, None)
+        operator.work(others[0], " --keep 2")
+        same(operator.steps.count("set_aside"), 1, operator.transcript)
+        check("Not all of their changes of access rules are known" in " ".join(operator.transcript.split()),
+              operator.transcript)
+        for command in re.findall(r"^ +(quorate access .*)$", operator.transcript, re.MULTILINE):
+            operator.shell(f"{command} --server 127.0.0.1:{others[0].port} --auth {SUPER}")
+        check("sasl:bob" not in access(options, others[0], "list"), operator.transcript)
+
+
 def a_moved_directory(options):
     """R-143."""
     with guarded_cluster(options) as cluster:
@@ -240,4 +289,5 @@ if __name__ == "__main__":
              an_observer_of_a_sole_voter, an_observer_that_is_silent, a_late_survivor, a_moved_directory,
              moved_directories, back_to_the_originals, back_to_the_originals_beside_the_leader,
              a_host_without_its_lines)
+    CASES += (both_sides_of_a_fork,)
     run_together(servers.arguments(__doc__).parse_args(), [(each.__name__.replace("_", " "), each) for each in CASES])

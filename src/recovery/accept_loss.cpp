@@ -11,7 +11,8 @@
 #include "host/disk/loss_files.hpp"
 #include "host/startup/open_data.hpp"
 #include "host/startup/restored_directory.hpp"
-#include "recovery/journal_rules.hpp"
+#include "recovery/rule_commands.hpp"
+#include "recovery/rule_log.hpp"
 #include "recovery/saved_state.hpp"
 #include "replica/survivor.hpp"
 #include "storage/directory/acceptance.hpp"
@@ -164,8 +165,9 @@ Result<storage::RepairReport> accept_loss(const Environment& environment, const 
   SavedState state = state_of_directory(directory, recovery, std::move(tree));
   report.text += describe_longer_journal(directory, state.end);
   replica::Survivor survivor(std::move(state.restored), Prng(0));
-  report.text += describe_kept_state(survivor, state.end.zxid) +
-                 describe_later_rules(environment.disk, paths.data + "/history", state.backup.source, state.end.zxid);
+  report.text +=
+      describe_kept_state(survivor, state.end.zxid) +
+      describe_lost_rules(read_journal_rules(environment.disk, paths), survivor.tree().access(), state.end.zxid);
   Result<void> done = survivor.check_owned();
   if (done && act) {
     done = storage::write_acceptance(directory, *loss, environment.now());

@@ -6,6 +6,7 @@
 
 #include "base/text.hpp"
 #include "host/common/split_risk.hpp"
+#include "recovery/loss_text.hpp"
 #include "recovery/repeated_abort.hpp"
 #include "recovery/row_text.hpp"
 #include "recovery/shell_word.hpp"
@@ -45,6 +46,11 @@ std::string place_of(const ServerRow& row) {
   return fmt::format("server {}{}", raw(row.server), row.host.empty() ? "" : " (" + row.host + ")");
 }
 
+std::string row_command(const std::string& config_file, NodeId server) {
+  return fmt::format("quorate doctor --config {} --json > server-{}.json",
+                     config_file.empty() ? "zoo.cfg" : shell_word(config_file), raw(server));
+}
+
 std::string describe_side(const Side& side) {
   return fmt::format("the data of {} (cluster {}{}), which ends at {}{}", servers_named(side.servers),
                      hex_digits(side.end.cluster).substr(0, 8), side.is_serving ? ", serving" : "",
@@ -63,6 +69,7 @@ class Adviser {
 
  private:
   void offer_trust();
+  void offer_rules();
   void explain();
   void remove_cause();
   void look();
@@ -74,8 +81,6 @@ class Adviser {
   [[nodiscard]] std::string describe_copies() const;
   [[nodiscard]] std::string describe_abort() const;
   [[nodiscard]] std::string describe_source() const;
-  [[nodiscard]] std::string describe_loss() const;
-  [[nodiscard]] std::string find_sign_of_loss() const;
   void explain_unused_data();
 
   void say(std::string text, std::string command = {}) {
@@ -105,8 +110,9 @@ Advice Adviser::advise() {
       {"none", "wait", "remove_cause", "start", "look", "check_network", "read_log", "check_mounts", "list_members",
        "add_voter", "name_backup", "choose", "set_aside", "accept_loss", "go_on", "stop"});
   advice_.id = ids.at(std::to_underlying(step_.kind));
-  advice_.loss = describe_loss();
+  advice_.loss = describe_loss(rows_, step_, call_);
   offer_trust();
+  offer_rules();
   explain();
   advice_.reason = describe_abort() + describe_copies() + advice_.reason;
   explain_unused_data();
@@ -137,7 +143,8 @@ std::string Adviser::describe_copies() const {
     return {};
   }
   return fmt::format(
-      "The data of {} is a copy, which does not vote while a voter is missing. If you can start the missing voters, or "
+      "The data of {} is in a copied directory, which does not vote while a voter is missing. If you can start the "
+      "missing voters, or "
       "if the data was only moved, the cluster goes on with its sessions and its history, and loses nothing. The rest "
       "of this step is for any other case. ",
       servers_named(step_.copies));
@@ -237,7 +244,10 @@ void Adviser::remove_cause() {
 }
 
 void Adviser::look() {
-  advice_.reason = fmt::format("There is no answer from {}, whose data may matter.", servers_);
+  advice_.reason = fmt::format(
+      "There is no answer from {}, whose data may matter. If that is only a network fault or a host that is down, put "
+      "it right first.",
+      servers_);
   const auto known = std::ranges::find_if(rows_, [](const ServerRow& row) { return !row.config_file.empty(); });
   Invocation next = call_;
   for (const NodeId id : step_.servers) {
@@ -247,8 +257,7 @@ void Adviser::look() {
          .text = fmt::format("On {}, as the server's user and with that server's configuration file, run this, and "
                              "copy the result here:",
                              place_of(row_at(rows_, id))),
-         .command = fmt::format("quorate doctor --config {} --json > {}",
-                                known == rows_.end() ? "zoo.cfg" : shell_word(known->config_file), file)});
+         .command = row_command(known == rows_.end() ? "" : known->config_file, id)});
     std::erase(next.row_files, file);
     next.row_files.push_back(file);
   }
@@ -261,6 +270,10 @@ void Adviser::check_mounts() {
       "A directory that is empty or outdated proves nothing. The real one may be on a volume that is not mounted, or "
       "hidden below a volume that was mounted late. It may also be at another path, if dataDir or dataLogDir was "
       "changed.";
+  if (const std::string outdated = describe_outdated(rows_); !outdated.empty()) {
+    advice_.reason +=
+        fmt::format(" The logs show that {}. Finding that directory may bring back every write.", outdated);
+  }
   for (const NodeId id : step_.servers) {
     const ServerRow& row = row_at(rows_, id);
     advice_.instructions.push_back(
@@ -343,7 +356,7 @@ void Adviser::write_source(const ServerRow& target) {
     from.log_path = from.data_path;
   }
   if (from.server != target.server) {  // An observer cannot start a cluster.
-    const std::string copy = fmt::format("{}/copy-of-{}", target.data_path, raw(from.server));
+    const std::string copy = fmt::format("{}/from-server-{}", target.data_path, raw(from.server));
     const auto remote = [&from](const std::string& path) {
       return shell_word(fmt::format("{}:{}/", with_brackets(from.host), path));
     };
@@ -352,15 +365,19 @@ void Adviser::write_source(const ServerRow& target) {
     from.data_path = from.log_path = copy;
   }
   const std::string journal = source.has_journal ? " --history " + shell_word(from.data_path + "/history") : "";
-  const std::string to = fmt::format("{} --myid {}{}", shell_word(target.data_path), raw(target.server), journal);
+  // An intact directory that is rescued in place knows its server's id, and whether it has a log.
+  const bool is_plain = source.kind == Source::Kind::directory && source.server == target.server &&
+                        target.directory == ServerRow::Directory::own && target.damage == ServerRow::Damage::none;
+  const std::string to =
+      shell_word(target.data_path) + (is_plain ? "" : fmt::format(" --myid {}", raw(target.server))) + journal;
   if (source.kind == Source::Kind::backup) {
     say(fmt::format("Copy {} to {}, unless it is there.", call_.backup_file, place_of(target)));
     run_on(target,
            fmt::format("quorate restore {} {}{}{} --set-aside", shell_word(call_.backup_file), to,
                        source.has_journal ? fmt::format(" --to 0x{:x}", source.end.zxid) : "", log_flag(target)));
   } else {
-    run_on(target, fmt::format("quorate rescue {} {} --log-dir {}{} --set-aside --yes", shell_word(from.data_path), to,
-                               shell_word(from.log_path),
+    run_on(target, fmt::format("quorate rescue {} {}{}{} --set-aside --yes", shell_word(from.data_path), to,
+                               is_plain ? log_flag(from) : " --log-dir " + shell_word(from.log_path),
                                from.log_path == target.log_path ? "" : log_flag(target, "--new-log-dir")));
   }
 }
@@ -372,6 +389,13 @@ std::string Adviser::describe_source() const {
       fmt::format("The cluster cannot go on as it is. A new one can start from {}{}{}.",
                   kinds.at(std::to_underlying(source.kind)), source.has_journal ? " and the journal" : "",
                   source.server == NodeId{} ? "" : fmt::format(" of server {}", raw(source.server)));
+  if (!describe_outdated(rows_).empty()) {
+    text +=
+        " First look again for the newer data directories, below the mounts and at each earlier dataDir. The "
+        "servers may go on from those without any loss.";
+  } else if (!call_.said.gone.empty() && step_.witnesses.empty() && !step_.abort) {
+    text += fmt::format(" If you can still get at the data of {}, do that first.", servers_named(call_.said.gone));
+  }
   text += call_.backup_file.empty() && !step_.abort && std::ranges::none_of(rows_, is_set_back_on_purpose)
               ? " If you have a backup, first ask again with --backup FILE, because it may be newer."
               : "";
@@ -385,34 +409,8 @@ std::string Adviser::describe_source() const {
   return text;
 }
 
-// Returns why the cluster has probably gone on beyond the source, or an empty text.
-std::string Adviser::find_sign_of_loss() const {
-  const Source& source = *step_.source;
-  for (const ServerRow& row : rows_) {
-    if ((row.end.cluster == source.end.cluster && row.journal.last_zxid > source.end.zxid) ||
-        is_behind(source.end, row.aside.value_or(DataEnd{}))) {
-      return fmt::format("the files of server {} show later ones", raw(row.server));
-    }
-  }
-  if (call_.said.backup && call_.said.backup->time_ms > source.end.time_ms && source.end.time_ms != 0) {
-    return "the backup is from a later time";
-  }
-  if (source.kind != Source::Kind::directory) {
-    return "this data is an earlier state of the cluster";
-  }
-  const ServerRow& holder = row_at(rows_, source.server);
-  if (holder.is_file_copy || holder.is_restored()) {
-    return "this data is a copy, and the cluster may have run on since it was made";
-  }
-  if (holder.damage == ServerRow::Damage::log || holder.damage == ServerRow::Damage::unusable) {
-    return "damage has cut this log short";
-  }
-  return step_.fenced.empty() ? "" : fmt::format("{} could commit without this server", servers_named(step_.fenced));
-}
-
 void Adviser::explain_unused_data() {
-  const std::vector<Side> sides = step_.sides.empty() ? find_sides(rows_) : step_.sides;
-  const DataEnd kept = step_.source ? step_.source->end : sides.empty() ? DataEnd{} : sides.front().end;
+  const DataEnd kept = step_.source ? step_.source->end : DataEnd{};
   const auto has_newer = [&kept](const ServerRow& row) {
     return is_behind(kept, row.end) || is_behind(kept, row.aside.value_or(DataEnd{}));
   };
@@ -424,55 +422,25 @@ void Adviser::explain_unused_data() {
         is_behind(kept, row->end) ? fmt::format("ask again with --keep {}", raw(row->server))
                                   : "run quorate rescue on its folder damaged/");
   }
-  const std::optional<DataEnd>& backup = call_.said.backup;
-  if (!backup || kept.cluster == 0 || (step_.source && step_.source->kind == Source::Kind::backup)) {
-    return;
+  if (const std::string text = describe_unused_backup(rows_, step_, call_); !text.empty()) {
+    append_item(advice_.reason, text, "\n");
   }
-  std::string text = fmt::format("The backup ends at {}. ", describe_end(*backup));
-  if (covers(kept, *backup)) {
-    text += "It is not needed, because the servers' data reaches that far.";
-  } else if (const DataEnd origin = sides.empty() ? DataEnd{} : sides.front().origin.value_or(DataEnd{});
-             origin.cluster == backup->cluster) {
-    text += fmt::format("It is not used, because the present cluster has replaced that one, and went on from {}.",
-                        describe_end(origin));
-  } else if (backup->cluster != kept.cluster) {
-    text += fmt::format(
-        "It is not used, because it is of cluster {}, and the servers hold cluster {}. A restore or an empty start "
-        "changes the id, so it may still be your best data. To go on from it instead, stop all servers, run quorate "
-        "restore with --set-aside on each, and start them. That gives up what the servers hold now.",
-        hex_digits(backup->cluster).substr(0, 8), hex_digits(kept.cluster).substr(0, 8));
-  } else {
-    text += "That is further than the data that this step goes by, so keep the backup.";
-  }
-  append_item(advice_.reason, text, " ");
 }
 
-std::string Adviser::describe_loss() const {
-  std::string loss;
-  if (step_.source) {
-    const DataEnd& end = step_.source->end;
-    Index known = end.index;
-    for (const ServerRow& row : rows_) {
-      known = row.end.cluster == end.cluster ? std::max({known, row.lost_through, row.end.index}) : known;
-    }
-    loss = fmt::format("All sessions, and any write after {}, including changes of access rules. ", describe_end(end));
-    if (step_.abort && end.index < step_.abort->entry) {
-      loss += fmt::format("Every earlier write is kept. The log goes up to entry {}.", raw(known));
-    } else if (known > end.index) {
-      loss += fmt::format("The log went at least up to entry {}.", raw(known));
-    } else if (step_.witnesses.empty()) {
-      const std::string sign = find_sign_of_loss();
-      loss += sign.empty() ? "There may be none." : "Expect such writes, because " + sign + ".";
-    } else {
-      loss += fmt::format(
-          "No such write was acknowledged, unless a disk was set back, because there was no quorum without {}.",
-          servers_named(step_.witnesses));
+// Only the doctor on a server's host can read its changes of rules, unless that server serves an operator.
+void Adviser::offer_rules() {
+  for (const GivenUp& lost : given_up_by(rows_, step_)) {
+    const auto longest =
+        std::ranges::max(lost.servers, {}, [this](NodeId id) { return host::history_of(row_at(rows_, id)).zxid; });
+    if (const ServerRow& row = row_at(rows_, longest); lost.is_certain && !row.rules && !row.is_restored()) {
+      advice_.instructions.push_back(
+          {.server = longest,
+           .text = fmt::format("On {}, first run this to see which changes of access rules are lost. Copy the result "
+                               "here, and ask again with --rows server-{}.json added:",
+                               place_of(row), raw(longest)),
+           .command = row_command(row.config_file, longest)});
     }
   }
-  for (std::size_t at = 1; at < step_.sides.size() && step_.kind != Step::Kind::choose; ++at) {
-    append_item(loss, fmt::format("The writes that are only in {}.", describe_side(step_.sides[at])), " ");
-  }
-  return loss;
 }
 
 }  // namespace

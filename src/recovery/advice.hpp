@@ -17,6 +17,7 @@ struct Invocation {
   Statements said{};
   std::string backup_file{};
   std::vector<std::string> row_files{};
+  std::vector<formats::RuleStep> backup_rules{};  // The backup's access rules, as the steps that would add them.
 };
 
 struct Instruction {
@@ -25,6 +26,7 @@ struct Instruction {
   std::string command{};  // A shell command, if there is one.
 };
 
+// The reason and the loss may have several lines. One that begins with a blank belongs to a list of commands.
 struct Advice {
   std::string_view id{};  // The name of the step's kind.
   std::string reason{};

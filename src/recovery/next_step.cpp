@@ -39,6 +39,7 @@ class Diagnosis {
   [[nodiscard]] std::optional<Step> check_mounts() const;
   [[nodiscard]] std::optional<Step> choose() const;
   [[nodiscard]] std::optional<Step> rejoin() const;
+  [[nodiscard]] std::optional<Step> start_kept_side() const;
   [[nodiscard]] std::optional<Step> list_members() const;
   [[nodiscard]] std::optional<Step> start_source() const;
   [[nodiscard]] Step go_on(const std::optional<Source>& source) const;
@@ -103,9 +104,10 @@ Step Diagnosis::first_step() const {
 }
 
 Step Diagnosis::apply_rules() const {
-  for (const Rule rule : {&Diagnosis::wait, &Diagnosis::remove_obstacle, &Diagnosis::start_members, &Diagnosis::look,
-                          &Diagnosis::check_network, &Diagnosis::trust_quorum, &Diagnosis::check_mounts,
-                          &Diagnosis::choose, &Diagnosis::rejoin, &Diagnosis::list_members, &Diagnosis::start_source}) {
+  for (const Rule rule :
+       {&Diagnosis::wait, &Diagnosis::remove_obstacle, &Diagnosis::start_members, &Diagnosis::look,
+        &Diagnosis::check_network, &Diagnosis::trust_quorum, &Diagnosis::check_mounts, &Diagnosis::choose,
+        &Diagnosis::rejoin, &Diagnosis::start_kept_side, &Diagnosis::list_members, &Diagnosis::start_source}) {
     if (std::optional<Step> step = (this->*rule)()) {
       return std::move(*step);
     }
@@ -321,6 +323,21 @@ std::optional<Step> Diagnosis::rejoin() const {
   step = step_for(Kind::start, [](const ServerRow& row) { return row.state == State::stopped; });
   step = step ? step : step_for(Kind::read_log, [](const ServerRow& row) { return row.state == State::waiting; });
   return step.value_or(Step{});
+}
+
+// If the chosen side has a quorum of intact members, it needs no new cluster, and its sessions go on.
+std::optional<Step> Diagnosis::start_kept_side() const {
+  const auto is_intact = [this](const ServerRow& row) {
+    return is_member(row) && row.damage == Damage::none && !row.is_file_copy;
+  };
+  const auto has_source = [&](const ServerRow& row) {
+    return row.is_voter && is_intact(row) && source_ && covers(row.end, source_->end);
+  };
+  const bool can_serve = sides_.size() > 1 && std::ranges::none_of(sides_, &Side::is_serving) &&
+                         std::ranges::none_of(rows_, &ServerRow::is_restored) && is_logged_quorum(where(is_intact)) &&
+                         std::ranges::any_of(rows_, has_source);
+  return step_for(Kind::start,
+                  [&](const ServerRow& row) { return can_serve && is_intact(row) && row.state == State::stopped; });
 }
 
 std::optional<Step> Diagnosis::list_members() const {

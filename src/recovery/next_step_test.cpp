@@ -6,7 +6,6 @@
 #include "base/text.hpp"
 #include "host/common/copy_rules.hpp"
 #include "recovery/advice.hpp"
-#include "recovery/fork_table.hpp"
 
 namespace quorate::recovery {
 namespace {
@@ -70,17 +69,6 @@ TEST_F(Rows, a_loss_needs_every_server_to_be_seen_or_gone_and_the_mounts_to_be_c
   EXPECT_EQ(next_step(rows, said).target, NodeId{3}) << "a server that answers is not gone";
   said.mounts_checked.clear();
   EXPECT_EQ(kind(), check_mounts);
-}
-
-TEST(ForkTable, exactly_one_row_matches_every_case) {
-  for (int number = 0; number < 5 * 3 * 2 * 3 * 2; ++number) {
-    const ForkCase found{.process = static_cast<ForkCase::Process>(number % 5),
-                         .voters = static_cast<ForkCase::Voters>(number / 5 % 3),
-                         .terms = static_cast<ForkCase::Terms>(number / 15 % 2),
-                         .log = static_cast<ForkCase::Log>(number / 30 % 3),
-                         .journal = static_cast<ForkCase::Journal>(number / 90)};
-    EXPECT_EQ(matching_rows(found).size(), 1U) << number;
-  }
 }
 
 TEST_F(Rows, a_copy_beside_a_lost_voter_has_a_way_on) {
@@ -218,12 +206,21 @@ TEST_F(Aborts, during_a_change_of_the_members_cost_no_entry) {  // R-436
 }
 
 TEST_F(Rows, a_backup_that_is_not_used_is_explained) {
-  said.backup = DataEnd{.cluster = 8, .term = Term{1}, .index = Index{9}, .zxid = 9};
-  EXPECT_TRUE(advise(rows, next_step(rows, said), {.said = said}).reason.contains("It is not used, because"));
+  const auto reason = [this] { return advise(rows, next_step(rows, said), {.said = said}).reason; };
+  said.backup = DataEnd{.cluster = 8, .term = Term{1}, .index = Index{9}, .zxid = 9, .time_ms = 5};
+  EXPECT_TRUE(reason().contains("It is not used, because"));
   rows[0].origin = said.backup;
-  EXPECT_TRUE(advise(rows, next_step(rows, said), {.said = said}).reason.contains("has replaced that one"));
+  EXPECT_TRUE(reason().contains("It is not needed, because the data at entry 9"));
   said.backup->cluster = 7;
-  EXPECT_TRUE(advise(rows, next_step(rows, said), {.said = said}).reason.contains("It is not needed"));
+  EXPECT_TRUE(reason().contains("Keep it: it cannot be told")) << "rows of 0.6.0 have no lineage";
+}
+
+TEST_F(Rows, a_changed_data_directory_is_named_and_its_loss_is_expected) {
+  rows[0].end.index = rows[1].end.index = Index{40};
+  rows[2].voter_sets[0].members[0].incarnation = rows[2].voter_sets[0].members[1].incarnation = 99;
+  const Advice advice = advise(rows, next_step(rows, said), {.said = said});
+  EXPECT_TRUE(advice.loss.contains("Expect such writes, because the cluster has run on with another")) << advice.loss;
+  EXPECT_TRUE(advice.reason.contains("dataDir")) << advice.reason;
 }
 
 TEST_F(Rows, a_fork_shows_while_nobody_serves) {
@@ -275,12 +272,13 @@ TEST_F(Rows, the_operator_can_go_on_from_either_side_of_a_divergence) {
   EXPECT_TRUE(advice.instructions.at(1).command.starts_with("quorate rescue '/my data; x' "));
 }
 
-TEST_F(Rows, a_member_is_not_started_beside_a_leader_that_may_lack_its_writes) {
+TEST_F(Rows, a_member_of_0_6_0_is_started_unless_it_has_committed_more_than_the_cluster) {
   rows[0].state = rows[1].state = ServerRow::State::serving;
-  rows[0].end = rows[1].end = {.cluster = 7, .term = Term{3}, .index = Index{900}, .zxid = 900};
+  rows[0].end = rows[1].end = {.cluster = 7, .term = Term{1003}, .index = Index{900}, .zxid = 900};
   rows[2].state = ServerRow::State::stopped;
   EXPECT_EQ(kind(), start);
-  rows[0].end.term = rows[1].end.term = Term{1003};
+  rows[2].end.index = Index{950};
+  rows[2].end.zxid = rows[2].journal.last_zxid = 950;
   EXPECT_EQ(kind(), choose);
 }
 
@@ -314,14 +312,17 @@ TEST_F(Rows, a_row_survives_its_encoding_and_no_part_of_it_decodes) {
   EXPECT_EQ(bytes_to_hex(bytes),
             "010165000000000000000000052f64617461052f6461746100033c0004010b00000000000000000700000000000000023232000000"
             "0103010b000000000000006500000000000000020c000000000000006600000000000000030d000000000000006700000000000000"
-            "00000000000000000000000000");
+            "0000000000000000000000000000000000");
   EXPECT_EQ(formats::decode_row(Blob::copy(bytes + "a later field")).value(), rows[0]);
   for (std::size_t length = 0; length < bytes.size(); ++length) {
-    const bool is_of_older_release = length == bytes.size() - 4 || length == bytes.size() - 6;
+    const bool is_of_older_release = length == bytes.size() - 8 || length == bytes.size() - 10;
     EXPECT_EQ(formats::decode_row(Blob::copy(bytes.substr(0, length))).has_value(), is_of_older_release);
   }
   rows[0].applied = Index{39};
   rows[0].abort = {.entry = Index{40}, .work = formats::Abort::Work::changing_members, .count = 3};
+  rows[0].end.ancestry = {{{Term{2}, Index{1}, Index{50}, 3, 5, 1000, Index{2}, 1500, 2000}}, Index{49}, Term{3}};
+  rows[0].origin = rows[0].aside = rows[0].end;
+  rows[0].rules = {.steps = {{.zxid = 9, .change = "body"}}, .after = 4, .through = 50};
   rows[0].listed_groups = {{NodeId{1}, 1, 5}};
   rows[0].voter_sets[0].groups = {{NodeId{2}, 3, 4}};
   EXPECT_EQ(formats::decode_row(Blob::copy(formats::encode_row(rows[0]))).value(), rows[0]);

@@ -7,8 +7,9 @@
 #include "host/startup/directory_row.hpp"
 #include "host/startup/empty_guard.hpp"
 #include "host/startup/restored_directory.hpp"
-#include "recovery/journal_rules.hpp"
 #include "recovery/row_text.hpp"
+#include "recovery/rule_commands.hpp"
+#include "recovery/rule_log.hpp"
 #include "storage/directory/set_aside.hpp"
 #include "storage/recovery/decide.hpp"
 #include "storage/recovery/explain.hpp"
@@ -152,7 +153,8 @@ Result<Remains> read_remains(const Environment& environment, const RescueOptions
   }
   const formats::DataEnd end = state.end;
   const std::string history = options.journal.empty() ? options.from.data + "/history" : options.journal;
-  state.warnings += describe_later_rules(environment.disk, history, state.backup.source, end.zxid);
+  state.rules = read_journal_rules(environment.disk, history, state.backup.source);
+  merge_rules(state.rules, read_journal_rules(environment.disk, options.to.paths));
   return Remains{.state = std::move(state),
                  .node = node,
                  .committed = end.term == Term{} ? end.index : std::min(committed, end.index),
@@ -184,7 +186,8 @@ Result<Written> go_on(const Environment& environment, SavedState& state, Target*
   return Written{.znodes = survivor.tree().znode_count(),
                  .sessions = *sessions,
                  .time = survivor.tree().last_cluster_time(),
-                 .other_state = describe_kept_state(survivor, state.end.zxid) + state.warnings};
+                 .other_state = describe_kept_state(survivor, state.end.zxid) + state.warnings +
+                                describe_lost_rules(state.rules, survivor.tree().access(), state.end.zxid)};
 }
 
 // The report of a rescue. `repair` has its own words for the first part.
@@ -244,8 +247,7 @@ Result<std::string> rescue(const Environment& environment, const RescueOptions& 
   }
   return text->findings + text->effects +
          (options.act ? describe_next(options.to, text->node)
-                      : "if several servers survive, quorate doctor finds the one with the highest term and, among "
-                        "those, the highest entry\n");
+                      : "if several servers survive, quorate doctor compares their data and finds the best\n");
 }
 
 Result<std::string> restore(const Environment& environment, const RestoreOptions& options) {
@@ -271,8 +273,9 @@ Result<std::string> restore(const Environment& environment, const RestoreOptions
   const std::string& path = options.to.paths.data;
   const formats::DataEnd longest = with_journal(
       state->end, read_folder_reach(environment.disk, path + "/history", state->backup.source, state->end.zxid));
-  const std::string history = options.point && longest == state->end ? options.point->journal : path + "/history";
-  state->warnings += describe_later_rules(environment.disk, history, state->backup.source, state->end.zxid);
+  state->rules = read_journal_rules(environment.disk, options.point ? options.point->journal : path + "/history",
+                                    state->backup.source);
+  merge_rules(state->rules, read_journal_rules(environment.disk, options.to.paths));
   options.on_step("writing the data directory");
   const Result<Written> written = go_on(environment, *state, &target, options.node);
   if (!written) {
@@ -329,8 +332,8 @@ Result<storage::RepairReport> set_aside(const Environment& environment, const st
       .quarantine = aside,
       .text =
           fmt::format("set aside: any data of this server goes to {}, and nothing is deleted. The server then joins a "
-                      "cluster empty, or votes for a restored one. Do this only if quorate doctor advises it\n",
-                      aside)};
+                      "cluster empty, or votes for a restored one. Do this only if quorate doctor advises it\n{}",
+                      aside, describe_latest_restrictions(read_journal_rules(disk, paths)))};
   Result<void> done = act ? directory.claim() : Result<void>();
   const Result<bool> exists = done ? directory.read_or_infer_identity(NodeId{1}) : std::unexpected(done.error());
   if (!exists || !act) {

@@ -17,6 +17,11 @@ constexpr auto directory_names =
     std::to_array<std::string_view>({"unknown", "empty", "unfinished", "restored", "own", "copy"});
 constexpr auto damage_names = std::to_array<std::string_view>({"none", "log", "unusable", "diverged", "old_log"});
 
+// JSON keeps the name `copy`, but in texts that word means only a copied directory of the same server.
+std::string_view directory_word(ServerRow::Directory directory) {
+  return directory == ServerRow::Directory::copy ? "foreign" : directory_names.at(std::to_underlying(directory));
+}
+
 std::vector<std::string> voters_of(const ServerRow& row) {
   std::vector<std::string> ids;
   for (const formats::LoggedVoter& voter :
@@ -33,12 +38,6 @@ std::string zxid_text(std::uint64_t zxid) {
 std::string notes_of(const ServerRow& row, const ServerRows& rows) {
   constexpr auto damage_notes = std::to_array<std::string_view>(
       {"", "damaged log", "cannot start with this damage", "diverged from the leader", "dataLogDir holds an old log"});
-  const auto has_replaced = [&row](const ServerRow& other) {
-    return is_behind(row.end, other.end) && !other.voter_sets.empty() &&
-           std::ranges::any_of(other.voter_sets.front().members, [&row](const auto& voter) {
-             return voter.id == row.owner && voter.incarnation != row.incarnation;
-           });
-  };
   std::string notes;
   const auto note = [&notes](bool applies, std::string_view text) {
     if (applies) {
@@ -49,9 +48,8 @@ std::string notes_of(const ServerRow& row, const ServerRows& rows) {
   note(row.directory == ServerRow::Directory::empty && !row.aside, "its volume may not be mounted");
   note(row.directory == ServerRow::Directory::unfinished, "a restore was interrupted");
   note(row.directory == ServerRow::Directory::copy, fmt::format("written by server {}", raw(row.owner)));
-  note(row.directory == ServerRow::Directory::own && row.is_file_copy, "put back from a file copy");
-  note(row.directory == ServerRow::Directory::own && std::ranges::any_of(rows, has_replaced),
-       "outdated: a mount may hide its newer directory");
+  note(row.directory == ServerRow::Directory::own && row.is_file_copy, "copied directory");
+  note(is_outdated_directory(row, rows), "outdated: it has a newer directory below a mount or at another path");
   note(row.damage != ServerRow::Damage::none, damage_notes.at(std::to_underlying(row.damage)));
   note(row.lost_through > row.end.index, fmt::format("it had entries up to {}", raw(row.lost_through)));
   note(row.acceptance == ServerRow::Acceptance::pending, "an acceptance of the loss is pending");
@@ -88,7 +86,7 @@ std::vector<std::vector<std::string>> table_of(const ServerRows& rows) {
     const bool is_seen = row.state != ServerRow::State::not_seen;
     table.push_back({std::to_string(raw(row.server)),
                      std::string(is_seen ? state_names.at(std::to_underlying(row.state)) : "not seen"),
-                     std::string(is_seen ? directory_names.at(std::to_underlying(row.directory)) : ""),
+                     std::string(is_seen ? directory_word(row.directory) : ""),
                      row.end.cluster == 0 ? "" : hex_digits(row.end.cluster).substr(0, 8),
                      fmt::format("{}", fmt::join(voters_of(row), ",")), number(raw(row.end.term)),
                      number(raw(row.end.index)), zxid_text(row.end.zxid), zxid_text(row.journal.last_zxid),

@@ -7,6 +7,7 @@
 #include "host/startup/directory_row.hpp"
 #include "host/startup/open_data.hpp"
 #include "host/startup/restored_directory.hpp"
+#include "node/state/lineage.hpp"
 #include "recovery/shell_word.hpp"
 #include "storage/directory/founding_file.hpp"
 #include "storage/recovery/loss_review.hpp"
@@ -124,10 +125,14 @@ Result<void> apply_journal(const Environment& environment, SavedState& state, co
       checksum(fmt::format("{} {}", reached->zxid, raw(restored.header.zxid_base)), state.backup.fingerprint);
   const auto zxid = static_cast<std::uint64_t>(reached->zxid);
   const bool is_at_end = reached->zxid + 1 >= raw(restored.tree.last_zxid());
+  const Index last{raw(state.end.index) + zxid - state.end.zxid};
   state.end = {.cluster = state.end.cluster,
-               .index = Index{raw(state.end.index) + zxid - state.end.zxid},
+               .index = last,
                .zxid = zxid,
-               .time_ms = is_at_end ? static_cast<std::uint64_t>(raw(restored.tree.last_time())) : 0};
+               .time_ms = is_at_end ? static_cast<std::uint64_t>(raw(restored.tree.last_time())) : 0,
+               .ancestry = {.lineage = node::lineage_through(state.end.ancestry.lineage, last),
+                            .committed = last,
+                            .newest_term = state.end.ancestry.newest_term}};
   return {};
 }
 

@@ -15,7 +15,8 @@ struct SavedState {
   replica::Restored restored;
   paxos::Backup backup;  // Servers that read the same state get the same value.
   formats::DataEnd end;
-  std::string warnings{};  // Whole lines about what a journal could not supply.
+  std::string warnings{};    // Whole lines about what a journal could not supply.
+  formats::RuleLog rules{};  // The changes of rules in the journals that the command has seen.
 };
 
 // Loads the snapshot into `tree`, and reads the log. It returns the errors of storage::recover().

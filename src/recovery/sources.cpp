@@ -1,11 +1,11 @@
 #include "recovery/sources.hpp"
 
 #include <algorithm>
-#include <map>
+#include <functional>
 #include <tuple>
+#include <utility>
 
 #include "base/ensure.hpp"
-#include "recovery/fork_table.hpp"
 
 namespace quorate::recovery {
 
@@ -15,8 +15,61 @@ namespace {
 bool is_continued_elsewhere(const ServerRow& row, const ServerRows& rows) {
   return std::ranges::any_of(rows, [&row](const ServerRow& other) {
     return other.origin && (!other.is_restored() || row.damage == ServerRow::Damage::diverged) &&
-           row.state != ServerRow::State::serving && covers(*other.origin, with_journal(row.end, row.journal));
+           row.state != ServerRow::State::serving && covers(*other.origin, host::history_of(row));
   });
+}
+
+// Whether `row` cannot share a side with `member`, so that the operator has to choose between them.
+bool is_rival_of(const ServerRow& row, const ServerRow& member) {
+  const DataEnd own = host::history_of(row);
+  const host::Kinship kinship = host::compare(own, host::history_of(member));
+  if (row.end.cluster != member.end.cluster || kinship == host::Kinship::forked) {
+    return true;
+  }
+  const bool serves = member.state == ServerRow::State::serving;
+  if (serves && row.is_restored() && (row.aside || is_set_back_on_purpose(row))) {
+    return true;  // The operator has restored this data to replace that of the cluster.
+  }
+  // Where the rows cannot tell, a server's own verdict counts, and so do writes that the serving cluster has not
+  // reached.
+  const auto has_diverged = [](const ServerRow& each) { return each.damage == ServerRow::Damage::diverged; };
+  const Index certain = row.directory == ServerRow::Directory::own ? own.ancestry.committed : own.index;
+  return kinship == host::Kinship::unknown &&
+         (has_diverged(row) != has_diverged(member) || (serves && !row.is_running() && certain > member.end.index));
+}
+
+// Data from before a fork fits either side. It joins the one that serves, or else the most up-to-date one.
+std::vector<Side> group_by_history(const ServerRows& rows) {
+  std::vector<const ServerRow*> ranked;
+  for (const ServerRow& row : rows) {
+    if (row.end.cluster != 0 && !is_continued_elsewhere(row, rows)) {
+      ranked.push_back(&row);
+    }
+  }
+  std::ranges::stable_sort(ranked, std::greater(), [](const ServerRow* row) {
+    return std::tuple(row->state == ServerRow::State::serving, row->end.term, row->end.index);
+  });
+  std::vector<Side> sides;
+  for (const ServerRow* const row : ranked) {
+    const auto fits = [&](const Side& side) {
+      return std::ranges::none_of(side.servers, [&](NodeId id) {
+        const ServerRow& member = row_at(rows, id);
+        const bool lags = member.state == ServerRow::State::serving && id != side.servers.front();
+        return !lags && is_rival_of(*row, member);
+      });
+    };
+    const auto found = std::ranges::find_if(sides, fits);
+    Side& side = found != sides.end() ? *found : sides.emplace_back();
+    if (side.servers.empty() || is_behind(side.end, row->end)) {
+      side.best = row->server;
+      side.end = row->end;
+    }
+    side.servers.push_back(row->server);
+    side.is_set_back = side.is_set_back || is_set_back_on_purpose(*row);
+    side.origin = row->origin && !row->is_restored() ? row->origin : side.origin;
+    side.is_serving = side.is_serving || row->state == ServerRow::State::serving;
+  }
+  return sides;
 }
 
 // A cluster that was started from another one's data was meant to replace it, and so was a deliberate restore.
@@ -43,23 +96,37 @@ Effort effort_of(const Source& source, const ServerRows& rows) {
   if (row.directory == ServerRow::Directory::restored) {
     return Effort::start;
   }
+  if (row.damage == ServerRow::Damage::diverged) {  // Its state may be wrong although its log is right.
+    return Effort::rebuild;
+  }
   return row.acceptance == ServerRow::Acceptance::none ? Effort::rescue : Effort::accept_loss;
 }
 
 // Lists all data from which the side could go on, and each journal together with the data that it may continue.
 std::vector<Source> list_sources(const ServerRows& rows, const Side* side, const DataEnd& backup) {
-  std::vector<Source> sources{{.kind = Source::Kind::backup, .end = backup}};
-  // After a fork, the positions of the other side's data say nothing about this side's writes.
-  const bool is_forked = side != nullptr && history_of(row_at(rows, side->best), rows) == History::forked;
+  const auto is_of_side = [&](const ServerRow& row) { return side != nullptr && has_id(side->servers, row.server); };
+  // Beside a second side of the same cluster, data may belong to either unless it is shown to continue this one.
+  const bool has_rival = side != nullptr && std::ranges::any_of(rows, [&](const ServerRow& row) {
+                           return row.end.cluster == side->end.cluster && !is_of_side(row);
+                         });
+  const auto continues_side = [&](const DataEnd& data) {
+    const auto has_forked = [&](const ServerRow& row) {
+      return is_of_side(row) && host::have_forked(data, host::history_of(row));
+    };
+    return std::ranges::none_of(rows, has_forked) &&
+           (!has_rival || host::compare(data, side->end) != host::Kinship::unknown);
+  };
+  const DataEnd usable = continues_side(backup) ? backup : DataEnd{};
+  std::vector<Source> sources{{.kind = Source::Kind::backup, .end = usable}};
   for (const ServerRow& row : rows) {
-    if (side != nullptr && has_id(side->servers, row.server)) {
+    if (is_of_side(row)) {
       for (const auto& [kind, data] :
-           {std::pair(Source::Kind::directory, row.end), std::pair(Source::Kind::backup, backup)}) {
+           {std::pair(Source::Kind::directory, row.end), std::pair(Source::Kind::backup, usable)}) {
         const DataEnd end = with_journal(data, row.journal);
         sources.push_back({.kind = kind, .server = row.server, .has_journal = end != data, .end = end});
       }
     }
-    if (row.aside && !is_forked) {
+    if (row.aside && continues_side(*row.aside)) {
       sources.push_back({.kind = Source::Kind::aside, .server = row.server, .end = *row.aside});
     }
   }
@@ -82,6 +149,16 @@ bool is_set_back_on_purpose(const ServerRow& row) {
          (row.end.term == Term{} || is_behind(row.end, row.aside.value_or(DataEnd{})));
 }
 
+bool is_outdated_directory(const ServerRow& row, const ServerRows& rows) {
+  const auto is_replacement = [&row](const formats::LoggedVoter& voter) {
+    return voter.id == row.owner && voter.incarnation != row.incarnation;
+  };
+  return row.directory == ServerRow::Directory::own && std::ranges::any_of(rows, [&](const ServerRow& other) {
+           return is_behind(row.end, other.end) && !other.voter_sets.empty() &&
+                  std::ranges::any_of(other.voter_sets.front().members, is_replacement);
+         });
+}
+
 const ServerRow& row_at(const ServerRows& rows, NodeId server) {
   const auto found = std::ranges::find(rows, server, &ServerRow::server);
   ensure(found != rows.end(), "a step names only listed servers");
@@ -93,29 +170,14 @@ bool has_id(const std::vector<NodeId>& ids, NodeId id) {
 }
 
 std::vector<Side> find_sides(const ServerRows& rows) {
-  std::map<std::pair<std::uint64_t, History>, Side> by_history;
-  for (const ServerRow& row : rows) {
-    if (row.end.cluster == 0 || is_continued_elsewhere(row, rows)) {
-      continue;
-    }
-    Side& side = by_history[{row.end.cluster, history_of(row, rows)}];
-    if (side.servers.empty() || is_behind(side.end, row.end)) {
-      side.best = row.server;
-      side.end = row.end;
-    }
-    side.servers.push_back(row.server);
-    side.is_set_back = side.is_set_back || is_set_back_on_purpose(row);
-    side.origin = row.origin && !row.is_restored() ? row.origin : side.origin;
-    side.is_serving = side.is_serving || row.state == ServerRow::State::serving;
-  }
   std::vector<Side> sides;
-  for (auto& [history, side] : by_history) {
+  for (Side& side : group_by_history(rows)) {
+    std::ranges::sort(side.servers);
     const auto has_data = [&rows](NodeId id) {
       return row_at(rows, id).end.index != Index{} || row_at(rows, id).journal.first_zxid != 0;
     };
     if (side.is_serving || std::ranges::any_of(side.servers, has_data)) {
-      const auto place =
-          std::ranges::find_if(sides, [&each = side](const Side& other) { return is_preferred(each, other); });
+      const auto place = std::ranges::find_if(sides, [&side](const Side& other) { return is_preferred(side, other); });
       sides.insert(place, std::move(side));
     }
   }

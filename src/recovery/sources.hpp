@@ -7,12 +7,14 @@
 #include <vector>
 
 #include "formats/peer/server_row.hpp"
+#include "host/common/history_comparison.hpp"
 
 namespace quorate::recovery {
 
 using formats::DataEnd;
 using formats::ServerRow;
 using formats::ServerRows;
+using host::covers;
 
 // Data from which a cluster can go on.
 struct Source {
@@ -39,12 +41,15 @@ struct Side {
 [[nodiscard]] std::vector<Side> find_sides(const ServerRows& rows);
 
 // Returns the source with the most writes among the directories of `side`, their journals, the data that is set aside,
-// and the backup. If there is no side, data of any cluster counts.
+// and the backup. Data that has forked from the side does not count. If there is no side, data of any cluster counts.
 [[nodiscard]] std::optional<Source> find_best_source(const ServerRows& rows, const Side* side,
                                                      const std::optional<DataEnd>& backup);
 
 // Whether the row holds a restore to a point in time, or one that has replaced newer data of the same cluster.
 [[nodiscard]] bool is_set_back_on_purpose(const ServerRow& row);
+
+// Whether a later log shows that the server has run on another data directory than the one in its row.
+[[nodiscard]] bool is_outdated_directory(const ServerRow& row, const ServerRows& rows);
 
 [[nodiscard]] const ServerRow& row_at(const ServerRows& rows, NodeId server);
 [[nodiscard]] bool has_id(const std::vector<NodeId>& ids, NodeId id);

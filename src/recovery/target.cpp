@@ -80,7 +80,7 @@ void Target::abandon() {
 Result<void> Target::refuse_to_go_back(const formats::DataEnd& end) {
   const auto origin = host::read_origin(environment_.disk, directory_.paths().data).value_or(std::nullopt);
   if (sets_aside_ && origin && directory_.read_identity().value_or(false) && directory_.identity().starts == 0 &&
-      !covers(end, origin->end)) {
+      (end.cluster != origin->end.cluster || is_behind(end, origin->end))) {
     return failure(ErrorCode::refused,
                    fmt::format("{} already holds restored data up to zxid 0x{:x}, which this source lacks. Start the "
                                "server to use it. To replace it, first run quorate repair with --set-aside",

@@ -44,9 +44,12 @@ tree::Session revoked(tree::Session session) {
 
 }  // namespace
 
-Survivor::Survivor(Restored restored, Prng prng)
+Survivor::Survivor(Restored restored, Prng prng, tree::ChangeSink* changes)
     : replica_(survivor_config(prng), for_rescuer(std::move(restored)), prng) {
   replica_.attach(0, mail_, watches_);
+  if (changes != nullptr) {
+    replica_.record_changes(*changes);
+  }
   node::replay_alone(replica_.node(), [this] { return apply_some(); });
   ensure(replica_.node().is_serving(), "the only voter becomes the leader");
   session_timeout_ms_ = assumed_session_timeout_ms(tree());

@@ -16,8 +16,8 @@ namespace quorate::replica {
 
 class Survivor {
  public:
-  // Applies the whole log.
-  Survivor(Restored restored, Prng prng);
+  // Applies the whole log. If `changes` is set, it is told of all changes, and must outlive this object.
+  Survivor(Restored restored, Prng prng, tree::ChangeSink* changes = nullptr);
 
   // Fails with ErrorCode::refused if the state is the unfinished copy of a live migration.
   [[nodiscard]] Result<void> check_complete() const;

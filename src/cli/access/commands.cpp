@@ -17,6 +17,7 @@
 #include "cli/connect/outage.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/past/history_reader.hpp"
+#include "cli/past/rule_history.hpp"
 #include "cli/reports/api.hpp"
 #include "client/answers.hpp"
 #include "client/api/client_calls.hpp"
@@ -27,7 +28,6 @@
 #include "replica/common/access_reports.hpp"
 #include "tree/access/access_table.hpp"
 #include "wire/zookeeper/access_requests.hpp"
-#include "wire/zookeeper/client/changes.hpp"
 
 namespace quorate::cli::grants {
 namespace {
@@ -202,20 +202,6 @@ zk::Result<void> make_change(const zk::Client& session, const tree::AccessChange
   return {};
 }
 
-zk::Result<zk::ChangePage> read_page(const zk::Client& session, const std::string& path, const zk::ChangeQuery& query) {
-  const auto body =
-      send(session, {.opcode = wire::Opcode::get_changes, .body = wire::encode_changes_request(path, query)});
-  if (!body && body.error().code != zk::Code::unimplemented && body.error().code != zk::Code::bad_arguments) {
-    return std::unexpected(body.error());
-  }
-  std::optional<zk::ChangePage> page = body ? wire::decode_change_page(*body) : std::nullopt;
-  if (!page) {
-    return zk::error(zk::Code::system_error,
-                     "this server keeps no history of rules: it has history.enabled=false, or runs 0.5.0");
-  }
-  return *std::move(page);
-}
-
 void print_rule_change(const zk::Change& change, bool as_json) {
   const tree::AccessChange step = history::rule_change_of(change);
   if (!as_json) {
@@ -283,8 +269,7 @@ int run_list(const AccessOptions& options) {
 
 int run_history(const AccessOptions& options) {
   return with_session(options, [&options](const zk::Client& session, const std::string& /*path*/) -> zk::Result<void> {
-    const auto found =
-        history::read_rule_changes(std::bind_front(read_page, std::cref(session)), {.through = INT64_MAX});
+    const auto found = past::read_rule_history(session);
     if (!found) {
       return std::unexpected(found.error());
     }

@@ -11,7 +11,9 @@
 
 #include "base/text.hpp"
 #include "cli/connect/four_letter_word.hpp"
+#include "cli/past/rule_history.hpp"
 #include "client/load/channel.hpp"
+#include "recovery/rule_log.hpp"
 
 namespace quorate::cli::reports {
 namespace {
@@ -25,6 +27,7 @@ struct ClientTrial {
   std::string why{};
   bool is_super = false;
   bool is_direct = false;  // It has answered at its own address, which is not on loopback.
+  zk::Options options{};   // Those of the session that was admitted.
 };
 
 void try_session(zk::Options options, ClientTrial& trial) {
@@ -33,6 +36,7 @@ void try_session(zk::Options options, ClientTrial& trial) {
   const auto identities = client ? client->who_am_i() : std::unexpected(client.error());
   if (identities) {
     trial.outcome = ClientTrial::Outcome::admitted;
+    trial.options = std::move(options);
     trial.is_super = std::ranges::count(*identities, "super", &zk::Identity::scheme) > 0;
   } else {
     trial.outcome = identities.error().code == zk::Code::auth_required ? ClientTrial::Outcome::untried
@@ -108,6 +112,24 @@ std::vector<ClientTrial> try_members(const ClusterTarget& target, const Examinat
   return trials;
 }
 
+// If the operator has to choose between histories, the step lists the changes of rules in each.
+void add_served_rules(const std::vector<ClientTrial>& trials, formats::ServerRows& rows) {
+  if (recovery::find_sides(rows).size() < 2) {
+    return;
+  }
+  for (formats::ServerRow& row : rows) {
+    const auto trial = std::ranges::find(trials, std::to_string(raw(row.server)), &ClientTrial::server);
+    const bool has_rules = row.rules && row.rules->through != 0;
+    if (has_rules || trial == trials.end() || trial->outcome != ClientTrial::Outcome::admitted) {
+      continue;
+    }
+    const zk::Result<zk::Client> client = zk::Client::connect(trial->options);
+    if (const auto found = client ? past::read_rule_history(*client) : std::unexpected(client.error())) {
+      recovery::fit_into_row(row.rules.emplace(recovery::rule_log_of(*found, row.end.zxid)));
+    }
+  }
+}
+
 // Keeps the worst findings first.
 void add_trial_finding(Json& findings, const std::string& severity, const ClientTrial& trial,
                        const std::string& problem, const char* next_step) {
@@ -131,6 +153,7 @@ void try_members_as_client(const ConnectionOptions& connection, Examination& fou
     return;
   }
   const std::vector<ClientTrial> trials = try_members(*target, found);
+  add_served_rules(trials, found.rows);
   const bool has_way_in = std::ranges::count(trials, admitted, &ClientTrial::outcome) > 0;
   Json& findings = found.answer["findings"];
   for (const ClientTrial& trial : trials) {

@@ -13,6 +13,7 @@
 #include "client/load/channel.hpp"
 #include "host/common/row_exchange.hpp"
 #include "net/clock.hpp"
+#include "recovery/rule_log.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/startup/backup_file.hpp"
 #include "server/startup/start.hpp"
@@ -47,9 +48,11 @@ bool share_a_server(const ServerRows& one, const ServerRows& other) {
 
 void add_unseen(ServerRows& rows, const ServerRows& more) {
   for (ServerRow& row : rows) {
-    if (const auto found = std::ranges::find(more, row.server, &ServerRow::server);
-        found != more.end() && row.state == ServerRow::State::not_seen) {
+    const auto found = std::ranges::find(more, row.server, &ServerRow::server);
+    if (found != more.end() && row.state == ServerRow::State::not_seen) {
       host::fill_row(row, *found);
+    } else if (found != more.end() && !row.rules && found->incarnation == row.incarnation) {
+      row.rules = found->rules;
     }
   }
 }
@@ -129,6 +132,16 @@ ServerRow read_local_row(const server::Config& config, const ConnectionOptions& 
   return row;
 }
 
+// A healthy cluster gives nothing up, so its journals are not read.
+void add_local_rules(ServerRows& rows, NodeId self) {
+  const auto own = std::ranges::find(rows, self, &ServerRow::server);
+  const auto serves = [](const ServerRow& row) { return row.state == ServerRow::State::serving; };
+  if (own != rows.end() && own->end.cluster != 0 && !std::ranges::all_of(rows, serves)) {
+    storage::PosixDisk disk;
+    own->rules = recovery::read_rules_of({.disk = disk, .now = nullptr, .random = nullptr}, *own);
+  }
+}
+
 Result<void> ask_servers(const ReportOptions& options, const server::Config* local, Examination& found) {
   const ApiRequest request{.route = "doctor", .key = "findings"};
   if (local == nullptr) {
@@ -163,6 +176,7 @@ Result<void> ask_servers(const ReportOptions& options, const server::Config* loc
   if (recovery::row_at(found.rows, local->node).state == ServerRow::State::not_seen) {
     add_unseen(found.rows, {read_local_row(*local, options.connection, is_running)});
   }
+  add_local_rules(found.rows, local->node);
   return {};
 }
 
@@ -207,7 +221,7 @@ Result<void> add_rows_of_file(const std::string& file, ServerRows& rows) {
   return {};
 }
 
-Result<recovery::Statements> read_statements(const ReportOptions& options, const ServerRows& rows) {
+Result<recovery::Invocation> read_invocation(const ReportOptions& options, const ServerRows& rows) {
   const auto id_of = [](std::int64_t number) { return node_id(static_cast<std::uint64_t>(number)); };
   recovery::Statements said{.kept = options.kept ? id_of(*options.kept) : NodeId{}};
   std::ranges::transform(options.gone, std::back_inserter(said.gone), id_of);
@@ -221,14 +235,19 @@ Result<recovery::Statements> read_statements(const ReportOptions& options, const
                      fmt::format("--gone: server {} is not gone, because the doctor sees it", raw(row.server)));
     }
   }
+  recovery::Invocation call{.command = options.doctor_command,
+                            .said = std::move(said),
+                            .backup_file = options.backup,
+                            .row_files = options.row_files};
   if (!options.backup.empty()) {
-    const Result<server::BackupFacts> backup = server::check_backup(options.backup, [](std::size_t) {});
+    Result<server::BackupFacts> backup = server::check_backup(options.backup, [](std::size_t) {});
     if (!backup) {
       return failure(ErrorCode::invalid, "--backup: " + backup.error().message);
     }
-    said.backup = backup->end;
+    call.said.backup = backup->end;
+    call.backup_rules = std::move(backup->rules);
   }
-  return said;
+  return call;
 }
 
 }  // namespace
@@ -239,14 +258,11 @@ Result<Examination> examine(const ReportOptions& options, const server::Config* 
   for (const std::string& file : options.row_files) {
     done = done ? add_rows_of_file(file, found.rows) : done;
   }
-  Result<recovery::Statements> said = done ? read_statements(options, found.rows) : std::unexpected(done.error());
-  if (!said) {
-    return std::unexpected(said.error());
+  Result<recovery::Invocation> call = done ? read_invocation(options, found.rows) : std::unexpected(done.error());
+  if (!call) {
+    return std::unexpected(call.error());
   }
-  found.invocation = {.command = options.doctor_command,
-                      .said = std::move(*said),
-                      .backup_file = options.backup,
-                      .row_files = options.row_files};
+  found.invocation = std::move(*call);
   return found;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "formats/peer/payload_fields.hpp"
 
 namespace quorate::formats {
@@ -81,6 +82,43 @@ void pass_abort(auto& io, Is<ServerRow> auto& row) {
   io.number(row.abort.count);
 }
 
+void pass_ancestry(auto& io, Is<Ancestry> auto& ancestry) {
+  Leadership previous;
+  io.list(ancestry.lineage, 1, [&previous](auto& to, auto& each) {
+    to.number(each.term);
+    to.number(each.first);
+    to.number(each.last);
+    to.fixed(each.noop);
+    to.fixed(each.opening);
+    to.number(each.first_ms);
+    to.number(each.command);
+    to.number(each.command_ms);
+    to.number(each.last_ms);
+    to.require(previous.term < each.term && previous.last < each.first && each.first <= each.last);
+    previous = each;
+  });
+  io.require(ancestry.lineage.size() <= leaderships_max);
+  io.number(ancestry.committed);
+  io.number(ancestry.newest_term);
+}
+
+void pass_histories(auto& io, Is<ServerRow> auto& row) {
+  pass_ancestry(io, row.end.ancestry);
+  for (auto* end : {&row.origin, &row.aside}) {
+    if (*end) {
+      pass_ancestry(io, (*end)->ancestry);
+    }
+  }
+  io.maybe(row.rules, [](auto& outer, auto& known) {
+    outer.list(known.steps, 1, [](auto& to, auto& step) {
+      to.number(step.zxid);
+      pass_text(to, step.change);
+    });
+    outer.number(known.after);
+    outer.number(known.through);
+  });
+}
+
 // A journal has only committed entries. A log that is longer but older ends with entries that a later leader replaced.
 bool journal_has_more(const DataEnd& journal, const DataEnd& log) {
   return journal.index > log.index || (log.time_ms != 0 && journal.time_ms > log.time_ms);
@@ -111,18 +149,46 @@ bool is_behind(const DataEnd& one, const DataEnd& other) {
   return std::pair(one.term, one.index) < std::pair(other.term, other.index);
 }
 
-bool covers(const DataEnd& one, const DataEnd& other) {
-  return one.cluster == other.cluster && !is_behind(one, other);
+std::string encode_ancestry(const Ancestry& ancestry, std::uint64_t owner) {
+  std::string bytes;
+  FieldWriter writer(bytes);
+  pass_ancestry(writer, ancestry);
+  writer.fixed(checksum(bytes, owner));
+  return bytes;
+}
+
+Ancestry decode_ancestry(ByteView bytes, std::uint64_t owner) {
+  const Blob contents = Blob::copy(bytes);
+  FieldReader reader(contents);
+  Ancestry ancestry;
+  pass_ancestry(reader, ancestry);
+  return encode_ancestry(ancestry, owner) == bytes ? ancestry : Ancestry();
+}
+
+void add_times(Lineage& lineage, const Lineage& timed) {
+  for (Leadership& each : lineage) {
+    const auto same = std::ranges::lower_bound(timed, each.term, {}, &Leadership::term);
+    if (same != timed.end() && same->term == each.term && same->first == each.first && same->noop == each.noop) {
+      each.first_ms = std::max(each.first_ms, same->first_ms);
+      each.last_ms = std::max(each.last_ms, same->last_ms);
+      if (same->command != Index{} && (each.command == Index{} || same->command < each.command)) {
+        each.command = same->command;
+        each.command_ms = same->command_ms;
+      }
+    }
+  }
 }
 
 DataEnd with_journal(const DataEnd& data, const JournalReach& journal) {
   if (journal.first_zxid == 0 || journal.first_zxid > data.zxid + 1 || journal.last_zxid <= data.zxid) {
     return data;
   }
+  const Index last{raw(data.index) + journal.last_zxid - data.zxid};
   return {.cluster = data.cluster,
-          .index = Index{raw(data.index) + journal.last_zxid - data.zxid},
+          .index = last,
           .zxid = journal.last_zxid,
-          .time_ms = journal.time_ms};
+          .time_ms = journal.time_ms,
+          .ancestry = {.lineage = data.ancestry.lineage, .committed = last, .newest_term = data.ancestry.newest_term}};
 }
 
 std::string encode_row(const ServerRow& row) {
@@ -131,6 +197,7 @@ std::string encode_row(const ServerRow& row) {
   pass_row(writer, row);
   pass_groups(writer, row);
   pass_abort(writer, row);
+  pass_histories(writer, row);
   return bytes;
 }
 
@@ -144,6 +211,7 @@ Result<ServerRow> decode_row(const Blob& bytes) {
   }
   if (!reader.finished()) {  // A row of 0.6.0 ends here.
     pass_abort(reader, row);
+    pass_histories(reader, row);
   }
   (void)reader.rest();
   return reader.finished() ? Result<ServerRow>(std::move(row))

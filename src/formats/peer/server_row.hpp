@@ -12,8 +12,27 @@
 #include "base/ids.hpp"
 #include "base/quorum_system.hpp"
 #include "base/result.hpp"
+#include "formats/peer/standing.hpp"
 
 namespace quorate::formats {
+
+// What identifies the history that leads up to a last entry. A row of 0.6.0 has none of it.
+struct Ancestry {
+  static constexpr std::size_t leaderships_max = 128;  // In a row, which has up to three lineages.
+
+  Lineage lineage{};
+  Index committed{};   // The entries up to here are known to be committed.
+  Term newest_term{};  // The highest term that the data's server has seen.
+
+  friend bool operator==(const Ancestry&, const Ancestry&) = default;
+};
+
+// The contents of the files `lineage-times` and `restored-lineage`. The checksum covers `owner`, which identifies the
+// data directory. A file that is damaged or has another owner decodes as an empty ancestry.
+[[nodiscard]] std::string encode_ancestry(const Ancestry& ancestry, std::uint64_t owner);
+[[nodiscard]] Ancestry decode_ancestry(ByteView bytes, std::uint64_t owner);
+// Adds to `lineage` the times that `timed` knows of the same leaderships.
+void add_times(Lineage& lineage, const Lineage& timed);
 
 // The last entry of a log, a backup or a journal.
 struct DataEnd {
@@ -21,15 +40,15 @@ struct DataEnd {
   Term term{};                // A journal records no terms, and has 0 here.
   Index index{};
   std::uint64_t zxid = 0;
-  std::uint64_t time_ms = 0;  // It is 0 if unknown.
+  std::uint64_t time_ms = 0;  // The entry's time in the log, or 0 if it is unknown.
+  Ancestry ancestry{};
 
   friend bool operator==(const DataEnd&, const DataEnd&) = default;
 };
 
-// Whether `other` belongs to the same cluster, and may have an acknowledged write that `one` lacks.
+// Whether `other` belongs to the same cluster, and is more up to date in Raft's sense. That does not show that it has
+// the writes of `one`, for which see host::compare().
 [[nodiscard]] bool is_behind(const DataEnd& one, const DataEnd& other);
-// Whether `one` has every acknowledged write of `other`.
-[[nodiscard]] bool covers(const DataEnd& one, const DataEnd& other);
 
 // The first stretch of a journal that lies beyond the server's log and has no gap.
 struct JournalReach {
@@ -79,6 +98,24 @@ struct Abort {
   friend bool operator==(const Abort&, const Abort&) = default;
 };
 
+// One access rule that an entry has added or removed.
+struct RuleStep {
+  std::uint64_t zxid = 0;
+  std::string change{};  // The body of a changeAccess.
+
+  friend bool operator==(const RuleStep&, const RuleStep&) = default;
+};
+
+// The latest changes of access rules in a server's data.
+struct RuleLog {
+  std::vector<RuleStep> steps{};  // Oldest first.
+  // No change is missing within the zxids (after, through].
+  std::uint64_t after = 0;
+  std::uint64_t through = 0;
+
+  friend bool operator==(const RuleLog&, const RuleLog&) = default;
+};
+
 struct ServerRow {
   // A server is `loading` while it reads its data or receives a snapshot.
   enum class State : std::uint8_t { not_seen, stopped, loading, waiting, serving };
@@ -88,7 +125,7 @@ struct ServerRow {
     unfinished,  // A restore into the empty directory was interrupted.
     restored,    // It holds the result of a restore or a rescue, from which no cluster has started yet.
     own,
-    copy,  // It was written under another server number.
+    copy,  // It was written under another server number. Messages call it a foreign directory.
   };
   enum class Damage : std::uint8_t {
     none,
@@ -135,6 +172,8 @@ struct ServerRow {
   // It is set if there is data in the folder `damaged`. A member with intact data does not read it, and leaves zeros.
   std::optional<DataEnd> aside{};
   Acceptance acceptance = Acceptance::none;
+  // Only operators may see these, so no server sets or sends them. `quorate doctor` reads them itself.
+  std::optional<RuleLog> rules{};
 
   [[nodiscard]] bool is_running() const { return state >= State::loading; }
   [[nodiscard]] bool is_empty() const { return directory == Directory::empty || directory == Directory::unfinished; }

@@ -17,6 +17,12 @@ struct Leadership {
   // The checksums of the term's first two entries, which a second use of the term would not repeat. 0 is unknown.
   std::uint64_t noop = 0;
   std::uint64_t opening = 0;
+  // These identify the leadership for a backup or a journal, which has no checksums of entries. 0 is unknown. Standings
+  // and the file `lineage` leave them out.
+  std::uint64_t first_ms = 0;  // The time of the entry `first`. A no-op repeats the time of the entry before it.
+  Index command{};             // The earliest known command, which has a time from this leader's clock.
+  std::uint64_t command_ms = 0;
+  std::uint64_t last_ms = 0;  // The time of the latest known entry.
 
   friend bool operator==(const Leadership&, const Leadership&) = default;
 };

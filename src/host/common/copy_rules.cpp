@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "host/common/history_comparison.hpp"
+
 namespace quorate::host {
 
 namespace {
@@ -12,8 +14,8 @@ bool agrees_with(const ServerRow& row, const ServerRow& best) {
   if (row.state == ServerRow::State::not_seen) {
     return !row.is_voter;
   }
-  const bool is_covered = row.directory == ServerRow::Directory::empty ||
-                          (!row.is_restored() && covers(best.end, with_journal(row.end, row.journal)));
+  const bool is_covered =
+      row.directory == ServerRow::Directory::empty || (!row.is_restored() && covers(best.end, history_of(row)));
   return row.state == ServerRow::State::waiting && row.idle_timeouts >= idle_timeouts_min && is_covered &&
          row.damage == ServerRow::Damage::none && !is_behind(best.end, row.aside.value_or(DataEnd{}));
 }
@@ -75,7 +77,7 @@ NodeId find_copy_founder(const ServerRows& rows) {
 bool is_copy_superseded(const ServerRow& own, const ServerRows& rows) {
   return own.damage == ServerRow::Damage::none && std::ranges::any_of(rows, [&own](const ServerRow& row) {
            return row.is_voter && row.directory != ServerRow::Directory::copy && row.origin &&
-                  covers(*row.origin, own.end) && (row.has_left || own.is_restored());
+                  covers(*row.origin, history_of(own)) && (row.has_left || own.is_restored());
          });
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/checksum.hpp"
 #include "storage/directory/data_directory.hpp"
+#include "storage/directory/lineage_file.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
 
@@ -116,6 +117,11 @@ Result<std::optional<RepairPeers>> read_repair_peers(storage::Disk& disk, const 
 
 Result<void> write_origin(storage::Disk& disk, const std::string& directory, const Origin& origin) {
   const formats::DataEnd& end = origin.end;
+  if (const auto written = storage::write_whole_file(disk, directory, storage::origin_lineage_file_name,
+                                                     formats::encode_ancestry(end.ancestry, origin.incarnation));
+      !written) {
+    return std::unexpected(written.error());
+  }
   return write_numbers(disk, directory, storage::origin_file_name,
                        {origin.incarnation, end.cluster, raw(end.term), raw(end.index), end.zxid, end.time_ms});
 }
@@ -130,12 +136,16 @@ Result<std::optional<Origin>> read_origin(storage::Disk& disk, const std::string
   if (numbers.size() != fields) {
     return std::nullopt;
   }
-  return Origin{.incarnation = numbers[0],
-                .end = {.cluster = numbers[1],
-                        .term = Term{numbers[2]},
-                        .index = Index{numbers[3]},
-                        .zxid = numbers[4],
-                        .time_ms = numbers[5]}};
+  const auto ancestry = storage::read_small_file(disk, directory + "/" + storage::origin_lineage_file_name,
+                                                 storage::lineage_file_bytes_max);
+  return Origin{
+      .incarnation = numbers[0],
+      .end = {.cluster = numbers[1],
+              .term = Term{numbers[2]},
+              .index = Index{numbers[3]},
+              .zxid = numbers[4],
+              .time_ms = numbers[5],
+              .ancestry = formats::decode_ancestry(ancestry.value_or(std::nullopt).value_or(""), numbers[0])}};
 }
 
 }  // namespace quorate::host

@@ -1,6 +1,26 @@
 #include "host/member/member_row.hpp"
 
+#include <utility>
+
+#include "host/common/history_comparison.hpp"
+#include "node/state/lineage.hpp"
+
 namespace quorate::host {
+namespace {
+
+// `earlier` may know the times of entries that are no longer in memory.
+formats::Ancestry present_ancestry(const node::Node& node, const formats::Ancestry& earlier) {
+  const raft::Core& core = node.core();
+  const Index commit = core.commit_index();
+  formats::Lineage lineage = node.gate().lineage_at({.term = *core.log().term_at(commit), .index = commit});
+  if (core.log().last().index != Index{}) {
+    node::follow_log(lineage, core.log());
+  }
+  add_times(lineage, earlier.lineage);
+  return make_ancestry(std::move(lineage), commit, core.term());
+}
+
+}  // namespace
 
 ServerRow updated_row(ServerRow row, const node::Node& node, StorageService& storage, bool is_led) {
   using enum ServerRow::State;
@@ -19,7 +39,9 @@ ServerRow updated_row(ServerRow row, const node::Node& node, StorageService& sto
   row.end.term = last.term;
   row.end.index = last.index;
   row.end.zxid = static_cast<std::uint64_t>(raw(node.snapshot_header().zxid_base)) + raw(last.index);
-  row.end.time_ms = static_cast<std::uint64_t>(raw(core.newest_time()));
+  row.end.time_ms =
+      static_cast<std::uint64_t>(raw(core.log().size() > 0 ? core.log().at(last.index).time : core.newest_time()));
+  row.end.ancestry = present_ancestry(node, row.end.ancestry);
   row.voter_sets = voter_sets_of(core.configuration(), core.configuration_at(core.commit_index()).configuration);
 
   row.damage = core.repair().is_active() ? ServerRow::Damage::log : ServerRow::Damage::none;

@@ -12,7 +12,8 @@ namespace quorate::host {
 [[nodiscard]] ServerRow updated_row(ServerRow row, const node::Node& node, StorageService& storage, bool is_led);
 
 // A server that is a quorum by itself may bootstrap while the others are silent. If this one has done so,
-// returns a voter that has never joined it and holds other data. Otherwise it returns 0.
+// returns a voter that has never joined it and holds other data. Otherwise it returns 0. Call it only on an initial
+// member of the cluster, because no other server can tell whether the cluster has started from restored data.
 [[nodiscard]] NodeId find_bypassed_data(const raft::Core& core, const RowExchange& rows);
 
 }  // namespace quorate::host

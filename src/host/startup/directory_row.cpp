@@ -1,15 +1,19 @@
 #include "host/startup/directory_row.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "formats/entry/configuration.hpp"
+#include "host/common/history_comparison.hpp"
 #include "host/disk/loss_files.hpp"
 #include "host/startup/abort_record.hpp"
 #include "host/startup/empty_guard.hpp"
 #include "host/startup/restored_directory.hpp"
 #include "host/startup/staged_state.hpp"
 #include "host/startup/start_plan.hpp"
+#include "node/state/lineage.hpp"
 #include "storage/directory/founding_file.hpp"
+#include "storage/directory/lineage_file.hpp"
 #include "storage/recovery/loss_review.hpp"
 
 namespace quorate::host {
@@ -91,19 +95,22 @@ std::optional<Origin> find_staged(const StartOptions& options, storage::Disk& di
 
 }  // namespace
 
-DataEnd end_of(std::uint64_t cluster, const raft::Recovered& log, Zxid zxid_base) {
+DataEnd end_of(std::uint64_t cluster, const raft::Recovered& log, Zxid zxid_base, formats::Lineage stored) {
   const raft::LogId last = last_of(log);
   const WallTime time = log.entries.empty() ? log.time : log.entries.back().time;
+  // A commit beyond a damaged log's end says nothing about its last entries, which a later record may have replaced.
+  const Index committed = std::max(log.snapshot.index, log.commit_hint <= last.index ? log.commit_hint : Index{});
   return {.cluster = cluster,
           .term = last.term,
           .index = last.index,
           .zxid = static_cast<std::uint64_t>(raw(zxid_base)) + raw(last.index),
-          .time_ms = static_cast<std::uint64_t>(raw(time))};
+          .time_ms = static_cast<std::uint64_t>(raw(time)),
+          .ancestry = make_ancestry(node::lineage_of(log, std::move(stored)), committed, log.hard_state.term)};
 }
 
 DataEnd end_of(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
   DataEnd end = end_of(directory.identity().cluster_high, recovery.log.recovered,
-                       recovery.header ? recovery.header->zxid_base : Zxid{});
+                       recovery.header ? recovery.header->zxid_base : Zxid{}, storage::read_lineage(directory));
   const auto record = storage::read_founding(directory).value_or(std::nullopt);
   if (!record || !record->restore.backup) {
     return end;
@@ -114,6 +121,8 @@ DataEnd end_of(const storage::DataDirectory& directory, const storage::Recovery&
   }
   // Before 0.5.0, a restore has recorded no origin. It added one term, and a few entries that ended the sessions.
   end.term = Term{raw(end.term) - 1};
+  end.time_ms = 0;
+  end.ancestry = {};
   return origin_of(directory).value_or(end);
 }
 

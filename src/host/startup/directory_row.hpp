@@ -8,7 +8,9 @@
 
 namespace quorate::host {
 
-[[nodiscard]] DataEnd end_of(std::uint64_t cluster, const raft::Recovered& log, Zxid zxid_base);
+// `stored` is the lineage of the log's snapshot, if that is known.
+[[nodiscard]] DataEnd end_of(std::uint64_t cluster, const raft::Recovered& log, Zxid zxid_base,
+                             formats::Lineage stored = {});
 // Returns where the data of a directory ends. For a restored directory, that is where its source ended.
 [[nodiscard]] DataEnd end_of(const storage::DataDirectory& directory, const storage::Recovery& recovery);
 

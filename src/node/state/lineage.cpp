@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 #include "base/checksum.hpp"
 
@@ -32,6 +33,28 @@ bool lacks_commit_of(const formats::Standing& log, const formats::Standing& witn
   return contradicts(log.lineage, witness.commit, log.last.term >= witness.term ? log.last.index : log.commit.index);
 }
 
+void note_time(Leadership& leadership, const raft::Entry& entry) {
+  const auto time_ms = static_cast<std::uint64_t>(raw(entry.time));
+  leadership.first_ms = entry.index == leadership.first ? time_ms : leadership.first_ms;
+  leadership.last_ms = std::max(leadership.last_ms, time_ms);
+  if (leadership.command == Index{} && entry.kind == raft::EntryKind::command) {
+    leadership.command = entry.index;
+    leadership.command_ms = time_ms;
+  }
+}
+
+// Looks at the leadership's entries up to its first command, and at its last one, as far as they are in memory.
+void note_times(Leadership& leadership, const raft::Log& log) {
+  const auto is_at_hand = [&](Index index) { return index >= log.first() && log.term_at(index) == leadership.term; };
+  for (Index index = std::max(leadership.first, log.first()); leadership.command == Index{} && is_at_hand(index);
+       index = next(index)) {
+    note_time(leadership, log.at(index));
+  }
+  if (is_at_hand(leadership.last)) {
+    note_time(leadership, log.at(leadership.last));
+  }
+}
+
 void extend(Leadership& leadership, const raft::Log& log) {
   const auto indexes = std::views::iota(raw(log.start().index), raw(log.last().index) + 1);
   const auto later = std::ranges::upper_bound(indexes, leadership.term, {},
@@ -43,6 +66,7 @@ void extend(Leadership& leadership, const raft::Log& log) {
   if (leadership.noop != 0 && second <= leadership.last && second >= log.first()) {
     leadership.opening = identity_of(log.at(second));
   }
+  note_times(leadership, log);
 }
 
 }  // namespace
@@ -68,11 +92,41 @@ bool have_forked(const formats::Standing& one, const formats::Standing& other) {
                              [&other](const Leadership& each) { return has_second_use(other.lineage, each); });
 }
 
+formats::Lineage lineage_of(const raft::Recovered& log, formats::Lineage stored) {
+  formats::Lineage lineage = lineage_through(std::move(stored), log.snapshot.index);
+  if (contradicts(lineage, log.snapshot)) {
+    lineage.clear();
+  }
+  const auto reach = [&lineage](const raft::Entry& entry) -> Leadership& {
+    if (lineage.empty() || lineage.back().term != entry.term) {
+      lineage.push_back({.term = entry.term, .first = entry.index});
+    }
+    lineage.back().last = entry.index;
+    note_time(lineage.back(), entry);
+    return lineage.back();
+  };
+  if (log.snapshot.index != Index{}) {
+    reach({.term = log.snapshot.term, .index = log.snapshot.index, .time = log.time, .command = {}});
+  }
+  for (const raft::Entry& entry : log.entries) {
+    Leadership& own = reach(entry);
+    if (entry.index == own.first && entry.kind == raft::EntryKind::noop) {
+      own.noop = identity_of(entry);
+    } else if (entry.index == next(own.first) && own.noop != 0) {
+      own.opening = identity_of(entry);
+    }
+  }
+  return lineage;
+}
+
 bool follow_log(formats::Lineage& lineage, const raft::Log& log) {
   const raft::LogId last = log.last();
   if (!lineage.empty() && lineage.back().term == last.term &&
       (lineage.back().last > lineage.back().first || lineage.back().last == last.index)) {
-    end_at(lineage.back(), last.index);
+    if (lineage.back().last != last.index) {
+      end_at(lineage.back(), last.index);
+      note_times(lineage.back(), log);
+    }
     return false;
   }
   std::erase_if(lineage, [&log](const Leadership& each) {

@@ -5,6 +5,7 @@
 
 #include "formats/peer/standing.hpp"
 #include "raft/common/log.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::node {
 
@@ -17,6 +18,9 @@ namespace quorate::node {
 
 // Returns whether the two logs cannot both exist on disks that have kept what they confirmed.
 [[nodiscard]] bool have_forked(const formats::Standing& one, const formats::Standing& other);
+
+// Returns the lineage of a log on disk. `stored` is that of its snapshot.
+[[nodiscard]] formats::Lineage lineage_of(const raft::Recovered& log, formats::Lineage stored);
 
 // Brings the lineage up to date with the log. Returns whether anything but its last index has changed. Call it before
 // new entries leave the memory.

@@ -1,11 +1,17 @@
 #include "server/startup/backup_file.hpp"
 
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+
 #include "base/text.hpp"
 #include "host/startup/directory_row.hpp"
 #include "server/process/worker.hpp"
 #include "storage/snapshot/snapshots.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"
+#include "wire/zookeeper/access_requests.hpp"
 
 namespace quorate::server {
 
@@ -29,7 +35,19 @@ Result<recovery::SavedState> read_backup(const std::string& file, const std::fun
 
 Result<BackupFacts> check_backup(const std::string& file, const std::function<void(std::size_t)>& on_read) {
   tree::SnapshotChecker checker;
-  const formats::SnapshotSink sink = formats::observed(wire::sink_of(checker), on_read);
+  std::set<std::string> rules;  // The items come twice.
+  WallTime log_time{};
+  const auto note = [&](const tree::SnapshotItem& item) {
+    if (const auto* const rule = std::get_if<tree::AccessRule>(&item)) {
+      rules.insert(wire::encode_access_change({.rule = *rule}));
+    } else if (const auto* const state = std::get_if<tree::StateImage>(&item)) {
+      log_time = state->last_time;
+    }
+    return checker.take(item);
+  };
+  formats::SnapshotSink checking = wire::sink_of(checker);
+  checking.block = wire::sink_of({.item = note}).block;
+  const formats::SnapshotSink sink = formats::observed(std::move(checking), on_read);
   const Result<formats::SnapshotHeader> header =
       storage::load_backup(wire::content_format, file, sink, run_in_parallel);
   if (!header) {
@@ -37,13 +55,17 @@ Result<BackupFacts> check_backup(const std::string& file, const std::function<vo
   }
   raft::Recovered log;
   log.snapshot = header->point;
-  log.time = checker.last_cluster_time();
+  log.time = log_time;
   const formats::DataEnd end = host::end_of(header->cluster_high, log, header->zxid_base);
+  std::vector<formats::RuleStep> steps;
+  std::ranges::transform(rules, std::back_inserter(steps),
+                         [](const std::string& rule) { return formats::RuleStep{.change = rule}; });
   return BackupFacts{.znodes = checker.znode_count(),
                      .zxid = Zxid{static_cast<std::int64_t>(end.zxid)},
-                     .time = log.time,
+                     .time = checker.last_cluster_time(),
                      .end = end,
-                     .cluster_id = hex_digits(header->cluster_high) + hex_digits(header->cluster_low)};
+                     .cluster_id = hex_digits(header->cluster_high) + hex_digits(header->cluster_low),
+                     .rules = std::move(steps)};
 }
 
 }  // namespace quorate::server

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "recovery/saved_state.hpp"
 
@@ -17,7 +18,8 @@ struct BackupFacts {
   Zxid zxid{};
   WallTime time{};
   formats::DataEnd end{};
-  std::string cluster_id{};  // As `clid` shows it.
+  std::string cluster_id{};                // As `clid` shows it.
+  std::vector<formats::RuleStep> rules{};  // Its access rules, as the steps that would add them.
 };
 // Makes the checks of read_backup() in a twentieth of the memory, so that it can run on a server's machine. It reads
 // the file twice, and calls `on_read` with the size of each block of items.

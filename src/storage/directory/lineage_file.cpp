@@ -1,5 +1,9 @@
 #include "storage/directory/lineage_file.hpp"
 
+#include <string>
+#include <utility>
+
+#include "formats/peer/server_row.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::storage {
@@ -9,18 +13,36 @@ std::uint64_t lineage_owner(const DataDirectory& directory) {
   return directory.identity().cluster_high ^ directory.identity().incarnation_high;
 }
 
+std::string read_lineage_bytes(const DataDirectory& directory, const char* name) {
+  return read_small_file(directory.disk(), directory.paths().data + "/" + name, lineage_file_bytes_max)
+      .value_or(std::nullopt)
+      .value_or("");
+}
+
 }  // namespace
 
 formats::Lineage read_lineage(const DataDirectory& directory) {
-  constexpr std::size_t bytes_max = 16U << 10;
-  const auto read = read_small_file(directory.disk(), directory.paths().data + "/" + lineage_file_name, bytes_max);
-  return read && *read ? formats::decode_lineage(**read, lineage_owner(directory)) : formats::Lineage();
+  const std::uint64_t owner = lineage_owner(directory);
+  formats::Lineage lineage = formats::decode_lineage(read_lineage_bytes(directory, lineage_file_name), owner);
+  if (!lineage.empty()) {
+    add_times(lineage, formats::decode_ancestry(read_lineage_bytes(directory, lineage_times_file_name), owner).lineage);
+  }
+  return lineage;
 }
 
 Result<void> write_lineage(const DataDirectory& directory, const formats::Lineage& lineage) {
-  const auto written = write_whole_file(directory.disk(), directory.paths().data, lineage_file_name,
-                                        formats::encode_lineage(lineage, lineage_owner(directory)));
-  return written ? Result<void>{} : std::unexpected(written.error());
+  const std::uint64_t owner = lineage_owner(directory);
+  for (const auto& [name, bytes] :
+       {std::pair(lineage_file_name, formats::encode_lineage(lineage, owner)),
+        std::pair(lineage_times_file_name, formats::encode_ancestry({.lineage = lineage}, owner))}) {
+    if (read_lineage_bytes(directory, name) == bytes) {
+      continue;
+    }
+    if (const auto written = write_whole_file(directory.disk(), directory.paths().data, name, bytes); !written) {
+      return std::unexpected(written.error());
+    }
+  }
+  return {};
 }
 
 }  // namespace quorate::storage

@@ -93,8 +93,8 @@ Result<void> move_directory(const DataDirectory& directory, const Paths& from, c
       return moved;
     }
   }
-  for (const std::string name :
-       {"founding", lineage_file_name, origin_file_name, divergence_file.name, identity_file_name}) {
+  for (const std::string name : {"founding", lineage_file_name, lineage_times_file_name, origin_file_name,
+                                 origin_lineage_file_name, divergence_file.name, identity_file_name}) {
     const bool stays = name == divergence_file.name && what != Aside::everything;
     const Result<bool> exists = stays ? false : disk.exists(fmt::format("{}/{}", from.data, name));
     if (!exists) {

@@ -1,0 +1,55 @@
+#include "recovery/given_up.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "recovery/rule_log.hpp"
+
+namespace quorate::recovery {
+namespace {
+
+// Returns nothing if `kept` has all of the server's writes.
+std::optional<GivenUp> given_up_on(const ServerRow& row, const DataEnd& kept) {
+  const DataEnd own = host::history_of(row);
+  if (own.index == Index{} || with_journal(row.end, row.journal) == kept || host::contains(kept, own)) {
+    return std::nullopt;
+  }
+  const bool has_started_from_kept = own.cluster != kept.cluster && row.origin && host::contains(kept, *row.origin);
+  return GivenUp{.servers = {row.server},
+                 .end = own,
+                 .is_certain = !covers(kept, own),
+                 .is_serving = row.state == ServerRow::State::serving,
+                 .after_zxid = has_started_from_kept ? row.origin->zxid : host::last_shared_zxid(kept, own),
+                 .rules = row.rules};
+}
+
+}  // namespace
+
+std::vector<GivenUp> find_given_up(const ServerRows& rows, const std::vector<NodeId>& servers, const DataEnd& kept,
+                                   const std::optional<DataEnd>& origin) {
+  std::vector<GivenUp> all;
+  for (const NodeId id : servers) {
+    const ServerRow& row = row_at(rows, id);
+    std::optional<GivenUp> found = given_up_on(row, origin && origin->cluster == row.end.cluster ? *origin : kept);
+    if (!found) {
+      continue;
+    }
+    const auto same = std::ranges::find_if(all, [&found](const GivenUp& each) {
+      return each.is_certain == found->is_certain && (covers(each.end, found->end) || covers(found->end, each.end));
+    });
+    if (same == all.end()) {
+      all.push_back(std::move(*found));
+      continue;
+    }
+    same->servers.push_back(id);
+    same->is_serving = same->is_serving || found->is_serving;
+    same->end = is_behind(same->end, found->end) ? found->end : same->end;
+    same->after_zxid = std::max(same->after_zxid, found->after_zxid);
+    if (found->rules) {
+      merge_rules(same->rules ? *same->rules : same->rules.emplace(), *found->rules);
+    }
+  }
+  return all;
+}
+
+}  // namespace quorate::recovery
