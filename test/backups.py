@@ -183,7 +183,7 @@ def older_copy(options):
         last.kill()
         behind.launch()
         struck.launch()
-        waiting.until(lambda: struck.log_tail(999).count("was restored from a copy") == 2, 30, "it says what it lacks")
+        waiting.until(lambda: struck.log_tail(999).count("is a copied directory") == 2, 30, "it says what it lacks")
         last.launch()  # Nobody else has them.
         for member in cluster:
             member.wait_until_serving(60)

@@ -274,7 +274,7 @@ def servers_are_renumbered(options, keeps_new_ids):
         renumber(cluster, 1)
         if not keeps_new_ids:
             for member in cluster:  # Alone, each waits and changes nothing.
-                await_log(member.launch(), "so it counts as a copy")
+                await_log(member.launch(), "so it is a foreign directory")
                 member.stop()
             renumber(cluster, -1)
         start_together(list(cluster))

@@ -492,7 +492,7 @@ ExitCode Loop::report_end() const {
   if (divergence && remedy == host::Remedy::stop) {
     log_error(
         fmt::format("stopping: this server's state has diverged from the cluster's: {}. Keep {}, which may hold the "
-                    "best copy, and run quorate doctor with --config on this host",
+                    "best that is left, and run quorate doctor with --config on this host",
                     divergence->reason, config_.data_directory));
     return ExitCode::diverged;
   }

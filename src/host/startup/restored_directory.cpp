@@ -29,7 +29,7 @@ Result<void> give_up_backup(const Logger& logger, storage::DataDirectory& direct
                             const paxos::Backup& backup) {
   if (paxos::is_restored_from(cluster.id, backup)) {
     logger.info(
-        "restore: the cluster has started from another copy of this backup, so this server resyncs from the leader");
+        "restore: the cluster has started from another restore of this backup, so this server resyncs from the leader");
   } else {
     logger.warning(
         "restore: the cluster that this backup was taken from is still running, so this server resyncs from its leader "

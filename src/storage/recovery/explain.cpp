@@ -76,7 +76,8 @@ std::string explain_kept_out(const DataDirectory& directory, const Inspection& i
     return "this server's state has diverged, and the details cannot be read: " + inspection.marker_error;
   }
   return fmt::format(
-      "this server's state has diverged from the cluster's (details in {}). Keep its data, which may be the best copy",
+      "this server's state has diverged from the cluster's (details in {}). Keep its data, which may be the best that "
+      "is left",
       note_path(directory, divergence_file));
 }
 
@@ -170,9 +171,9 @@ std::vector<Notice> explain_findings(const DataDirectory& directory, const Inspe
     lines.push_back({.level = is_serious ? Notice::Level::error : Notice::Level::warning, .text = describe(damage)});
   }
   if (directory.is_copy()) {
-    lines.push_back(
-        as_warning(fmt::format("{} was restored from a copy: writes and votes made after the copy are missing from it",
-                               directory.paths().data)));
+    lines.push_back(as_warning(
+        fmt::format("{} is a copied directory: any writes and votes made after it was copied are missing from it",
+                    directory.paths().data)));
   }
   return lines;
 }
@@ -186,7 +187,8 @@ std::vector<Notice> explain_action(const DataDirectory& directory, const Inspect
                          "now, so this server starts empty, and its earlier sessions have ended")};
     case Action::set_aside:
       return {
-          as_warning("the cluster has removed this data directory, or refused it as a copy: rejoining with empty data. "
+          as_warning("the cluster has removed this data directory, or refused it as a copied directory: rejoining with "
+                     "empty data. "
                      "The old data is kept in " +
                      aside)};
     case Action::resync:
@@ -194,8 +196,7 @@ std::vector<Notice> explain_action(const DataDirectory& directory, const Inspect
           "resyncing from the leader; this server votes again once it has caught up. The damaged data is kept in " +
           aside)};
     case Action::settle_copy:
-      return {
-          as_warning("this server joins with empty data. The copy of another server's directory is kept in " + aside)};
+      return {as_warning("this server joins with empty data. The foreign directory is kept in " + aside)};
     case Action::start:
     case Action::ask_then_start:
     case Action::cut_and_fetch:
@@ -225,8 +226,8 @@ std::string explain_reason(const DataDirectory& directory, const Inspection& ins
     case Reason::wrong_id:
       if (plan.action == Action::settle_copy) {
         return fmt::format(
-            "{} belongs to server {}, so it counts as a copy, which never votes. If that is a mistake, correct dataDir "
-            "or myid",
+            "{} belongs to server {}, so it is a foreign directory, which never votes. If that is a mistake, correct "
+            "dataDir or myid",
             path, raw(directory.identity().node));
       }
       return inspection.file_error;
