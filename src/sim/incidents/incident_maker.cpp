@@ -28,18 +28,6 @@ bool IncidentMaker::make() {
   return true;
 }
 
-// Waits until every running server is a member in its role. Then it lets them record the log's end and the journal.
-bool IncidentMaker::settle() {
-  const auto has_role = [this](const Machine& each) {
-    return !each.is_running() ||
-           (each.takes_clients() && raft::is_voter(each.member()->replica().core().configuration(), each.id()) ==
-                                        (raw(each.id()) <= incident_.voters));
-  };
-  const bool is_settled = site_.run(60'000, [&] { return std::ranges::all_of(site_.machines, has_role); });
-  site_.run(2200);
-  return is_settled;
-}
-
 bool IncidentMaker::live() {
   for (Machine& machine : site_.machines) {
     if (incident_.has_trials && incident_.voters > 1 && site_.prng.chance(3, 4)) {

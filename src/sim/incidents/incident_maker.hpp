@@ -32,7 +32,7 @@ class IncidentMaker {
   };
 
   bool live();
-  bool settle();
+  bool settle() { return site_.settle(); }
   bool resync_onto_mount_point(Machine& machine);
   // Returns how many writes the visible directory had, and raises `best_` to those that survive.
   std::size_t strike(Machine& machine, Fate fate);

@@ -7,7 +7,10 @@
 #include "recovery/accept_loss.hpp"
 #include "recovery/advice.hpp"
 #include "recovery/row_text.hpp"
+#include "recovery/rule_log.hpp"
 #include "storage/whole_file.hpp"
+#include "tree/access/access_table.hpp"
+#include "wire/zookeeper/access_requests.hpp"
 
 namespace quorate::sim::incidents {
 
@@ -42,13 +45,15 @@ void ObedientOperator::work() {
   for (int count = 0; count < steps_max && !site_.judges.violation(); ++count) {
     const host::ServerRows rows = gather_rows();
     const Step step = recovery::next_step(rows, said_);
-    const recovery::Advice advice = recovery::advise(rows, step, {.said = said_});
+    const recovery::Advice advice = recovery::advise(rows, step, {.said = said_, .backup_rules = backup_rules_});
     seen = fmt::format("the step is {}: {}", advice.id, advice.reason);
+    seen += advice.loss.empty() ? "" : "\nIt loses: " + advice.loss;
     for (const std::vector<std::string>& line : recovery::table_of(rows)) {
       seen += fmt::format("\n  {}", fmt::join(line, " | "));
     }
     site_.tell(seen);
     if (step.kind == Step::Kind::none) {
+      oracle_.judge_backup(advice.reason);
       // The operator stays for a moment, in case a server that has just started exits again.
       const bool are_equal = std::ranges::all_of(rows, [&rows](const auto& row) {
         return !row.is_running() ||
@@ -64,7 +69,7 @@ void ObedientOperator::work() {
     }
     ++steps_[std::string(advice.id)];
     loss_ = advice.loss;
-    follow(step, rows);
+    follow(step, advice, rows);
   }
   if (site_.judges.checks("R-430")) {
     site_.judges.violate("R-430", "the steps do not end; " + seen);
@@ -87,21 +92,48 @@ host::ServerRows ObedientOperator::gather_rows() {
     site_.run(2200);  // As the admin port does.
   }
   host::ServerRows rows = host->rows();
-  for (const NodeId id : visited_) {
-    if (host::ServerRow& row = rows[raw(id) - 1]; row.state == host::ServerRow::State::not_seen) {
-      row = site_.at(id).rows()[raw(id) - 1];
+  for (Machine& machine : site_.machines) {
+    host::ServerRow& row = rows[raw(machine.id()) - 1];
+    if (&machine != &*host && !recovery::has_id(visited_, machine.id())) {
+      continue;
+    }
+    if (row.state == host::ServerRow::State::not_seen) {
+      row = machine.rows()[raw(machine.id()) - 1];
+    }
+    if (row.end.cluster != 0) {
+      row.rules = recovery::read_rules_of(site_.environment(machine.disk), row);
     }
   }
   return rows;
 }
 
-void ObedientOperator::follow(const Step& step, const host::ServerRows& rows) {
+void ObedientOperator::name_backup() {
+  const recovery::SavedState backup = site_.read_backup().value();
+  said_.backup = backup.end;
+  backup.restored.tree.access().for_each([this](const tree::AccessRule& rule) {
+    backup_rules_.push_back({.change = wire::encode_access_change({.rule = rule})});
+  });
+}
+
+bool ObedientOperator::fetch_rules(const recovery::Advice& advice) {
+  const std::size_t visits = visited_.size();
+  for (const recovery::Instruction& each : advice.instructions) {
+    if (each.text.contains("first run this") && !recovery::has_id(visited_, each.server)) {
+      visited_.push_back(each.server);
+    }
+  }
+  return visited_.size() > visits;
+}
+
+void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, const host::ServerRows& rows) {
   if (!said_.backup && (step.kind == Step::Kind::name_backup || step.source)) {
-    said_.backup = site_.read_backup().value().end;
+    return name_backup();
+  }
+  if (fetch_rules(advice)) {
     return;
   }
-  if (step.source) {
-    oracle_.note_announced(step.source->end.zxid);
+  if (step.kind != Step::Kind::choose) {
+    oracle_.read_loss(advice.loss);
   }
   switch (step.kind) {
     case Step::Kind::look:
@@ -112,7 +144,7 @@ void ObedientOperator::follow(const Step& step, const host::ServerRows& rows) {
     case Step::Kind::check_mounts:
       return check_mounts(step);
     case Step::Kind::choose:
-      said_.kept = step.sides.front().best;
+      said_.kept = step.sides[chooses_freely_ ? site_.prng.below(step.sides.size()) : 0].best;
       return;
     case Step::Kind::add_voter:
       site_.machines.front().is_gone = false;

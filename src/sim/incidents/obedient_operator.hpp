@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "recovery/next_step.hpp"
+#include "recovery/advice.hpp"
 #include "sim/incidents/oracle.hpp"
 
 namespace quorate::sim::incidents {
@@ -18,12 +18,18 @@ class ObedientOperator {
 
   // Follows the steps until there is none. It reports a violation if that takes too many.
   void work();
+  // Names the backup to the doctor from now on. Otherwise the operator does that only when a step asks for it.
+  void name_backup();
+  // Lets the operator keep any side of a fork. Otherwise it keeps the one that the doctor offers first.
+  void choose_freely() { chooses_freely_ = true; }
   // How often each kind of step was taken.
   [[nodiscard]] const std::map<std::string, std::uint64_t>& steps() const { return steps_; }
 
  private:
   [[nodiscard]] host::ServerRows gather_rows();
-  void follow(const recovery::Step& step, const host::ServerRows& rows);
+  void follow(const recovery::Step& step, const recovery::Advice& advice, const host::ServerRows& rows);
+  // Returns whether the advice has sent the operator to another host for the changes of rules there.
+  bool fetch_rules(const recovery::Advice& advice);
   void check_mounts(const recovery::Step& step);
   void replace_data(const recovery::Step& step, const host::ServerRows& rows);
   Result<void> write_source(const recovery::Step& step, const host::ServerRows& rows);
@@ -34,9 +40,11 @@ class ObedientOperator {
   Site& site_;
   Oracle& oracle_;
   recovery::Statements said_;
+  std::vector<formats::RuleStep> backup_rules_;
   std::string loss_;             // What the doctor says that the present step loses.
   std::vector<NodeId> visited_;  // The machines whose rows the operator passes on.
   std::uint64_t mishaps_left_;
+  bool chooses_freely_ = false;
   std::map<std::string, std::uint64_t> steps_;
 };
 

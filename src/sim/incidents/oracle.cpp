@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 namespace quorate::sim::incidents {
 
@@ -42,7 +43,7 @@ bool Oracle::write(std::size_t count) {
       const std::optional<std::int64_t> zxid = client.create(path, tree::CreateMode::persistent);
       is_connected = zxid.has_value();
       if (zxid &&
-          site_.judges.checks("R-432", unless("outdated-majority", is_outdated_),
+          site_.judges.checks("R-432", unless("outdated-majority", is_outdated_ || incident_.story == Story::fork),
                               unless("unguarded-empty", is_unguarded_)) &&
           std::ranges::count(writes_, *zxid, &Write::zxid) > 0) {
         site_.judges.violate("R-432", fmt::format("zxid {:#x} is given out twice", *zxid));
@@ -104,7 +105,7 @@ void Oracle::watch() {
 // Finds out whether the servers have lost writes before any step could announce that.
 void Oracle::judge_service(const Machine& machine) {
   const std::size_t kept = count_kept(machine);
-  if (kept == before_incident_ || announced_) {
+  if (kept == before_incident_ || has_announced_) {
     return;
   }
   has_lost_unasked_ = true;
@@ -150,6 +151,43 @@ void Oracle::judge_service(const Machine& machine) {
   }
 }
 
+// Announcements add up, because a later step starts from data that already lacks the writes of an earlier one.
+void Oracle::read_loss(std::string_view text) {
+  // Without a fork, no write that was made after the incident may be lost.
+  const bool has_sides = incident_.story == Story::fork;
+  std::optional<std::int64_t> after = zxid_after(text, "any write after entry");
+  if (has_sides && text.contains("that are only in the data of")) {
+    after = std::min(after.value_or(INT64_MAX), zxid_after(text, "writes after zxid").value_or(0));
+  }
+  has_announced_ = has_announced_ || after;
+  for (std::size_t at = 0; after && at < (has_sides ? writes_.size() : before_incident_); ++at) {
+    writes_[at].is_announced = writes_[at].is_announced || writes_[at].zxid > *after;
+  }
+  restrictions_.note_commands(text);
+}
+
+void Oracle::judge_backup(std::string_view text) {
+  const Machine* const machine = site_.find_serving();
+  if (machine == nullptr || !text.contains("The backup ends at") || !site_.judges.checks("R-430")) {
+    return;
+  }
+  const tree::Tree backup = std::move(site_.read_backup().value().restored.tree);
+  const bool is_dismissed = text.contains("It is not needed");
+  bool has_more = false;
+  for (Write& each : writes_) {
+    if (backup.find(each.path) && !machine->member()->replica().tree().find(each.path)) {
+      has_more = true;
+      each.is_announced = each.is_announced || (incident_.story == Story::fork && !is_dismissed);
+    }
+  }
+  restrictions_.note_commands(text);
+  if (has_more && is_dismissed) {
+    site_.judges.violate("R-430", "the backup has writes that the cluster lacks, but is called not needed (R-437)");
+  } else if (!has_more && (incident_.story == Story::harmless ? !is_dismissed : text.contains("another history"))) {
+    site_.judges.violate("R-430", "the doctor doubts a backup of the cluster's own history (R-437)");
+  }
+}
+
 bool Oracle::checks_losses() {
   return site_.judges.checks("R-430", unless("outdated-majority", is_outdated_),
                              unless("restored-majority", is_restored_), unless("unguarded-empty", is_unguarded_));
@@ -170,7 +208,7 @@ void Oracle::judge() {
     if (machine.member()->replica().tree().find(each.path)) {
       continue;
     }
-    if (checks_losses() && (!announced_ || std::cmp_less_equal(each.zxid, *announced_) || at >= before_incident_)) {
+    if (checks_losses() && !each.is_announced) {
       judges.violate("R-430", each.path + " is lost, and no step has announced that");
     } else if (checks_losses() && at < best_) {
       judges.violate("R-430", fmt::format("{} writes are kept, but another source had {}", kept, best_));

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/incidents/client.hpp"
@@ -35,8 +36,10 @@ class Oracle {
   void watch();
   // Call this before the operator changes anything.
   void note_intervention() { has_intervened_ = true; }
-  // A step has announced that it loses the writes after this zxid.
-  void note_announced(std::uint64_t zxid) { announced_ = zxid; }
+  // Reads what a step says that it loses. Call this before the step is carried out.
+  void read_loss(std::string_view text);
+  // Checks what the doctor says of the backup while the cluster serves and no step is left.
+  void judge_backup(std::string_view text);
   // Checks the serving cluster at the end.
   void judge();
   [[nodiscard]] Restrictions& restrictions() { return restrictions_; }
@@ -46,6 +49,7 @@ class Oracle {
   struct Write {
     std::string path;
     std::int64_t zxid = 0;
+    bool is_announced = false;  // The doctor has said that it is lost.
   };
 
   [[nodiscard]] std::size_t count_kept(const Machine& machine) const;
@@ -63,7 +67,7 @@ class Oracle {
   std::size_t best_ = 0;
   std::vector<std::size_t> shown_;
   std::set<std::string> on_disks_;
-  std::optional<std::uint64_t> announced_;
+  bool has_announced_ = false;
   std::size_t lost_ = 0;
   bool has_intervened_ = false;
   bool has_lost_unasked_ = false;

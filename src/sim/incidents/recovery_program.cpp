@@ -4,6 +4,7 @@
 
 #include "base/text.hpp"
 #include "formats/quorum_groups.hpp"
+#include "sim/incidents/fork_story.hpp"
 #include "sim/incidents/incident_maker.hpp"
 #include "sim/incidents/obedient_operator.hpp"
 #include "sim/plan/quorum_scenarios.hpp"
@@ -15,6 +16,7 @@ namespace {
 using incidents::Fate;
 using incidents::Incident;
 using incidents::Machine;
+using incidents::Story;
 
 constexpr auto fate_names = std::to_array<std::string_view>(
     {"intact", "behind", "stopped", "gone", "unmounted", "mounted over", "damaged in the middle", "damaged at the end",
@@ -34,6 +36,12 @@ Incident incident_of(std::uint64_t seed) {
   } else if (code < 2 * fates + triples) {
     incident.voters = 3;
     code = code * stride % triples;
+  } else if (seed % 7 >= 4) {
+    incident.story = seed % 7 == 6 ? Story::harmless : Story::fork;
+    incident.has_trials = false;
+    incident.voters = prng.chance(1, 4) ? 5 : 3;
+    observers = prng.below(2);
+    code = 0;
   } else {
     observers = prng.below(2);
     incident.voters = observers == 0 ? 5 : 3;
@@ -52,6 +60,9 @@ Incident incident_of(std::uint64_t seed) {
 }
 
 std::string describe_incident(const Incident& incident) {
+  if (incident.story != Story::fates) {
+    return incident.story == Story::fork ? "a fork" : "a harmless lag";
+  }
   std::string text;
   for (const Fate fate : incident.fates) {
     append_item(text, fate_names.at(std::to_underlying(fate)));
@@ -61,14 +72,9 @@ std::string describe_incident(const Incident& incident) {
          (incident.groups.empty() ? "" : "; " + formats::describe_groups(incident.groups));
 }
 
-}  // namespace
-
-Report run_incident(const Plan& plan, const Trace::Sink& sink) {
-  const Incident incident = incident_of(plan.seed);
-  incidents::Site site(incident, plan.seed, sink);
-  incidents::Oracle oracle(site, incident);
-  incidents::ObedientOperator person(site, oracle);
-  site.watch = [&oracle] { oracle.watch(); };
+// Returns whether a member that was declared gone has returned.
+bool meet_fates(incidents::Site& site, const Incident& incident, incidents::Oracle& oracle,
+                incidents::ObedientOperator& person) {
   if (!incidents::IncidentMaker(site, incident, oracle).make()) {
     site.judges.violate("R-430", "the cluster does not work before the incident");
   }
@@ -88,6 +94,22 @@ Report run_incident(const Plan& plan, const Trace::Sink& sink) {
     gone->start();
     person.work();
   }
+  return returns;
+}
+
+}  // namespace
+
+Report run_incident(const Plan& plan, const Trace::Sink& sink) {
+  const Incident incident = incident_of(plan.seed);
+  incidents::Site site(incident, plan.seed, sink);
+  incidents::Oracle oracle(site, incident);
+  incidents::ObedientOperator person(site, oracle);
+  site.watch = [&oracle] { oracle.watch(); };
+  incidents::ForkStory story(site, incident, oracle);
+  const bool returns = incident.story == Story::fates && meet_fates(site, incident, oracle, person);
+  if (incident.story != Story::fates) {
+    story.run(person);
+  }
   if (!site.judges.violation()) {
     oracle.judge();
   }
@@ -101,6 +123,8 @@ Report run_incident(const Plan& plan, const Trace::Sink& sink) {
   report.simulated_us = raw(site.scheduler.now());
   report.steps = site.scheduler.steps();
   report.answered = oracle.written();
+  report.goals["forks"] = incident.story == Story::fork ? 1 : 0;
+  report.goals["lost rules that were repeated"] = story.repeated_rules();
   report.goals["members that returned late"] = returns ? 1 : 0;
   report.goals["trial starts"] = incident.has_trials && incident.voters > 1 ? 1 : 0;
   report.goals["access rules changed"] = oracle.restrictions().size();

@@ -50,6 +50,17 @@ bool Site::run(std::int64_t milliseconds, const std::function<bool()>& is_done) 
   return is_done();
 }
 
+bool Site::settle() {
+  const auto has_role = [this](const Machine& each) {
+    return !each.is_running() ||
+           (each.takes_clients() && raft::is_voter(each.member()->replica().core().configuration(), each.id()) ==
+                                        (raw(each.id()) <= quorums.voters.size()));
+  };
+  const bool is_settled = run(60'000, [&] { return std::ranges::all_of(machines, has_role); });
+  run(2200);
+  return is_settled;
+}
+
 Machine* Site::find_serving() {
   const auto found = std::ranges::find_if(machines, &Machine::takes_clients);
   return found == machines.end() ? nullptr : &*found;

@@ -29,6 +29,9 @@ enum class Fate : std::uint8_t {
   restore_interrupted
 };
 
+// In a story other than `fates`, all disks are sound. See ForkStory.
+enum class Story : std::uint8_t { fates, fork, harmless };
+
 struct Incident {
   std::vector<Fate> fates{};  // The voters come first.
   std::size_t voters = 0;
@@ -38,6 +41,7 @@ struct Incident {
   // Machines have run standalone first, and an unmounted volume uncovers what that has left.
   bool has_trials = false;
   QuorumGroups groups = {};
+  Story story = Story::fates;
 
   [[nodiscard]] QuorumSystem quorums() const;
 };
@@ -51,6 +55,9 @@ class Site {
 
   // Advances the time by up to `milliseconds`, and returns whether `is_done` has become true.
   bool run(std::int64_t milliseconds, const std::function<bool()>& is_done = [] { return false; });
+  // Waits until every running server is a member in its role, and returns whether that has happened. Then it lets them
+  // record the log's end and the journal.
+  bool settle();
   void tell(std::string_view words) { trace_.event(NodeId{}, "report", words); }
   [[nodiscard]] Machine& at(NodeId id) { return machines[raw(id) - 1]; }
   // Returns a machine that serves clients, or null.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sim/incidents/incident_maker.hpp"
+#include "sim/incidents/obedient_operator.hpp"
 #include "sim/incidents/recovery_program.hpp"
 
 namespace quorate::sim::incidents {
@@ -120,6 +121,51 @@ TEST(ObedientOperator, an_unmounted_voter_does_not_elect_a_backup_beside_an_inta
   const Report report = run_incident(plan, nullptr);
   EXPECT_FALSE(report.violation);
   EXPECT_EQ(report.goals.at("incidents that lost writes"), 0U);
+}
+
+TEST(ObedientOperator, a_quorum_by_weight_goes_on_when_an_old_member_returns_to_a_rescued_cluster) {
+  const Incident incident{.fates = {Fate::intact, Fate::intact, Fate::intact},
+                          .voters = 3,
+                          .is_guarded = true,
+                          .groups = {{NodeId{1}, 1, 1}, {NodeId{2}, 1, 1}, {NodeId{3}, 1, 5}}};
+  Site site(incident, 1, nullptr);
+  Oracle oracle(site, incident);
+  ASSERT_TRUE(IncidentMaker(site, incident, oracle).make());
+  Machine& rescued = site.at(NodeId{1});
+  Machine& heavy = site.at(NodeId{3});
+  ASSERT_TRUE(
+      recovery::rescue(site.environment(rescued.disk),
+                       {.from = rescued.paths(), .to = {.paths = rescued.paths(), .sets_aside = true}, .act = true}));
+  ASSERT_TRUE(recovery::set_aside(site.environment(heavy.disk), heavy.paths(), true));
+  rescued.start();
+  heavy.start();
+  ASSERT_TRUE(site.settle());
+  site.at(NodeId{2}).start();
+  site.run(20'000);
+  EXPECT_TRUE(heavy.takes_clients());
+}
+
+TEST(ObedientOperator, a_later_announcement_does_not_take_back_an_earlier_one) {
+  const Incident incident{.fates = {Fate::gone}, .voters = 1, .is_standalone = true};
+  Site site(incident, 1, nullptr);
+  Oracle oracle(site, incident);
+  ASSERT_TRUE(IncidentMaker(site, incident, oracle).make());
+  ObedientOperator(site, oracle).work();
+  oracle.read_loss("any write after entry 99 (zxid 0xfffffffffffff)");
+  oracle.judge();
+  EXPECT_GT(oracle.lost(), 0U);
+  EXPECT_FALSE(site.judges.violation());
+}
+
+TEST(ObedientOperator, tells_forks_from_lags_and_repeats_lost_rules) {
+  std::uint64_t repeated = 0;
+  Plan plan;
+  for (plan.seed = 7004; plan.seed < 7140; plan.seed += plan.seed % 7 == 6 ? 5U : 1U) {
+    const Report report = run_incident(plan, nullptr);
+    ASSERT_FALSE(report.violation) << "seed " << plan.seed << ": " << report.violation->words;
+    repeated += report.goals.at("lost rules that were repeated");
+  }
+  EXPECT_GT(repeated, 20U);
 }
 
 TEST(ObedientOperator, holds_in_a_sample_of_incidents) {
