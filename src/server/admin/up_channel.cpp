@@ -9,13 +9,11 @@
 #include <unistd.h>
 #include <utility>
 
+#include "api/reads/fresh_reads.hpp"
 #include "base/text.hpp"
 #include "host/posix/socket_transport.hpp"
 #include "net/clock.hpp"
 #include "raft/common/quorum.hpp"
-#if __has_include("server/admin/http/fresh_reads.hpp")
-#include "server/admin/http/fresh_reads.hpp"
-#endif
 
 namespace quorate::server {
 
