@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/routes/json_fault.hpp"
 #include "base/excerpt.hpp"
 #include "base/text.hpp"
 
@@ -128,7 +129,9 @@ Result<std::vector<GivenParameter>> given_parameters(const net::http::Request& r
                                                    quoted_parameter(query.front().name)));
   }
   if (!body) {
-    return failure(ErrorCode::invalid, "The body must be a JSON object of strings, numbers and booleans.");
+    const std::string fault = json_fault(request.body);
+    return failure(ErrorCode::invalid,
+                   fault.empty() ? "The body must be a JSON object of strings, numbers and booleans." : fault);
   }
   return std::move(*body);
 }

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/commands.hpp"
+#include "api/routes/json_fault.hpp"
 #include "base/text.hpp"
 #include "host/posix/true_random.hpp"
 #include "server/process/logging.hpp"
@@ -38,6 +39,9 @@ Result<std::uint64_t> read_percentage(const net::http::Request& request) {
   }
   const auto body =
       request.body.size() > body_bytes_max ? nlohmann::json() : nlohmann::json::parse(request.body, nullptr, false);
+  if (const std::string fault = body.is_discarded() ? api::json_fault(request.body) : ""; !fault.empty()) {
+    return failure(ErrorCode::invalid, fault + R"( Send JSON such as {"percentage": 25})");
+  }
   const auto given = body.find("percentage");
   if (given == body.end()) {
     return failure(ErrorCode::invalid, R"(Missing required field: percentage. Send JSON such as {"percentage": 25})");
