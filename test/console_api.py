@@ -148,7 +148,20 @@ def parameters(server, client):
 def guards(server, client):
     same(web.get(server.admin_port, "/", {"Host": "other.example"}).status, 403, "the page under a foreign name")
     for host, status in [("other.example", 403), ("localhost:1", 200), ("zk.example:443", 200)]:
-        same(Api(server, Host=host).get("znode", path="/")["status"], status, f"Host: {host}")
+        browser = Api(server, Host=host, **{"User-Agent": "Mozilla/5.0"})
+        same(browser.get("znode", path="/")["status"], status, f"Host: {host}")
+    for method, target, allowed in (("GET", "/api/v1/znode/set", "POST"), ("DELETE", "/api/v1/znode", "GET, HEAD"),
+                                    ("PUT", "/api/v1/login", "GET, HEAD, POST"), ("POST", "/", "GET, HEAD"),
+                                    ("OPTIONS", "/commands/ruok", "GET, HEAD, POST"),
+                                    ("PUT", "/commands", "GET, HEAD, POST"),
+                                    ("HEAD", "/commands/stat_reset", "GET, POST"),
+                                    ("GET", "/commands/set_degradation", "POST")):
+        answer = web.get(server.admin_port, target, web.SUPER, method)
+        same((answer.status, answer.headers["Allow"]), (405, allowed), f"{method} {target}")
+    for body, words in (('{"path": "/a",\n}', "line 2, column 1"), ('{"path": "/ü"}'.encode("latin-1"), "not UTF-8"),
+                        ("{}".encode("utf-16"), "UTF-16")):
+        check(words in root(server).send("POST", "znode/set", body)["message"], f"the fault of {body} is not named")
+    check("not UTF-8" in root(server).get("znode", path=b"/\xfc")["message"], "a path in Latin-1")
     create(client, "/guarded", b"old")
     change = {"path": "/guarded", "data": "new", "version": -1}
     refused(Api(server).post("znode/set", **change), 401, "LoginRequired")

@@ -165,6 +165,25 @@ def keepalives_pass_caps_and_failed_logins(options):
         check(sum(each.done() for each in guesses) > 45, "a session's token has let a guess pass the others")
 
 
+def a_login_lasts_as_long_as_its_session(options):
+    """W-206"""
+    with Fixture(options) as up:
+        ann = user(up, "ann", "/ann")
+        own, other = ({"session": up.session(auth=ann)} for _ in range(2))
+        key = up.post("lock/acquire", auth=ann, path="/l", **own)["key"]
+        up.post("session/close", auth=ann, **other)
+        up.post("znode/delete", path="/ann", version=-1)
+        for at in (1, 2, 3):
+            read(up, "znode?path=/&read_level=linearizable", at)
+            up.post("session/keepalive", at, ann, **own)
+            up.post("session/keepalive", at, "ann:wrong", error="AuthFailed", **own)
+            up.post("session/keepalive", at, ann, error="AuthFailed", **other)
+            up.post("session/open", at, ann, error="AuthFailed")
+        same(up.post("lock/release", 2, ann, key=key, **own)["released"], True, "the release")
+        up.run("access", "revoke", "digest:ann")
+        waiting.until(lambda: up.send("session/keepalive", own, auth=ann).get("error") == "Revoked", 30, "the end")
+
+
 def locks_inherit_their_acl(options):
     """W-305"""
     with Fixture(options, count=1) as up:
@@ -241,6 +260,8 @@ def order_and_repeats(options):
         a_id = up.post("session/keepalive", session=a["session"])["id"]
         up.post("znode/create", path="/l")
         up.run("up", "lose-reply", a_id)
+        up.post("lock/acquire", error="ConnectionLoss", **a)
+        same(line(up, "/l"), ["a"], "the queue after a lost answer")
         held = up.post("lock/acquire", **a)
         same(up.post("lock/acquire", at=2, **a)["fence"], held["fence"], "the fence of a repeat")
         check("'a'" in up.post("lock/acquire", error="Locked", wait_ms=0, **c)["message"], "the holder is not named")
@@ -256,11 +277,16 @@ def order_and_repeats(options):
         check(int(held["fence"], 16) < int(second["fence"], 16) < int(last.result()["fence"], 16), "the fences")
         again = up.post("lock/acquire", error="Locked", wait_ms=1, **a)["key"]
         same((up.post("lock/release", **release)["released"], line(up, "/l")), (False, ["c", "a"]), "a late release")
-        up.post("lock/release", session=a["session"], key=again)
+        up.run("up", "lose-reply", a_id)
+        up.post("lock/release", error="ConnectionLoss", session=a["session"], key=again)
+        same(up.post("lock/release", session=a["session"], key=again)["released"], False, "a repeated release")
         same(line(up, "/l"), ["c"], "the queue")
         up.run("up", "lose-reply", a_id)
         for error in ("ConnectionLoss", "NodeExists"):
             up.post("znode/create", session=a["session"], path="/lost", error=error)
+        up.run("up", "lose-reply", a_id)
+        up.post("session/close", session=a["session"], error="ConnectionLoss")
+        up.post("session/keepalive", session=a["session"], error="NoSession")
 
 
 def deleted_keys(options):
@@ -348,6 +374,6 @@ if __name__ == "__main__":
     for case in (the_manual, transactions, races_for_a_czxid, sessions, one_session_at_all_servers, order_and_repeats,
                  deleted_keys, a_cap_delays_only_its_subtree, waiters_are_bounded, logins_and_bad_input,
                  waiting_writes_nothing, keepalives_pass_caps_and_failed_logins, locks_inherit_their_acl, absence,
-                 mirror_history_and_traffic):
+                 mirror_history_and_traffic, a_login_lasts_as_long_as_its_session):
         report.run(case.__name__.replace("_", " "), case, given)
     report.finish()

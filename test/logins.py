@@ -4,6 +4,7 @@
 import base64
 import concurrent.futures
 import contextlib
+import email.utils
 import hashlib
 import http.client
 import itertools
@@ -15,6 +16,7 @@ import socket
 import subprocess
 import tempfile
 import time
+import urllib.request
 
 from harness import cases, certificates, protocol, servers, waiting, web
 from harness.cases import check, same
@@ -28,6 +30,28 @@ BROWSER = {"Host": "other.example", "User-Agent": "Mozilla/5.0"}
 BOB, ANN, MADE_UP = ({"Authorization": each} for each in ("sasl bob:pw", "digest ann:pw", "digest made:up"))
 X509 = {"Authorization": "x509"}
 AUTH, PING, TURN_SECONDS = 100, 11, 0.2
+JAVA_LOGIN = """
+import java.net.*;
+import java.net.http.*;
+
+class Login extends Authenticator {
+    protected PasswordAuthentication getPasswordAuthentication() {
+        return new PasswordAuthentication("ann", "pw".toCharArray());
+    }
+    public static void main(String[] words) throws Exception {
+        var request = HttpRequest.newBuilder(URI.create(words[0])).header("Content-Type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString("{}")).build();
+        var client = HttpClient.newBuilder().authenticator(new Login()).build();
+        System.out.println(client.send(request, HttpResponse.BodyHandlers.ofString()).body());
+        Authenticator.setDefault(new Login());
+        var link = (HttpURLConnection) URI.create(words[0]).toURL().openConnection(Proxy.NO_PROXY);
+        link.setRequestProperty("Content-Type", "application/json");
+        link.setDoOutput(true);
+        link.getOutputStream().write("{}".getBytes());
+        link.getInputStream().transferTo(System.out);
+    }
+}
+"""
 
 
 class Site:
@@ -159,7 +183,7 @@ def curl_logins(site):
         change = ("/api/v1/znode/create", "-d", '{"path": "/by-curl"}')
         as_json = ("-H", "Content-Type: application/json")
         for secret, more, error in (("ann:pw", (), "CrossSite"), ("proxy:pw", as_json, "LoginRequired"),
-                                    ("ann:pw", (*as_json, "-H", "Host: other.example"), "UnknownHost"),
+                                    ("ann:pw", (*as_json, "-H", "Host: a.example", "-A", "Mozilla/5.0"), "UnknownHost"),
                                     ("ann:pw", (*as_json, "-A", "Mozilla/5.0"), "LoginRequired"),
                                     *((f"{user}:wrong", as_json, "AuthFailed") for user in ("super", "ann", "bob"))):
             same(curl(secret, *change, *more)[1]["error"], error, f"{secret} with {more}")
@@ -176,6 +200,54 @@ def curl_logins(site):
         same({guess(number) for number in range(21)}, {401, 403}, "the answers to wrong passwords")
         check_waited(began, 21, 10)
         client.close()
+
+
+def answered_challenges(site):
+    """These clients send the password only after a 401 that offers Basic."""
+    with site.server(site.sasl) as server, contextlib.closing(fill(site, server)):
+        root, kind = f"http://127.0.0.1:{server.admin_port}", "Content-Type: application/json"
+        url = f"{root}/api/v1/session/open"
+        (site.home / "Login.java").write_text(JAVA_LOGIN)
+        for sessions, *words in (
+                (1, "curl", "-s", "--noproxy", "*", "--anyauth", "-u", "ann:pw", "-H", kind, "-d", "{}"),
+                (1, "wget", "-qO-", "--no-proxy", "--user=bob", "--password=pw", f"--header={kind}", "--post-data={}"),
+                (2, "java", site.home / "Login.java")):
+            done = subprocess.run([*words, url], capture_output=True, text=True)
+            same(done.stdout.count('"session"'), sessions, f"the sessions of {words[0]}: {done.stdout}{done.stderr}")
+        passwords = urllib.request.HTTPPasswordMgrWithDefaultRealm()
+        passwords.add_password(None, root, "super", "secret")
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                             urllib.request.HTTPBasicAuthHandler(passwords))
+        for target in (url, f"{root}/commands/stat_reset"):
+            with opener.open(urllib.request.Request(target, b"{}", {"Content-Type": "application/json"})) as answer:
+                check(email.utils.parsedate_to_datetime(answer.headers["Date"]).year >= 2025, "the date")
+        for target, method in (("/api/v1/session/open", "POST"), ("/commands/stat_reset", "GET")):
+            headers = {"Content-Type": "application/json", "User-Agent": "Mozilla/5.0", **basic("super:secret")}
+            answer = web.get(server.admin_port, target, headers, method, "{}")
+            same((answer.status, answer.headers.get_all("WWW-Authenticate")), (401, ['Bearer realm="Quorate"']), target)
+            check(b"from a browser" in answer.body, f"it is not said why the password is ignored: {answer.body}")
+        latin = "Basic " + base64.b64encode("zoë:pä".encode("latin-1")).decode()  # As Python's requests sends it.
+        digest = "zoë:" + base64.b64encode(hashlib.sha1("zoë:pä".encode()).digest()).decode()
+        with contextlib.closing(protocol.opened(server.port)) as client:
+            same(client.create("/zoe", acl=[(protocol.ALL, "digest", digest)]).error, 0, "create")
+        same(ask(server, "/api/v1/znode?path=/zoe", {"Authorization": latin})[0], 200, "a password in Latin-1")
+        check("unknown" in ask(server, "/api/v1/znode?path=/zoe", basic("zoe:pw"))[1], "a mistyped user is not named")
+
+
+def programs_under_any_name(site):
+    with site.server(site.sasl) as server, contextlib.closing(fill(site, server)):
+        program = {"Host": "quorate"}
+        deno = {**program, "User-Agent": "Deno/2.8.0", "Accept-Language": "*"}  # A page can send the same in a GET.
+        for target in (f"/api/v1/znode?path=/{SECRET}", "/commands/dump"):
+            for headers, wanted in ((program, 200), ({**deno, **basic("ann:pw")}, 200), (deno, 403),
+                                    ({**deno, **basic("made:up")}, 403), ({**deno, **basic("ann:wrong")}, 401),
+                                    ({**deno, "Authorization": "Basic"}, 403), ({**BROWSER, **ANN}, 403),
+                                    ({**program, **ANN, "Origin": "http://quorate"}, 403)):
+                status, body = ask(server, target, headers)
+                same((status, SECRET in body), (wanted, wanted == 200), f"{target} with {headers}")
+        for login, wanted in (({}, 401), (basic("ann:pw"), 200)):
+            headers = {**deno, **login, "Content-Type": "application/json"}
+            same(web.get(server.admin_port, "/api/v1/session/open", headers, "POST", "{}").status, wanted, "a POST")
 
 
 def login_rules(site):
@@ -364,7 +436,9 @@ def main():
             report.run(f"who sees znodes: {name}", withholds, site, *rule)
         report.run("a certificate that the client port refuses is no login", refused_certificates, site)
         report.run("a browser under a foreign name sees no paths", foreign_hosts, site)
+        report.run("a program is served under any name", programs_under_any_name, site)
         report.run("curl -u", curl_logins, site)
+        report.run("curl, wget, Java and urllib answer the challenge", answered_challenges, site)
         for loops in ("0", "2"):
             report.run(f"digest guesses wait, with clientLoops={loops}", digest_guesses, site, loops)
         report.run("SASL guesses wait", sasl_guesses, site)

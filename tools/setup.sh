@@ -19,7 +19,7 @@ site_packages=(git mkdocs mkdocs-material python3-markdown-it python3-pygments)
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java libjackson2-databind-java
-  curl libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
+  curl wget libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
   iproute2 python3-yaml python3-jsonschema openapi-specification valgrind librocksdb-dev
   python3-pytest junit5 dpkg-dev lintian mount systemd zsh chromium)
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then

@@ -31,11 +31,11 @@ export function start(words, ready) {
   });
 }
 
-export function launch() {
+export function launch(flags = []) {
   const onPath = process.env.PATH.split(delimiter).map((directory) => join(directory, "chromium"));
   const executablePath = process.env.CHROMIUM ?? onPath.find((path) => existsSync(path));
   assert.ok(executablePath, "chromium is not on PATH; install it, or set CHROMIUM");
-  return chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
+  return chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic", ...flags] });
 }
 
 /** Opens a page. Its `problems` collects script errors, dialogs, violations of the policy and requests to other origins. */

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <array>
 #include <optional>
 
 #include "base/text.hpp"
@@ -53,14 +54,23 @@ bool has_known_host(const net::http::Request& request, std::span<const std::stri
 
 bool is_from_browser(const net::http::Request& request) {
   const std::string_view agent = request.header("user-agent").value_or("");
-  if (request.header("origin") || request.header("referer") || request.header("sec-fetch-site") ||
-      (agent.starts_with("Mozilla/") && !agent.contains("PowerShell/"))) {
-    return true;
-  }
-  // The checks above can miss a browser: over plain HTTP it sends no Sec-Fetch headers, and a page can replace the
-  // User-Agent. So a request with Accept-Language also counts as coming from a browser. The exception is Node.js, which
-  // sends Accept-Language together with Sec-Fetch-Mode. A page cannot imitate that, because it cannot set Sec-Fetch-*.
-  return request.header("accept-language") && !request.header("sec-fetch-mode");
+  return request.header("origin") || request.header("referer") || request.header("sec-fetch-site") ||
+         request.header("upgrade-insecure-requests") ||
+         (agent.starts_with("Mozilla/") && !agent.contains("PowerShell/"));
+}
+
+// Over plain HTTP, a GET of a page with its own User-Agent has none of the headers above. But the page cannot remove
+// Accept-Language, or add Sec-Fetch-Mode as Node.js does. A POST of a browser always has an Origin.
+bool may_be_from_browser(const net::http::Request& request) {
+  return is_from_browser(request) ||
+         (request.header("accept-language") && !request.header("sec-fetch-mode") && request.method != "POST");
+}
+
+// Basic comes first, because Java's HttpClient and older versions of Python look only at the first challenge.
+std::span<const std::string_view> login_challenges(const net::http::Request& request) {
+  static constexpr std::array<std::string_view, 2> challenges{R"(Basic realm="Quorate", charset="UTF-8")",
+                                                              R"(Bearer realm="Quorate")"};
+  return std::span(challenges).subspan(is_from_browser(request) ? 1 : 0);
 }
 
 bool is_same_origin_json(const net::http::Request& request) {

@@ -19,9 +19,18 @@ namespace quorate::web {
 // where the header has the attacker's host name.
 [[nodiscard]] bool has_known_host(const net::http::Request& request, std::span<const std::string> names);
 
-// Whether a browser has sent the request, and not a tool such as curl or a scraper. A page can change some of a
-// browser's headers, but cannot remove them all.
+// Whether the request has a header that only browsers send. That holds for every request of another site's page,
+// because only a page of the same origin can replace the User-Agent. So it tells where a login may have been added
+// without the user's consent.
 [[nodiscard]] bool is_from_browser(const net::http::Request& request);
+
+// Whether a page of the same origin, as after DNS rebinding, could have sent the request. Such a page can look like a
+// program that sends Accept-Language, so this holds for some programs too.
+[[nodiscard]] bool may_be_from_browser(const net::http::Request& request);
+
+// Returns the values of WWW-Authenticate for a response with status 401. A browser is not offered Basic, because it
+// would open its password dialog.
+[[nodiscard]] std::span<const std::string_view> login_challenges(const net::http::Request& request);
 
 // The CSRF check for requests that change state. The content type must be JSON, which another origin cannot send
 // without a CORS preflight. If there is an Origin header, it must match the Host header.

@@ -25,19 +25,35 @@ TEST(Site, OnlyAddressesAndListedNamesAreKnownHosts) {
   EXPECT_FALSE(has_known_host(with_headers({}), names));
 }
 
-TEST(Site, BrowsersAreToldFromTools) {
-  using Headers = std::vector<net::http::Field>;
+using Headers = std::vector<net::http::Field>;
+
+TEST(Site, BrowsersAreToldFromToolsAndAreNotOfferedBasic) {
   for (const Headers& browser : {Headers{{"user-agent", "Mozilla/5.0 (X11; Linux x86_64)"}},
-                                 Headers{{"user-agent", "curl/8.5.0"}, {"accept-language", "en-US,en;q=0.5"}},
                                  Headers{{"sec-fetch-site", "same-origin"}, {"sec-fetch-mode", "cors"}},
-                                 Headers{{"origin", "null"}}, Headers{{"referer", "http://other.example/"}}}) {
-    EXPECT_TRUE(is_from_browser(with_headers(browser))) << browser.front().value;
+                                 Headers{{"upgrade-insecure-requests", "1"}}, Headers{{"origin", "null"}},
+                                 Headers{{"referer", "http://other.example/"}}}) {
+    const net::http::Request request = with_headers(browser);
+    EXPECT_TRUE(is_from_browser(request) && may_be_from_browser(request)) << browser.front().value;
+    ASSERT_EQ(login_challenges(request).size(), 1U);
+    EXPECT_TRUE(login_challenges(request).front().starts_with("Bearer "));
   }
   for (const Headers& tool : {Headers{{"user-agent", "curl/8.5.0"}}, Headers{{"user-agent", "Prometheus/2.53.0"}},
                               Headers{{"user-agent", "Mozilla/5.0 (Windows NT 10.0; en-US) WindowsPowerShell/5.1"}},
                               Headers{{"user-agent", "node"}, {"accept-language", "*"}, {"sec-fetch-mode", "cors"}},
                               Headers{{"host", "zk.example"}}}) {
-    EXPECT_FALSE(is_from_browser(with_headers(tool))) << tool.front().value;
+    EXPECT_FALSE(may_be_from_browser(with_headers(tool))) << tool.front().value;
+    EXPECT_TRUE(login_challenges(with_headers(tool)).front().starts_with("Basic realm="));
+  }
+}
+
+TEST(Site, AGetWithALanguageMayComeFromAPageOrAProgram) {
+  for (const char* language : {"*", "en-US,en;q=0.5", ""}) {
+    net::http::Request request = with_headers({{"user-agent", "Deno/2.8.0"}, {"accept-language", language}});
+    request.method = "GET";
+    EXPECT_FALSE(is_from_browser(request));
+    EXPECT_TRUE(may_be_from_browser(request));
+    request.method = "POST";
+    EXPECT_FALSE(may_be_from_browser(request));
   }
 }
 

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "api/routes/api_parameters.hpp"
+#include "api/routes/route_table.hpp"
+#include "base/utf8.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::api {
@@ -15,14 +17,15 @@ struct ApiCall::Exchange {
   ApiArguments arguments;
   std::string fault;
   net::http::Responder responder;
+  const ApiRoute* route;
 
   void send(int status, std::string json) const {
     net::http::Response response = net::http::json_response(status, std::move(json));
     response.headers = {{"Cache-Control", "no-store"},
                         {"Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'"},
                         {"Cross-Origin-Resource-Policy", "same-origin"}};
-    if (status == 401) {
-      response.headers.push_back({"WWW-Authenticate", "Bearer"});
+    if (status == 405 && route != nullptr) {
+      response.headers.push_back({"Allow", std::string(allowed_methods(route->name))});
     }
     responder.send(std::move(response));
   }
@@ -38,8 +41,8 @@ ApiCall::ApiCall(const ApiRoute* route, const net::http::Request& request, const
   Result<ApiArguments> read =
       read_parameters(request, route != nullptr ? std::span(route->parameters) : std::span<const ApiParameter>());
   std::string fault = read ? "" : read.error().message;
-  exchange_ =
-      std::make_shared<const Exchange>(Exchange{std::move(read).value_or(ApiArguments()), std::move(fault), responder});
+  exchange_ = std::make_shared<const Exchange>(
+      Exchange{std::move(read).value_or(ApiArguments()), std::move(fault), responder, route});
   parameters_ = &exchange_->arguments.fields;
 }
 
@@ -84,6 +87,11 @@ bool ApiCall::has_hung_up() const {
 std::optional<std::string> ApiCall::path(std::string_view name) const {
   const std::string_view text = parameter(name).value_or("");
   if (!tree::is_valid_path(text)) {
+    if (std::string storage; as_utf8(text, storage) != text) {
+      fail(400, "BadArguments",
+           fmt::format("The parameter '{}' is not UTF-8. Convert it before you put it into the URL.", name));
+      return std::nullopt;
+    }
     fail(400, "BadArguments",
          fmt::format("The parameter '{}' must be a path, which starts with a slash and does not end with one. It has "
                      "no empty names, no names . or .., no control characters and no emoji.",
@@ -103,7 +111,8 @@ void ApiCall::reply(std::string json) const {
 
 void ApiCall::fail(int status, std::string_view code, std::string_view message, JsonWriter json) const {
   json.field("error", code);
-  json.field("message", message);
+  const std::string_view note = status == 401 || status == 403 ? caller_->ignored_login : "";
+  json.field("message", fmt::format("{}{}{}", message, note.empty() ? "" : " ", note));
   send(status, json.finish());
 }
 

@@ -19,6 +19,8 @@ struct Caller {
   std::optional<replica::VerifiedIdentity> identity = std::nullopt;
   bool has_client_certificate = false;  // Independent of the login. Only the server reads it.
   bool is_operator = false;             // `quorate access` had made the login an operator when the request arrived.
+  // A sentence that says why the caller is anonymous although it has sent a login, or empty. It must be a literal.
+  std::string_view ignored_login = {};
 
   // The login's name, without a password hash. Empty for an anonymous caller.
   [[nodiscard]] std::string user() const;

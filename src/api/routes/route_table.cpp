@@ -350,4 +350,11 @@ const ApiRoute* find_api_route(std::string_view name, bool prefers_post) {
   return found;
 }
 
+std::string_view allowed_methods(std::string_view name) {
+  if (find_api_route(name, /*prefers_post=*/false)->is_post) {
+    return "POST";
+  }
+  return find_api_route(name, /*prefers_post=*/true)->is_post ? "GET, HEAD, POST" : "GET, HEAD";
+}
+
 }  // namespace quorate::api

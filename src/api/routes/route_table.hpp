@@ -36,4 +36,7 @@ struct ApiRoute {
 // Returns null if no route has that name. `prefers_post` matters only if a GET and a POST route share the name.
 [[nodiscard]] const ApiRoute* find_api_route(std::string_view name, bool prefers_post);
 
+// Returns the methods of an existing route, as the header Allow lists them.
+[[nodiscard]] std::string_view allowed_methods(std::string_view name);
+
 }  // namespace quorate::api

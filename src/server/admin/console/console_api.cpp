@@ -19,9 +19,6 @@ using net::http::Responder;
 
 namespace {
 
-constexpr std::string_view unknown_host_message =
-    "The console does not answer to this host name. Use an IP address, or add the name to admin.consoleHosts.";
-
 net::http::Traffic traffic_of(const Request& request) {
   using enum net::http::Traffic;
   const std::string_view path = request.path;
@@ -44,10 +41,8 @@ ConsoleApi& ConsoleApi::install(AdminRouter& router) {
     router.add_open("GET", path,
                     [api](const Request& request, const Responder& responder) { api->serve_page(request, responder); });
   }
-  for (const char* method : {"GET", "POST"}) {
-    router.add_open(method, fmt::format("{}*", api_prefix),
-                    [api](const Request& request, const Responder& responder) { api->dispatch(request, responder); });
-  }
+  router.add_open("*", fmt::format("{}*", api_prefix),
+                  [api](const Request& request, const Responder& responder) { api->dispatch(request, responder); });
   for (const char* name : {"login", "logout"}) {
     router.note_route(fmt::format("{}{}", api_prefix, name), Access::anyone);
   }
@@ -65,7 +60,7 @@ void ConsoleApi::add(std::string_view name, Handler handler) {
 
 void ConsoleApi::serve_page(const Request& request, const Responder& responder) const {
   if (!router_.has_known_host(request)) {
-    responder.send(net::http::text_response(403, fmt::format("{}\n", unknown_host_message)));
+    responder.send(net::http::text_response(403, fmt::format("{}\n", unknown_host.message)));
     return;
   }
   const std::string_view path = request.path;
@@ -78,11 +73,12 @@ void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
   const ApiRoute* const route = find_api_route(name, is_post);
   api::Service& service = router_.api_host().service();
   const ApiCall call(route, request, responder);
-  if (!router_.has_known_host(request)) {
-    call.fail(403, "UnknownHost", unknown_host_message);
+  // If the login turns out not to count, identify() refuses the host.
+  if (router_.is_host_refused(request, /*has_login=*/request.header("authorization").has_value())) {
+    call.fail(unknown_host);
   } else if (route == nullptr) {
     call.fail(404, "NotFound", "There is no such API route. /api/v1/openapi.json describes all routes.");
-  } else if (is_post != route->is_post) {
+  } else if (route->is_post ? !is_post : request.method != "GET" && request.method != "HEAD") {
     call.fail(405, "MethodNotAllowed", route->is_post ? "Use POST." : "Use GET.");
   } else if (is_post && !web::is_same_origin_json(request)) {
     call.fail(403, "CrossSite", "A change needs Content-Type: application/json, and cannot come from another origin.");
@@ -106,11 +102,19 @@ void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
 }
 
 void ConsoleApi::identify(const Request& request, const ApiCall& call, const Handler& then) {
-  if (const std::optional<std::string_view> token = call.parameter("session")) {
-    router_.authenticator().identify_in_session(request, *token, router_.api_host().service().token_logins(),
-                                                with_caller(call, then));
+  Authenticator& authenticator = router_.authenticator();
+  const Authenticator::Receiver receiver = router_.with_host_check(request, with_caller(call, then));
+  const std::optional<std::string_view> token = call.parameter("session");
+  // A login must not end before the session that it keeps alive (W-206).
+  if (request.method == "POST" && (token || request.path.ends_with("/session/open"))) {
+    if (const auto [scheme, secret] = authorization_of(request); scheme == "bearer") {
+      authenticator.logins().renew(secret, net::monotonic_now());
+    }
+  }
+  if (token) {
+    authenticator.identify_in_session(request, *token, router_.api_host().service().token_logins(), receiver);
   } else {
-    router_.authenticator().identify(request, with_caller(call, then));
+    authenticator.identify(request, receiver);
   }
 }
 

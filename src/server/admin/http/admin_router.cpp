@@ -1,7 +1,9 @@
 #include "server/admin/http/admin_router.hpp"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <memory>
 #include <optional>
 #include <unistd.h>
@@ -41,6 +43,17 @@ std::vector<std::string> own_host_names(const Config& config) {
   return names;
 }
 
+// `command` is null for the list of commands, and for an unknown name.
+std::vector<std::string_view> methods_of(const AdminCommand* command) {
+  if (command != nullptr && command->method == "POST") {
+    return {"POST"};
+  }
+  if (command != nullptr && command->access == Access::super_user) {
+    return {"GET", "POST"};
+  }
+  return {"GET", "HEAD", "POST"};
+}
+
 }  // namespace
 
 Response command_response(std::string_view command, JsonWriter& data, std::string_view error) {
@@ -67,7 +80,7 @@ AdminRouter::AdminRouter(const ConfigReading& reading, net::http::Service& servi
       host_names_(own_host_names(reading.config)),
       login_rules_(reading.config, loop),
       api_host_(reading.config, service, loop, login_rules_),
-      authenticator_(reading.config, service, scans(), login_rules_) {
+      authenticator_(reading.config, service, loop, login_rules_) {
   // The tokens of a revoked identity end for good, even if it is reinstated.
   loop_.access().on_change([this](const PublishedAccess::Logins& rules) {
     if (!config().admin.ports.empty()) {
@@ -78,12 +91,9 @@ AdminRouter::AdminRouter(const ConfigReading& reading, net::http::Service& servi
       });
     }
   });
-  for (const char* method : {"GET", "POST"}) {
-    for (const char* rest : {"", "/*"}) {
-      admin_routes_.add(
-          method, config().admin.command_path + rest,
-          [this](const Request& request, const Responder& responder) { run_command(request, responder); });
-    }
+  for (const char* rest : {"", "/*"}) {
+    admin_routes_.add("*", config().admin.command_path + rest,
+                      [this](const Request& request, const Responder& responder) { run_command(request, responder); });
   }
 }
 
@@ -120,6 +130,20 @@ bool AdminRouter::has_known_host(const Request& request) const {
   return web::has_known_host(request, host_names_);
 }
 
+// A page that only looks like a program gains nothing under its own host name, because it has no login.
+bool AdminRouter::is_host_refused(const Request& request, bool has_login) const {
+  return (has_login ? web::is_from_browser(request) : web::may_be_from_browser(request)) && !has_known_host(request);
+}
+
+Authenticator::Receiver AdminRouter::with_host_check(const Request& request, Authenticator::Receiver then) const {
+  if (!is_host_refused(request, /*has_login=*/false)) {
+    return then;
+  }
+  return [checked = std::move(then)](const Authenticator::Outcome& caller) {
+    checked(caller && !caller->identity ? std::unexpected(unknown_host) : caller);
+  };
+}
+
 void AdminRouter::run_for_super_user(const AdminCommand& command, const Request& request, const Responder& responder) {
   const std::string scheme = authorization_of(request).first;
   const bool is_password = scheme == "digest" || scheme == "sasl" || basic_secret_of(request);
@@ -149,33 +173,31 @@ void AdminRouter::run_for_super_user(const AdminCommand& command, const Request&
   }
 }
 
-// The Host header is checked only for browsers, because monitoring tools may reach a server under any name.
 void AdminRouter::run_for_clients(const AdminCommand& command, const Request& request, const Responder& responder) {
-  if (web::is_from_browser(request) && !has_known_host(request)) {
-    refuse(command.names.front(), request, responder, 403,
-           "A browser cannot use this command under this host name. Use an IP address, or add the name to "
-           "admin.consoleHosts.");
+  if (is_host_refused(request, /*has_login=*/true)) {
+    refuse(command.names.front(), request, responder, unknown_host.status, unknown_host.message);
     return;
   }
   // These commands list the paths of all clients (A-107).
   const bool needs_operator = command.access == Access::znodes && loop_.access().has_guards();
-  if (!needs_operator && !login_rules_.refusal(command.access, {.ip = request.peer_host})) {
+  if (!needs_operator && !login_rules_.refusal(command.access, {.ip = request.peer_host}) &&
+      !is_host_refused(request, /*has_login=*/false)) {
     command.handler(request, responder);
     return;
   }
   const auto kept = std::make_shared<const Request>(request);
-  authenticator_.identify(
-      request, [this, &command, kept, responder, needs_operator](const Authenticator::Outcome& caller) {
-        if (const std::optional<HttpRefusal> refusal =
-                caller ? login_rules_.refusal(command.access, *caller) : std::optional(caller.error())) {
-          refuse(command.names.front(), *kept, responder, refusal->status, refusal->message);
-        } else if (needs_operator && !caller->is_super()) {
-          refuse(command.names.front(), *kept, responder, caller->identity ? 403 : 401,
-                 "This cluster has guarded paths, so this command needs an operator.");
-        } else {
-          command.handler(*kept, responder);
-        }
-      });
+  const auto conclude = [this, &command, kept, responder, needs_operator](const Authenticator::Outcome& caller) {
+    if (const std::optional<HttpRefusal> refusal =
+            caller ? login_rules_.refusal(command.access, *caller) : std::optional(caller.error())) {
+      refuse(command.names.front(), *kept, responder, refusal->status, refusal->message);
+    } else if (needs_operator && !caller->is_super()) {
+      refuse(command.names.front(), *kept, responder, caller->identity ? 403 : 401,
+             "This cluster has guarded paths, so this command needs an operator.");
+    } else {
+      command.handler(*kept, responder);
+    }
+  };
+  authenticator_.identify(request, with_host_check(request, conclude));
 }
 
 void AdminRouter::audit(std::string_view name, const std::string& user, const Request& request) const {
@@ -194,36 +216,33 @@ void AdminRouter::refuse(std::string_view name, const Request& request, const Re
   if (refusal_lines_.admit(net::monotonic_now())) {
     log_warning(fmt::format("admin request {} from {} refused: {}", name, request.peer_host, error));
   }
-  Response refusal = command_response(name, status, error);
+  const bool is_basic_ignored =
+      status == 401 && authorization_of(request).first == "basic" && web::is_from_browser(request);
+  Response refusal = command_response(name, status, is_basic_ignored ? basic_ignored_in_browser : error);
   refusal.closes = status == 429;
   responder.send(std::move(refusal));
 }
 
 void AdminRouter::run_command(const Request& request, const Responder& responder) {
   const std::string_view rest = std::string_view(request.path).substr(config().admin.command_path.size());
-  if (rest.size() <= 1) {
-    responder.send(list_commands());
-    return;
-  }
-  const std::string_view name = rest.substr(1);
+  const std::string_view name = rest.substr(rest.empty() ? 0 : 1);
   const auto found = commands_.find(name);
-  if (found == commands_.end()) {
-    responder.send(command_response(name, 200, fmt::format("Unknown command: {}", name)));
-    return;
-  }
-  const AdminCommand& command = found->second;
-  const bool is_read = command.access != Access::super_user;
-  const std::string_view method = request.method == "HEAD" && is_read ? "GET" : std::string_view(request.method);
-  if (method != command.method && method != "POST") {
-    Response refusal = command_response(command.names.front(), 405, fmt::format("Use {}", command.method));
-    refusal.headers.push_back({.name = "Allow", .value = std::string(command.method)});
+  const AdminCommand* const command = found == commands_.end() ? nullptr : &found->second;
+  if (const std::vector<std::string_view> methods = methods_of(command);
+      std::ranges::count(methods, request.method) == 0) {
+    Response refusal = command_response(command != nullptr ? command->names.front() : name, 405,
+                                        fmt::format("Use {}", methods.front()));
+    refusal.headers.push_back({.name = "Allow", .value = fmt::format("{}", fmt::join(methods, ", "))});
     responder.send(std::move(refusal));
-  } else if (command.access == Access::anyone) {
-    command.handler(request, responder);
-  } else if (is_read) {
-    run_for_clients(command, request, responder);
+  } else if (command == nullptr) {
+    responder.send(name.empty() ? list_commands()
+                                : command_response(name, 200, fmt::format("Unknown command: {}", name)));
+  } else if (command->access == Access::anyone) {
+    command->handler(request, responder);
+  } else if (command->access == Access::super_user) {
+    run_for_super_user(*command, request, responder);
   } else {
-    run_for_super_user(command, request, responder);
+    run_for_clients(*command, request, responder);
   }
 }
 

@@ -35,6 +35,11 @@ struct AdminCommand {
   bool is_audited = true;  // False for super user commands that are polled and change nothing by themselves.
 };
 
+inline constexpr HttpRefusal unknown_host{
+    403, "UnknownHost",
+    "This server does not answer a browser under this host name. Use an IP address, or add the name to "
+    "admin.consoleHosts. A program that sends Accept-Language can log in instead."};
+
 // The answer of a command: the keys in `data`, then "command" and "error", which is null if `error` is empty.
 [[nodiscard]] net::http::Response command_response(std::string_view command, JsonWriter& data,
                                                    std::string_view error = {});
@@ -84,6 +89,11 @@ class AdminRouter {
   [[nodiscard]] std::int64_t& backup_failure_seconds() { return backup_failure_seconds_; }
   // Whether the Host header names this server. This check defeats DNS rebinding.
   [[nodiscard]] bool has_known_host(const net::http::Request& request) const;
+  // Whether that check refuses the request. It does not apply to programs, which may reach a server under any name.
+  [[nodiscard]] bool is_host_refused(const net::http::Request& request, bool has_login) const;
+  // Wraps `then` so that it gets a refusal in place of an anonymous caller, if the request's host needs a login.
+  [[nodiscard]] Authenticator::Receiver with_host_check(const net::http::Request& request,
+                                                        Authenticator::Receiver then) const;
 
   void route(bool is_admin_port, const net::http::Request& request, const net::http::Responder& responder) const;
 

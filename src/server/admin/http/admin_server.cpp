@@ -10,6 +10,7 @@
 #include "net/listener.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
+#include "web/site.hpp"
 
 namespace quorate::server {
 
@@ -149,6 +150,7 @@ Result<void> AdminServer::listen(const HttpPortConfig& config, const std::vector
   }
   if (config.has_commands) {
     port.classify = router_.classifier();
+    port.challenges = web::login_challenges;
     note_admin_port(listeners->front().address().port());
   }
   for (net::Listener& listener : *listeners) {

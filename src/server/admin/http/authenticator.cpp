@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "base/text.hpp"
+#include "base/text_encoding.hpp"
+#include "base/utf8.hpp"
 #include "dump/base64.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
@@ -20,6 +22,9 @@ namespace {
 constexpr HttpRefusal wrong_login{
     401, "AuthFailed",
     "Wrong user or password. A digest user must be the super user, or be named in a grant or in the ACL of a znode."};
+
+constexpr std::string_view basic_ignored_for_user =
+    "The Basic login was ignored, because its user is unknown: no grant or ACL names it.";
 
 constexpr HttpRefusal too_many_logins{429, "TooManyAttempts", "Too many logins have failed. Wait a few seconds."};
 
@@ -46,6 +51,19 @@ std::size_t held_bytes(const net::http::Request& request) {
   return net::http::Limits{}.header_bytes_max + request.body.size();
 }
 
+// The challenge asks for UTF-8, but some clients, such as Python's requests, always send Latin-1.
+std::string secret_in_utf8(const std::string& secret) {
+  std::string converted;
+  if (as_utf8(secret, converted) == secret) {
+    return secret;
+  }
+  converted.clear();
+  for (const char each : secret) {
+    append_utf8(converted, static_cast<unsigned char>(each));
+  }
+  return converted;
+}
+
 }  // namespace
 
 std::pair<std::string, std::string_view> authorization_of(const net::http::Request& request) {
@@ -56,21 +74,22 @@ std::pair<std::string, std::string_view> authorization_of(const net::http::Reque
 
 std::optional<std::string> basic_secret_of(const net::http::Request& request) {
   const auto [scheme, encoded] = authorization_of(request);
-  std::optional<std::string> secret =
+  const std::optional<std::string> secret =
       scheme == "basic" && !web::is_from_browser(request) ? dump::from_base64(trimmed(encoded)) : std::nullopt;
-  return secret && secret->contains(':') ? secret : std::nullopt;
+  return secret && secret->contains(':') ? std::optional(secret_in_utf8(*secret)) : std::nullopt;
 }
 
-void Authenticator::identify(const net::http::Request& request, const Receiver& then) {
+void Authenticator::identify(const net::http::Request& request, const Receiver& then, std::string_view session_token) {
   const auto [scheme, secret] = authorization_of(request);
   if (const std::optional<std::string> basic = basic_secret_of(request)) {
-    verify_basic(request, *basic, then);
+    verify_basic(request, *basic, session_token, then);
   } else if (scheme.empty() && offers_certificate(config_, request)) {
     verify(request, "x509", "", then);
   } else if (scheme.empty() || scheme == "basic") {
-    then(Caller{.ip = request.peer_host});
+    const bool is_ignored = scheme == "basic" && web::is_from_browser(request);
+    then(Caller{.ip = request.peer_host, .ignored_login = is_ignored ? basic_ignored_in_browser : ""});
   } else if (scheme != "bearer") {
-    verify(request, scheme, secret, then);
+    verify(request, scheme, secret, {.session_token = session_token}, then);
   } else if (auto identity = logins_.find(secret, net::monotonic_now());
              identity && !has_old_super_password(config_, *identity) &&
              !lacks_certificate(rules_, request, *identity)) {
@@ -88,7 +107,7 @@ void Authenticator::identify_in_session(const net::http::Request& request, std::
   const std::optional<std::string> basic = basic_secret_of(request);
   if ((!basic && scheme != "digest" && scheme != "sasl") ||
       !passwords_.is_delayed(request.peer_host, net::monotonic_now())) {
-    identify(request, then);
+    identify(request, then, token);
     return;
   }
   std::vector<replica::VerifiedIdentity> claimed;
@@ -113,8 +132,9 @@ void Authenticator::identify_in_session(const net::http::Request& request, std::
 // HTTP Basic does not name a ZooKeeper scheme, so the password is tried for both SASL and digest, which counts as one
 // attempt. A proxy in front of the port may pass on the header of its own login. Therefore an unknown user is treated
 // as anonymous, unless the server requires a login.
-void Authenticator::verify_basic(const net::http::Request& request, const std::string& secret, const Receiver& then) {
-  const Caller anonymous{.ip = request.peer_host};
+void Authenticator::verify_basic(const net::http::Request& request, const std::string& secret,
+                                 std::string_view session_token, const Receiver& then) {
+  const Caller anonymous{.ip = request.peer_host, .ignored_login = basic_ignored_for_user};
   const std::string user = secret.substr(0, secret.find(':'));
   const bool is_ours = config_.super_digest.starts_with(user + ":") ||
                        (config_.sasl && config_.sasl->server.password_of(user)) ||
@@ -126,16 +146,17 @@ void Authenticator::verify_basic(const net::http::Request& request, const std::s
     return;
   }
   const bool is_sasl = sasl && (sasl->is_super || !digest || !digest->is_super);
-  verify(request, is_sasl ? "sasl" : "digest", secret, is_ours ? UnknownUser::refused : UnknownUser::anonymous, then);
+  verify(request, is_sasl ? "sasl" : "digest", secret,
+         {.ignores_unknown_user = !is_ours, .session_token = session_token}, then);
 }
 
 void Authenticator::verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
                            const Receiver& then) {
-  verify(request, scheme, secret, UnknownUser::refused, then);
+  verify(request, scheme, secret, DigestCheck{}, then);
 }
 
 void Authenticator::verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
-                           UnknownUser unknown, const Receiver& then) {
+                           const DigestCheck& check, const Receiver& then) {
   const bool is_password = scheme == "digest" || scheme == "sasl";
   if (is_password && !has_room(request)) {
     then(std::unexpected(too_many_logins));
@@ -152,7 +173,7 @@ void Authenticator::verify(const net::http::Request& request, std::string_view s
   if (!is_password) {
     then(outcome);
   } else if (outcome && scheme == "digest" && !outcome->is_super()) {
-    verify_by_acls(caller, held_bytes(request), unknown, then);
+    verify_by_acls(caller, held_bytes(request), check, then);
   } else {
     in_turn(request, !outcome, [then, outcome] { then(outcome); });
   }
@@ -160,10 +181,12 @@ void Authenticator::verify(const net::http::Request& request, std::string_view s
 
 // ZooKeeper accepts any digest password. Here it must be one that the cluster knows, or anyone who reaches the admin
 // port, which is often opened for monitoring alone, could make up a login.
-void Authenticator::verify_by_acls(const Caller& caller, std::size_t bytes, UnknownUser unknown, const Receiver& then) {
+void Authenticator::verify_by_acls(const Caller& caller, std::size_t bytes, const DigestCheck& check,
+                                   const Receiver& then) {
   using Match = DigestLookups::Match;
   const std::string id = caller.identity.value_or(replica::VerifiedIdentity{}).id;
-  lookups_.find(id, [this, caller, id, bytes, unknown, then](const DigestLookups::Outcome& found) {
+  const auto conclude = [this, caller, id, bytes, ignores_unknown = check.ignores_unknown_user,
+                         then](const DigestLookups::Outcome& found) {
     const MonoTime now = net::monotonic_now();
     if (!has_room(caller.ip, bytes)) {  // Other attempts have failed during the lookup.
       then(std::unexpected(too_many_logins));
@@ -171,14 +194,15 @@ void Authenticator::verify_by_acls(const Caller& caller, std::size_t bytes, Unkn
       // An attacker can put guessed passwords into an ACL, so additional passwords of one user are throttled even when
       // they are accepted.
       wait_until(passwords_.digest_turn(caller.ip, id, now), bytes, [then, caller] { then(caller); });
-    } else if (found && *found == Match::unknown_user && unknown == UnknownUser::anonymous) {
-      then(Caller{.ip = caller.ip});
+    } else if (found && *found == Match::unknown_user && ignores_unknown) {
+      then(Caller{.ip = caller.ip, .ignored_login = basic_ignored_for_user});
     } else {
       // An attempt that cannot be checked is a failure too, because it shows that the password is not the super user's.
       wait_until(passwords_.turn(caller.ip, true, now), bytes,
                  [then, refusal = found ? wrong_login : found.error()] { then(std::unexpected(refusal)); });
     }
-  });
+  };
+  lookups_.find(id, check.session_token, conclude);
 }
 
 bool Authenticator::has_room(const net::http::Request& request) {

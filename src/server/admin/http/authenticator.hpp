@@ -9,7 +9,6 @@
 #include <string_view>
 #include <utility>
 
-#include "api/reads/loop_scans.hpp"
 #include "api/routes/caller.hpp"
 #include "api/routes/refusal.hpp"
 #include "api/sessions/token_logins.hpp"
@@ -18,6 +17,7 @@
 #include "server/admin/http/digest_lookups.hpp"
 #include "server/admin/http/login_rules.hpp"
 #include "server/admin/http/login_table.hpp"
+#include "server/admin/http/loop_link.hpp"
 #include "server/clients/password_limiter.hpp"
 #include "server/config/config.hpp"
 
@@ -29,6 +29,11 @@ namespace quorate::server {
 // Returns the "user:password" of HTTP Basic, if any. It is ignored in requests from browsers, because a browser that
 // has logged in to a proxy in front of this port resends the credentials automatically, even for another site's page.
 [[nodiscard]] std::optional<std::string> basic_secret_of(const net::http::Request& request);
+
+// The sentence with which a refusal explains that.
+inline constexpr std::string_view basic_ignored_in_browser =
+    "The Basic login was ignored, because the request has headers as from a browser. Send the header Authorization: "
+    "digest USER:PASSWORD instead.";
 
 // Authenticates requests to the admin port. Password attempts from an address with too many failures are delayed.
 // Certificates and tokens are never delayed. HTTP thread only.
@@ -44,11 +49,12 @@ class Authenticator {
   static constexpr std::int64_t wait_ms_max = 10'000;
   static constexpr std::size_t waiting_bytes_max = 64U << 20;  // The total size of all delayed requests.
 
-  Authenticator(const Config& config, net::http::Service& service, api::LoopScans& scans, const LoginRules& rules)
-      : config_(config), service_(service), lookups_(service, scans), rules_(rules) {}
+  Authenticator(const Config& config, net::http::Service& service, LoopLink& loop, const LoginRules& rules)
+      : config_(config), service_(service), lookups_(service, loop), rules_(rules) {}
 
   // Identifies the caller by the Authorization header. Without one, the caller is anonymous.
-  void identify(const net::http::Request& request, const Receiver& then);
+  // `session_token` is that of the request, if it has one.
+  void identify(const net::http::Request& request, const Receiver& then, std::string_view session_token = {});
   // Like identify(), for a request that names a session. A password that this session already knows is not delayed.
   void identify_in_session(const net::http::Request& request, std::string_view token, api::TokenLogins& known,
                            const Receiver& then);
@@ -63,13 +69,17 @@ class Authenticator {
   void in_turn(const net::http::Request& request, bool is_failure, std::function<void()> then);
 
  private:
-  // How to treat a digest login whose user appears in no ACL.
-  enum class UnknownUser : std::uint8_t { refused, anonymous };
+  // How to treat a digest login that appears in no ACL.
+  struct DigestCheck {
+    bool ignores_unknown_user = false;    // The caller is anonymous if the cluster does not know its user either.
+    std::string_view session_token = {};  // The login is accepted if it has been used with this session.
+  };
 
-  void verify_basic(const net::http::Request& request, const std::string& secret, const Receiver& then);
-  void verify(const net::http::Request& request, std::string_view scheme, std::string_view secret, UnknownUser unknown,
-              const Receiver& then);
-  void verify_by_acls(const Caller& caller, std::size_t bytes, UnknownUser unknown, const Receiver& then);
+  void verify_basic(const net::http::Request& request, const std::string& secret, std::string_view session_token,
+                    const Receiver& then);
+  void verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
+              const DigestCheck& check, const Receiver& then);
+  void verify_by_acls(const Caller& caller, std::size_t bytes, const DigestCheck& check, const Receiver& then);
   [[nodiscard]] bool has_room(const std::string& address, std::size_t bytes);
   void wait_until(MonoTime turn, std::size_t bytes, std::function<void()> then);
 

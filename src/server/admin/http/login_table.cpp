@@ -44,6 +44,12 @@ std::optional<replica::VerifiedIdentity> LoginTable::find(std::string_view token
   return found == logins_.end() || found->second.ends <= now ? std::nullopt : std::optional(found->second.identity);
 }
 
+void LoginTable::renew(std::string_view token, MonoTime now) {
+  if (const auto found = logins_.find(token_hash(token)); found != logins_.end() && found->second.ends > now) {
+    found->second.ends = after_ms(now, lifetime_ms);
+  }
+}
+
 void LoginTable::remove_if(const std::function<bool(const replica::VerifiedIdentity&)>& has_ended) {
   std::erase_if(logins_, [&has_ended](const auto& login) { return has_ended(login.second.identity); });
 }

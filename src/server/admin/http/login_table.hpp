@@ -23,6 +23,8 @@ class LoginTable {
   // Returns a new token.
   [[nodiscard]] std::string add(const replica::VerifiedIdentity& identity, MonoTime now);
   [[nodiscard]] std::optional<replica::VerifiedIdentity> find(std::string_view token, MonoTime now) const;
+  // Starts the lifetime of a login again, unless it has ended.
+  void renew(std::string_view token, MonoTime now);
   void remove(std::string_view token);
   void remove_if(const std::function<bool(const replica::VerifiedIdentity&)>& has_ended);
 

@@ -1,5 +1,6 @@
 #include "server/admin/http/login_table.hpp"
 
+#include <cstdint>
 #include <gtest/gtest.h>
 #include <string>
 
@@ -12,6 +13,17 @@ TEST(LoginTable, ALoginEndsAfterItsLifetime) {
   EXPECT_TRUE(logins.find(token, after_ms(MonoTime{}, LoginTable::lifetime_ms - 1)));
   EXPECT_FALSE(logins.find(token, after_ms(MonoTime{}, LoginTable::lifetime_ms)));
   EXPECT_FALSE(logins.find("", MonoTime{}));
+}
+
+// W-206
+TEST(LoginTable, ARenewedLoginGoesOnButAnEndedOneStaysEnded) {
+  const auto at = [](std::int64_t halves) { return after_ms(MonoTime{}, halves * LoginTable::lifetime_ms / 2); };
+  LoginTable logins;
+  const std::string token = logins.add({.scheme = "sasl", .id = "ann"}, at(0));
+  logins.renew(token, at(1));
+  EXPECT_TRUE(logins.find(token, at(2)));
+  logins.renew(token, at(3));
+  EXPECT_FALSE(logins.find(token, at(3)));
 }
 
 TEST(LoginTable, AFloodOfLoginsEndsOnlyThoseOfItsOwnIdentity) {
