@@ -80,15 +80,16 @@ def a_survivor_without_weight(options):
     a_survivor_that_answers(options, 0)
 
 
-def an_observer_that_knows_better(options, voters=3):
-    """R-147. The voters wait, and the doctor goes on from the observer's data."""
+def an_observer_that_knows_better(options, voters=3, keeps_voters=False):
+    """R-147. The voters wait, and the doctor offers both histories."""
     settings = {**SETTINGS, "db.autocreate": "true", "standaloneEnabled": "false"}
     with running(trio(options, settings, count=voters + 1, observers=[voters + 1])) as cluster:
         *others, observer = cluster
         synced(observer)
         save(*others)
         observer.wait_until_serving()
-        same(synced(observer).create("/owner", b"first").error, 0, "the write")
+        first = synced(observer).create("/owner", b"first")
+        same(first.error, 0, "the write")
         for server in others:
             server.kill()
             revert(server)
@@ -96,12 +97,21 @@ def an_observer_that_knows_better(options, voters=3):
         check(others[0].logs(f"only server {observer.number} has the newest writes, and it is an observer", 60),
               others[0].log_tail())
         serves_nobody(others, 1)
-        Operator(options, cluster.members, observer.home, None).work(others[0])
-        all_have_the_write(cluster)
+        operator = Operator(options, cluster.members, observer.home, None)
+        operator.work(others[0], " --keep 1" if keeps_voters else "")
+        said = " ".join(operator.transcript.split())
+        if keeps_voters:
+            check(f"only in the data of server {observer.number}" in said, said)
+            observer.wait_until_serving(60)
+            second = synced(observer).create("/owner", b"second")
+            check(second.error == 0 and second.zxid > first.zxid + 2**31, f"{second} after {first}")
+        else:
+            check("Either keep the data of server 4" in said and "Or keep the data of servers 1, 2, 3" in said, said)
+            all_have_the_write(cluster)
 
 
-def an_observer_of_a_sole_voter(options):
-    an_observer_that_knows_better(options, 1)
+def an_observer_that_is_overruled_for_a_sole_voter(options):
+    an_observer_that_knows_better(options, 1, True)
 
 
 def an_observer_that_is_silent(options):
@@ -286,7 +296,7 @@ def a_host_without_its_lines(options):
 
 if __name__ == "__main__":
     CASES = (a_survivor_that_answers, a_survivor_without_weight, an_observer_that_knows_better,
-             an_observer_of_a_sole_voter, an_observer_that_is_silent, a_late_survivor, a_moved_directory,
+             an_observer_that_is_overruled_for_a_sole_voter, an_observer_that_is_silent, a_late_survivor, a_moved_directory,
              moved_directories, back_to_the_originals, back_to_the_originals_beside_the_leader,
              a_host_without_its_lines)
     CASES += (both_sides_of_a_fork,)

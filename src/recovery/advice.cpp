@@ -77,8 +77,10 @@ class Adviser {
   void name_backup();
   void choose();
   void restart_with_new_data();
+  void stop_servers();
   void write_source(const ServerRow& target);
   [[nodiscard]] std::string describe_copies() const;
+  [[nodiscard]] std::string describe_observers() const;
   [[nodiscard]] std::string describe_abort() const;
   [[nodiscard]] std::string describe_source() const;
   void explain_unused_data();
@@ -114,7 +116,7 @@ Advice Adviser::advise() {
   offer_trust();
   offer_rules();
   explain();
-  advice_.reason = describe_abort() + describe_copies() + advice_.reason;
+  advice_.reason = describe_abort() + describe_copies() + describe_observers() + advice_.reason;
   explain_unused_data();
   return advice_;
 }
@@ -148,6 +150,16 @@ std::string Adviser::describe_copies() const {
       "if the data was only moved, the cluster goes on with its sessions and its history, and loses nothing. The rest "
       "of this step is for any other case. ",
       servers_named(step_.copies));
+}
+
+std::string Adviser::describe_observers() const {
+  if (step_.observers.empty()) {
+    return {};
+  }
+  return fmt::format(
+      "The voters lack committed writes that an observer has, so their disks may have gone back in time. They would go "
+      "on without those writes, so let them run only while {} can answer. ",
+      servers_named(step_.observers));
 }
 
 std::string Adviser::describe_abort() const {
@@ -304,9 +316,13 @@ void Adviser::name_backup() {
 }
 
 void Adviser::choose() {
-  advice_.reason =
+  constexpr std::string_view beside_observer =
+      "Either way a new cluster starts, and all sessions end. The data that you do not keep is set aside, and can "
+      "still be read. Take the first, unless you have set the voters back on purpose.";
+  constexpr std::string_view after_fork =
       "The servers hold different histories, and each may have acknowledged writes that the others lack. They cannot "
       "be merged. The one that you do not keep is set aside, and can still be read. If in doubt, take the first.";
+  advice_.reason = step_.observers.empty() ? after_fork : beside_observer;
   for (const Side& side : step_.sides) {
     Invocation next = call_;
     next.said.kept = side.best;
@@ -325,7 +341,7 @@ void Adviser::restart_with_new_data() {
                     "second cluster.",
                     servers_named(step_.fenced)));
   }
-  say(fmt::format("Stop {}.", servers_));
+  stop_servers();
   if (step_.source) {
     write_source(row_at(rows_, step_.target));
   }
@@ -343,6 +359,15 @@ void Adviser::restart_with_new_data() {
   }
   if (!step_.needs_found || !others.empty()) {
     say(fmt::format("Start {}.", step_.needs_found ? servers_named(others) : servers_));
+  }
+}
+
+void Adviser::stop_servers() {
+  std::vector<NodeId> first = step_.servers;
+  std::erase_if(first, [this](NodeId id) { return has_id(step_.observers, id); });
+  say(fmt::format("Stop {}.", servers_named(first)));
+  if (!step_.observers.empty()) {
+    say(fmt::format("Stop {} only after that.", servers_named(step_.observers)));
   }
 }
 

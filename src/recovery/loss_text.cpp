@@ -174,6 +174,9 @@ std::string describe_loss(const ServerRows& rows, const Step& step, const Invoca
   if (step.source) {
     loss = fmt::format("All sessions, and any write after {}, including changes of access rules. {}",
                        describe_end(step.source->end), describe_later_writes(rows, step, *step.source, call));
+    loss +=
+        " Known locks stay for their session timeouts. A lost write may have granted another, so keep clients that "
+        "rely on locks away for maxSessionTimeout after the old cluster has stopped serving.";
   }
   if (const std::string lost = describe_given_up(given_up_by(rows, step)); !lost.empty()) {
     append_item(loss, lost, "\n");

@@ -5,6 +5,7 @@
 
 #include "host/common/copy_rules.hpp"
 #include "raft/common/quorum.hpp"
+#include "recovery/observer_choice.hpp"
 #include "recovery/repeated_abort.hpp"
 
 namespace quorate::recovery {
@@ -67,6 +68,7 @@ class Diagnosis {
   const Statements& said_;
   ServerRows rows_;  // The servers that are not gone.
   std::vector<Side> sides_;
+  std::vector<Side> observer_choice_;  // See split_at_observers().
   std::optional<Source> source_;
   std::vector<formats::LoggedVoters> voter_sets_;
 };
@@ -78,6 +80,12 @@ Diagnosis::Diagnosis(const ServerRows& listed, const Statements& said) : listed_
   std::ranges::rotate(
       sides_, std::ranges::find_if(sides_, [&said](const Side& side) { return has_id(side.servers, said.kept); }));
   source_ = find_best_source(rows_, sides_.empty() ? nullptr : &sides_.front(), said.backup);
+  if (sides_.size() == 1) {
+    observer_choice_ = split_at_observers(rows_, sides_.front());
+  }
+  if (!observer_choice_.empty() && has_id(observer_choice_.back().servers, said.kept)) {
+    source_ = find_best_source(rows_, &observer_choice_.back(), said.backup);
+  }
   const ServerRow* newest = nullptr;
   for (const ServerRow& row : rows_) {
     if (is_kept(row) && !row.voter_sets.empty() && (newest == nullptr || is_behind(newest->end, row.end))) {
@@ -97,7 +105,9 @@ Step Diagnosis::first_step() const {
     return std::move(*step);
   }
   Step step = apply_rules();
-  if (step.kind == Kind::look || step.kind == Kind::check_mounts || step.kind == Kind::go_on) {
+  if (!observer_choice_.empty()) {
+    step.observers = observer_choice_.front().servers;
+  } else if (step.kind == Kind::look || step.kind == Kind::check_mounts || step.kind == Kind::go_on) {
     step.copies = find_copies_to_trust();
   }
   return step;
@@ -176,8 +186,12 @@ std::optional<Step> Diagnosis::remove_obstacle() const {
   return step_for(Kind::remove_cause, [](const ServerRow& row) { return !row.obstacle.empty(); });
 }
 
-// A member with its own directory keeps Raft's guarantees. Any other server could help to elect older data.
+// A member with its own directory keeps Raft's guarantees. Any other server could help to elect older data. So could
+// voters that lack an observer's commits, if that observer answers too late.
 std::optional<Step> Diagnosis::start_members() const {
+  if (!observer_choice_.empty()) {
+    return std::nullopt;
+  }
   const bool is_replacing = !is_serving() && source_ && source_->kind == Source::Kind::directory &&
                             row_at(rows_, source_->server).is_restored();
   const bool starts_copies = can_start_copies();
@@ -266,10 +280,10 @@ bool Diagnosis::is_outvoting_barred() const {
   }
   const raft::VoterSet voters(quorums.voters, quorums.groups);
   return std::ranges::any_of(rows_, [&](const ServerRow& holder) {
-    return holder.is_running() && holder.directory == Directory::own &&
+    return holder.is_running() && holder.directory == Directory::own && is_kept(holder) &&
            std::ranges::none_of(rows_, [&](const ServerRow& row) {
              return voters.has_weight(row.server) && row.is_running() && is_member(row) && row.damage == Damage::none &&
-                    covers(row.end, holder.end);
+                    (voters.contains(holder.server) ? covers(row.end, holder.end) : !lacks_commit_of(row, holder));
            });
   });
 }
@@ -302,6 +316,10 @@ std::optional<Step> Diagnosis::check_mounts() const {
 }
 
 std::optional<Step> Diagnosis::choose() const {
+  const auto is_chosen = [this](const Side& side) { return has_id(side.servers, said_.kept); };
+  if (!observer_choice_.empty() && std::ranges::none_of(observer_choice_, is_chosen)) {
+    return Step{.kind = Kind::choose, .sides = observer_choice_};
+  }
   if (sides_.size() < 2 || has_id(sides_.front().servers, said_.kept)) {
     return std::nullopt;
   }

@@ -58,6 +58,9 @@ struct Step {
   // These servers have copied directories. The step is not needed if the copies are current, which only the operator
   // can know.
   std::vector<NodeId> copies{};
+  // These observers have committed writes that all voters lack. Only their answers keep the voters from going on
+  // without those writes.
+  std::vector<NodeId> observers{};
 };
 
 [[nodiscard]] Step next_step(const ServerRows& rows, const Statements& said);

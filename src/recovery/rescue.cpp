@@ -22,7 +22,9 @@ namespace {
 
 constexpr const char* finished_text =
     "an earlier run was interrupted after it had written the new data. That run is now complete, and nothing else was "
-    "done\naccess: changes of rules that came after this data are lost; check quorate access list\n";
+    "done\naccess: changes of rules that came after this data are lost; check quorate access list\n"
+    "clients: lost writes may have granted locks. Once the old cluster has stopped serving, keep clients away for its "
+    "maxSessionTimeout\n";
 
 std::string describe_closed(std::size_t sessions) {
   return fmt::format("closed: {} sessions; their clients must create new sessions\n", sessions);
