@@ -36,6 +36,10 @@ Incident incident_of(std::uint64_t seed) {
   } else if (code < 2 * fates + triples) {
     incident.voters = 3;
     code = code * stride % triples;
+  } else if (seed % 21 == 0) {  // All voters go back in time beside an intact observer.
+    incident.voters = prng.chance(1, 4) ? 1 : 3;
+    incident.fates.assign(incident.voters, Fate::old_copy);
+    incident.fates.push_back(Fate::intact);
   } else if (seed % 7 >= 4) {
     incident.story = seed % 7 == 6 ? Story::harmless : Story::fork;
     incident.has_trials = false;

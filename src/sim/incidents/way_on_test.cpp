@@ -115,6 +115,16 @@ TEST_F(WayOn, the_report_says_how_long_locks_stay_and_clients_must_wait) {  // R
   }
 }
 
+TEST(ObedientOperator, keeps_the_writes_of_an_observer_beside_reverted_voters) {
+  Plan plan;
+  for (plan.seed = 4200; plan.seed < 4400; plan.seed += 21) {
+    const Report report = run_incident(plan, nullptr);
+    ASSERT_FALSE(report.violation) << "seed " << plan.seed << ": " << report.violation->words;
+    EXPECT_TRUE(report.goals.contains("step choose")) << plan.seed;
+    EXPECT_EQ(report.goals.at("incidents that lost writes"), 0U) << plan.seed;
+  }
+}
+
 TEST(ObedientOperator, an_unmounted_voter_does_not_elect_a_backup_beside_an_intact_member) {
   Plan plan;
   plan.seed = 1997;  // The members are restored, unmounted and intact, with db.autocreate=false.
