@@ -117,8 +117,8 @@ def user(up, name, path):
 
 
 def waiting_writes_nothing(options):
-    """W-204, W-304, W-502"""
-    with Fixture(options) as up:
+    """W-204, W-303, W-304, W-502. With this limit on open files, 48 requests for locks may be in progress."""
+    with Fixture(options, wrapper=("prlimit", "--nofile=1024")) as up:
         holder, waiter = ({"session": up.session(), "path": "/l"} for _ in range(2))
         held = up.post("lock/acquire", **holder)
         up.post("lock/acquire", error="Locked", wait_ms=1, **waiter)
@@ -132,6 +132,8 @@ def waiting_writes_nothing(options):
         feed = POOL.submit(read, up, "changes?path=/quiet&wait_ms=30000", apart)
         stranded = POOL.submit(up.post, "lock/acquire", at=apart, error="Unavailable", **waiter)
         up.run("up", "cut", apart)
+        crowd = POOL.map(lambda each: up.send("lock/acquire", {**holder, "path": f"/{each}"}, apart), range(56))
+        same({each["error"] for each in crowd}, {"Busy", "Unavailable"}, "the errors")
         same((feed.result(25)["stale"], read(up, "subtree/export?path=/l", apart)["stale"]), (True, True), "stale")
         stranded.result(25)
         same(read(up, "subtree/export?path=/l&read_level=linearizable", apart)["error"], "Unavailable", "the export")
@@ -194,6 +196,8 @@ def locks_inherit_their_acl(options):
             same(read(up, f"acl?path={path}")["acl"], read(up, "acl?path=/ann")["acl"], f"the ACL of {path}")
         same(stranger.call(2, protocol.path_and_number(key, -1)).error, -102, "a stranger's delete")
         check('"acl": "open"' in up.post("lock/acquire", path="/ann/locks/l", error="NoAuth", **his)["message"], "how")
+        up.post("lock/acquire", path="/ann/own", acl="creator", **hers)
+        check('"acl": "open"' in up.post("lock/acquire", path="/ann/own", error="NoAuth", **his)["message"], "how")
         up.post("lock/acquire", path="/ann/shared", acl="open", **hers)
         up.post("lock/acquire", path="/ann/shared", wait_ms=1, error="Locked", **his)
         stranger.create("/inbox", acl=[(5, "world", "anyone")])

@@ -86,7 +86,7 @@ void AcquireCall::start(client::Session& session, const std::function<void()>& /
     if (has_place) {
       on_adopted(*has_place);
     } else {
-      fail_for(has_place.error());
+      refuse(has_place.error());
     }
   });
 }
