@@ -11,7 +11,9 @@ namespace {
 // Returns nothing if `kept` has all of the server's writes.
 std::optional<GivenUp> given_up_on(const ServerRow& row, const DataEnd& kept) {
   const DataEnd own = host::history_of(row);
-  if (own.index == Index{} || with_journal(row.end, row.journal) == kept || host::contains(kept, own)) {
+  // The end of a journal or of a restore may have no time, so the comparison would not recognize the source itself.
+  const bool is_source = (row.is_restored() || own.term == Term{}) && with_journal(row.end, row.journal) == kept;
+  if (own.index == Index{} || is_source || host::contains(kept, own)) {
     return std::nullopt;
   }
   const bool has_started_from_kept = own.cluster != kept.cluster && row.origin && host::contains(kept, *row.origin);

@@ -41,7 +41,7 @@ std::string describe_rules_of(const GivenUp& lost) {
               ? " These changes of access rules go with them. Repeat them in this order as an operator, as soon as "
                 "the cluster serves:"
               : " These changes of access rules in that data take access away. As soon as the cluster serves, "
-                "repeat those that it lacks and that still apply:") +
+                "repeat those that are missing and still apply:") +
          list_commands(steps);
 }
 
@@ -143,7 +143,8 @@ std::string describe_backup_rules(const Invocation& call) {
   const std::string text = " Changes of access rules may be among them, so check quorate access list.";
   return count == 0 ? text
                     : fmt::format(
-                          "{} Repeat those of the backup's revocations and closed paths{} that it lacks and that still "
+                          "{} Repeat those of the backup's revocations and closed paths{} that the cluster lacks and "
+                          "that still "
                           "apply:{}",
                           text, count > shown_max ? fmt::format(" (the first {} of {})", shown_max, count) : "",
                           list_commands(steps));
