@@ -85,7 +85,8 @@ std::size_t Oracle::count_kept(const Machine& machine) const {
 
 void Oracle::watch() {
   locks_.watch();
-  const Machine* const first = before_incident_ == 0 ? nullptr : site_.find_serving();
+  const Machine* const first =
+      before_incident_ == 0 && incident_.story == Story::fates ? nullptr : site_.find_serving();
   if (first == nullptr) {
     return;
   }
