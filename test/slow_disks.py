@@ -47,7 +47,8 @@ def await_flushes(cluster):
     """Waits until every member has flushed all that the leader has committed."""
     committed = web.metrics(cluster.leader().admin_port)["quorate_log_commit_index"]
     for member in cluster:
-        waiting.until(lambda: web.metrics(member.admin_port)["quorate_log_durable_index"] >= committed, 30, "the member has flushed its log")
+        waiting.until(lambda: web.metrics(member.admin_port)["quorate_log_durable_index"] >= committed, 30,
+                      "the member has flushed its log")
 
 
 def no_disk_call_on_the_loop(options):
@@ -100,7 +101,7 @@ def follower_flush_stalls(options):
 
 
 def crash_ahead_of_the_disk(options):
-    """R-313, K-95: a leader answers writes and begins snapshots while its flush hangs, and is then killed or its flush fails."""
+    """R-313, K-95: a leader answers writes while its flush stalls. Then it is killed, or the flush fails."""
     for fails in (False, True):
         with three(options, snapCount="20") as (cluster, machines):
             ahead = cluster.leader()
