@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/display/visible.hpp"
 #include "base/limits.hpp"
 #include "tree/common/path.hpp"
 #include "tree/digest.hpp"
@@ -236,7 +237,7 @@ void convert(const DataTree& data, const Conversion& conversion,
 
 std::string printable(std::string_view text) {
   constexpr std::size_t bytes_max = 200;
-  std::string shown(text.substr(0, bytes_max));
+  std::string shown = visible_text(text.substr(0, bytes_max));
   std::ranges::replace_if(shown, [](unsigned char byte) { return byte < ' ' || byte == 0x7F; }, '?');
   return text.size() > bytes_max ? shown + "..." : shown;
 }

@@ -95,17 +95,14 @@ void log(spdlog::level::level_enum level, std::string_view line) {
   const std::shared_lock lock(logging_mutex());
   Logging& one = logging();
   if (one.logger && one.logger->should_log(level)) {
-    one.logger->log(level, one.format == LogFormat::text
-                               ? escape_line(visible_text(line.substr(0, 2 * line_bytes_max)), one.format)
-                               : escape_line(line, one.format));
+    one.logger->log(level, escape_line(line, one.format));
   }
 }
 
-}  // namespace
-
-std::string escape_line(std::string_view line, LogFormat format) {
+// Escapes control characters and malformed bytes, and cuts the result at about `bytes_max`.
+std::string escape_log_bytes(std::string_view line, LogFormat format, std::size_t bytes_max) {
   std::string out;
-  while (!line.empty() && out.size() < line_bytes_max) {
+  while (!line.empty() && out.size() < bytes_max) {
     const auto byte = static_cast<unsigned char>(line.front());
     const std::size_t length = character_bytes(line);
     // Terminals interpret C1 control characters (U+0080 to U+009F) too.
@@ -127,6 +124,20 @@ std::string escape_line(std::string_view line, LogFormat format) {
     out += "...";
   }
   return out;
+}
+
+}  // namespace
+
+// The escapes of visible_text() are valid in a JSON string too. They make the line longer, and must not be cut in the
+// middle, so a line that has become too long is cut earlier and escaped again.
+std::string escape_line(std::string_view line, LogFormat format) {
+  constexpr std::size_t overshoot_bytes_max = 16;  // The last character and the dots.
+  for (std::size_t bytes_max = line_bytes_max;; bytes_max -= bytes_max / 4) {
+    if (std::string out = visible_text(escape_log_bytes(line, format, bytes_max));
+        out.size() <= line_bytes_max + overshoot_bytes_max) {
+      return out;
+    }
+  }
 }
 
 void start_logging(LogLevel level, LogFormat format) {

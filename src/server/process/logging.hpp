@@ -27,7 +27,7 @@ void log_info(std::string_view line);
 void log_warning(std::string_view line);
 void log_error(std::string_view line);
 
-// Escapes and truncates a line as the log functions do.
+// Escapes control and invisible characters, and truncates the line, as the log functions do.
 std::string escape_line(std::string_view line, LogFormat format);
 
 }  // namespace quorate::server

@@ -12,6 +12,8 @@
 #include <unistd.h>
 #include <vector>
 
+#include "server/process/audit_formatter.hpp"
+
 namespace quorate::server {
 namespace {
 
@@ -29,7 +31,9 @@ TEST(logging, control_characters_and_broken_text_are_escaped) {
       {"\x7f", "\\x7f", "\\\\x7f"},
       {"say \"hi\" \\", "say \"hi\" \\", "say \\\"hi\\\" \\\\"},
       {"\xC3\xA4\xE2\x82\xAC", "\xC3\xA4\xE2\x82\xAC", "\xC3\xA4\xE2\x82\xAC"},
-      {"\xC2\x9B", "\\xc2\\x9b", "\\\\xc2\\\\x9b"},  // A C1 control: some terminals obey it.
+      {"\xC2\x9B", "\\xc2\\x9b", "\\\\xc2\\\\x9b"},                         // A C1 control: some terminals obey it.
+      {"a\xE2\x80\xAE\xE2\x80\xAC", "a\\u202E\\u202C", "a\\u202E\\u202C"},  // These reorder the line.
+      {"a\xE2\x80\xA8", "a\\u2028", "a\\u2028"},
       {"\xFF\xC3", "\\xff\\xc3", "\\\\xff\\\\xc3"},
   };
   for (const Case& sample : cases) {
@@ -51,6 +55,23 @@ TEST(logging, overlong_lines_are_cut) {
     const std::string line = escape_line(std::string(1'000'000, '\n'), format);
     EXPECT_LT(line.size(), 4000U);
     EXPECT_TRUE(line.ends_with("..."));
+    std::string soft_hyphens;
+    while (soft_hyphens.size() < 3000) {
+      soft_hyphens += "\xC2\xAD";
+    }
+    EXPECT_LT(escape_line(soft_hyphens, format).size(), 4000U);
+    EXPECT_TRUE(escape_line(soft_hyphens, format).ends_with("\\u00AD..."));
+  }
+}
+
+TEST(logging, the_audit_log_shows_characters_that_reorder_a_line) {
+  for (const LogFormat format : {LogFormat::text, LogFormat::json}) {
+    replica::AuditEvent event;
+    event.user = "\xE2\x81\xA6u\xE2\x81\xA9";
+    event.znode = "/a\xE2\x80\xAEz\xE2\x80\xAC";
+    std::string line;
+    AuditFormatter(format).append(line, WallTime{}, event);
+    EXPECT_TRUE(line.contains(R"(\u2066u\u2069)") && line.contains(R"(/a\u202Ez\u202C)")) << line;
   }
 }
 
