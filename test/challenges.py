@@ -211,6 +211,29 @@ def a_value_is_no_comment(terminal):
     check("the write of #7 succeeds" in story, story)
 
 
+def pasted_answers(terminal):
+    for name in ("lossy-failover", "sequential-not-linearizable"):
+        answer = "# A comment\n" + ANSWERS[name][0].replace(";", " # and another\n")
+        for plain, pasted in ((" ", "\u00a0"), ("\n", "\r"), ("\n", "\u200b\r\n")):
+            terminal.run(name, "--answer", "-", text=answer.replace(plain, pasted))
+    terminal.rejects("lossy-failover", "heal\rheal\r\ncut\u200e 1 2",
+                     "Line 3: this challenge does not allow `cut\\u200E`")
+
+
+def long_answers(terminal):
+    """Instructions are counted instead of time, because they do not depend on the machine's load."""
+    def instructions(name, command, count):
+        done = subprocess.run(["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null",
+                               terminal.quorate, "lab", "challenge", name, "--answer", "-"],
+                              input=command * count, capture_output=True, text=True, timeout=300, check=False)
+        check("Goal 1 is not reached" in done.stdout, done)
+        return int(re.search(r"I +refs: +([\d,]+)", done.stderr)[1].replace(",", ""))
+
+    for name, command in (("lossy-failover", "write 1 y\n"), ("block-the-commit", "write coordinator x\n")):
+        short, long = instructions(name, command, 40), instructions(name, command, 320)
+        check(long < 10 * short, f"{name}: 40 writes take {short} instructions, and 320 take {long}")
+
+
 def bad_arguments(terminal):
     for arguments, named in [("chess", "lossy-failover"), ("duel --hint 4", "1 to 3"), ("--solution", "name"),
                              ("duel --answer missing.txt", "missing.txt"), ("duel --hint 1 --solution", "--hint")]:
@@ -290,12 +313,16 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quorate", default=os.path.join(ROOT, "build/release/quorate"))
     parser.add_argument("--only", help="cases whose names contain this")
+    parser.add_argument("--valgrind", action="store_true", help="run the case that needs Valgrind, and no other")
     options = parser.parse_args()
     report = cases.Report(options.only)
     terminal = Terminal(options.quorate)
+    if options.valgrind:
+        report.run("grading takes time in proportion to the answer", long_answers, terminal)
+        report.finish()
     for name in ANSWERS:
         report.run("grading of " + name, grading, terminal, name)
-    for case in (listing, broken_rules, unmatched_moves, a_value_is_no_comment, bad_arguments):
+    for case in (listing, broken_rules, unmatched_moves, a_value_is_no_comment, pasted_answers, bad_arguments):
         report.run("terminal: " + case.__name__.replace("_", " "), case, terminal)
     with subprocess.Popen([options.quorate, "play", "--port", "0"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True) as server:

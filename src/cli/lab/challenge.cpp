@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/display/visible.hpp"
 #include "base/excerpt.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/input/input_file.hpp"
@@ -135,7 +136,7 @@ std::string report_challenge_grade(const lab::Challenge& challenge, const lab::G
     text += lab::wrap_words(fmt::format("[{}] {}. ", grade.goals_met[index] ? 'x' : ' ', index + 1),
                             challenge.goals[index].text);
   }
-  text += challenge_paragraphs({excerpt(grade.verdict, verdict_bytes_max)});
+  text += challenge_paragraphs({visible_text(excerpt(grade.verdict, verdict_bytes_max))});
   if (!grade.is_solved) {
     text += fmt::format("\nFor a hint: {} --hint 1\n", challenge_command(challenge));
     return text + (is_verbose || challenge.wants_history() ? "" : "Add --verbose to see when each message arrives.\n");

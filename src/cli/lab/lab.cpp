@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <memory>
 
+#include "base/display/visible.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/lab/catalog.hpp"
@@ -27,7 +28,7 @@ namespace {
 int report_lab_error(const Error& error) {
   constexpr std::size_t message_bytes_max = 1500;  // The message may quote input of any length.
   const std::string message = excerpt(error.message, message_bytes_max);
-  std::fprintf(stderr, "quorate lab: %s\n", escape_controls(message, Lines::keep).c_str());
+  std::fprintf(stderr, "quorate lab: %s\n", escape_controls(visible_text(message), Lines::keep).c_str());
   return static_cast<int>(server::ExitCode::invalid_config);
 }
 

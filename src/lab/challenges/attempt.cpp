@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/display/pasted_text.hpp"
 #include "base/ensure.hpp"
 #include "lab/challenges/rules.hpp"
 
@@ -42,7 +43,7 @@ Result<void> remove_opening(const Scenario& opening, Scenario& answer) {
 // A word that begins with # starts a comment, unless it is the value of a write, which may be any word.
 std::string without_answer_comments(std::string_view answer) {
   std::string text;
-  for (const std::string& line : split_at(answer, '\n')) {
+  for (const std::string& line : split_at(with_plain_blanks(answer), '\n')) {
     Words kept;
     for (std::string& word : split_words(line)) {
       const bool is_value = kept.size() == 2 && kept[0] == "write";

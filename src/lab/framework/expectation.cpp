@@ -68,8 +68,10 @@ Result<std::string> evaluate_nodes(const Simulation& simulation, const std::stri
     return ids.error().code == ErrorCode::not_found ? Result<std::string>(ids.error().message)
                                                     : std::unexpected(ids.error());
   }
+  Words keys(comparisons.size());
+  std::ranges::transform(comparisons, keys.begin(), &Comparison::key);
   for (const Id id : *ids) {
-    const std::string found = mismatch(simulation.state(id), comparisons);
+    const std::string found = mismatch(simulation.state(id, keys), comparisons);
     if (is_any && found.empty()) {
       return std::string();
     }

@@ -57,6 +57,8 @@ struct LogEntry {
 // A node's state as shown in stories, traces and the playground, and as checked by a scenario's `expect`. Leave unset
 // the fields that the protocol does not have.
 struct NodeState {
+  // The caller sets this. Without it, a node may leave `log` empty, which saves copying it after every step.
+  bool wants_entries = true;
   std::string role;  // One word. The playground highlights "leader".
   std::optional<std::uint64_t> term;
   std::optional<std::vector<LogEntry>> log;

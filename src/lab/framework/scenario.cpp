@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/display/pasted_text.hpp"
+
 namespace quorate::lab {
 namespace {
 
@@ -41,7 +43,7 @@ Result<void> read_header(const Words& words, Scenario& scenario) {
 }
 
 bool is_control_character(char c) {
-  return (static_cast<unsigned char>(c) < 0x20 && c != '\t' && c != '\r') || c == 0x7F;
+  return (static_cast<unsigned char>(c) < 0x20 && c != '\t') || c == 0x7F;
 }
 
 }  // namespace
@@ -56,7 +58,7 @@ Result<Scenario> parse_scenario(std::string_view text) {
   }
   Scenario scenario;
   std::size_t number = 0;
-  for (const std::string& line : split_at(text, '\n')) {
+  for (const std::string& line : split_at(with_plain_blanks(text), '\n')) {
     ++number;
     if (std::ranges::any_of(line, is_control_character)) {
       return invalid(fmt::format("line {}: this is not text: it has a control character", number));

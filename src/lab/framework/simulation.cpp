@@ -10,6 +10,11 @@
 namespace quorate::lab {
 namespace {
 
+// Whether add_log() writes the field with this key.
+bool is_about_entries(const std::string& key) {
+  return key == "log" || key == "values" || key == "proposers" || key == "configurations";
+}
+
 void add_log(Fields& fields, const std::vector<LogEntry>& log) {
   Words json;
   Words text;
@@ -415,9 +420,14 @@ Result<Id> Simulation::parse_node(std::string_view word) const {
   return invalid(fmt::format("there is no node '{}': the nodes are 1 to {}", word, size()));
 }
 
-Fields Simulation::state(Id id) const {
+Fields Simulation::state(Id id, const Words& keys) const {
+  return describe_node(id, std::ranges::any_of(keys, is_about_entries), std::ranges::count(keys, "timers") > 0);
+}
+
+Fields Simulation::describe_node(Id id, bool wants_entries, bool wants_timers) const {
   const Host& shown = host(id);
   NodeState own;
+  own.wants_entries = wants_entries;
   shown.node->describe(own);
   Fields fields;
   fields.add("status", !shown.is_up ? "down" : shown.is_paused ? "paused" : "up").add("role", own.role);
@@ -432,10 +442,12 @@ Fields Simulation::state(Id id) const {
     fields.add("commit", *own.commit);
   }
   std::vector<Fields> timers;
-  timers.reserve(shown.timers.size());
-  for (const Timer& timer : shown.timers) {
-    timers.push_back(
-        Fields().add("name", timer.name).add("key", timer.key).add("set", timer.set).add("deadline", timer.deadline));
+  if (wants_timers) {
+    timers.reserve(shown.timers.size());
+    for (const Timer& timer : shown.timers) {
+      timers.push_back(
+          Fields().add("name", timer.name).add("key", timer.key).add("set", timer.set).add("deadline", timer.deadline));
+    }
   }
   fields.append(own.fields).add("timers", timers).add("pending_writes", shown.writes.size());
   return fields.add("clock_offset", shown.clock_offset);

@@ -55,7 +55,10 @@ class Simulation final : public World {
   void on_write(std::function<void(Id, Time)> observer) { write_observer_ = std::move(observer); }
 
   // Returns the node's state. docs/internals/formats/trace.md lists the keys.
-  [[nodiscard]] Fields state(Id id) const;
+  [[nodiscard]] Fields state(Id id) const { return describe_node(id, true, true); }
+  // Returns at least those fields of state() that `keys` names. The log and the timers, which grow with a run, are left
+  // empty unless they are named.
+  [[nodiscard]] Fields state(Id id, const Words& keys) const;
   // The counters, and what the protocol says about the whole run.
   [[nodiscard]] Fields facts() const;
   [[nodiscard]] const NodeInfo& info(Id id) const { return host(id).info; }
@@ -94,6 +97,8 @@ class Simulation final : public World {
   void persist(Id id, std::function<void()> done) override;
 
  private:
+  [[nodiscard]] Fields describe_node(Id id, bool wants_entries, bool wants_timers) const;
+
   // The scheduler cannot cancel an event. An event names a ticket instead, and does nothing if the ticket is gone.
   struct Timer {
     std::string_view name;

@@ -341,7 +341,7 @@ void Server::describe(NodeState& state) const {
   state.log_start = checkpoint_ + 1;
   state.log.emplace();
   const Instance last = std::max<Instance>(applied_.size(), votes_.empty() ? 0 : votes_.rbegin()->first);
-  for (Instance instance = state.log_start; instance <= last; ++instance) {
+  for (Instance instance = state.log_start; state.wants_entries && instance <= last; ++instance) {
     const auto vote = votes_.find(instance);
     LogEntry entry{.term = 0, .value = {}, .is_hole = true};
     if (vote != votes_.end()) {

@@ -151,9 +151,8 @@ void Replica::describe(NodeState& state) const {
   state.role = disk_.is_primary ? "primary" : "backup";
   state.term = disk_.epoch;
   std::vector<LogEntry>& log = state.log.emplace();
-  log.reserve(disk_.log.size());
-  for (const Entry& entry : disk_.log) {
-    log.push_back({entry.epoch, entry.value});
+  for (std::size_t at = 0; state.wants_entries && at < disk_.log.size(); ++at) {
+    log.push_back({disk_.log[at].epoch, disk_.log[at].value});
   }
   state.fields.add("value", disk_.log.empty() ? "none" : disk_.log.back().value).add("waiting", waiting_.size());
 }

@@ -439,7 +439,8 @@ void Server::describe(NodeState& state) const {
   state.commit = raw(commit());
   std::vector<LogEntry> log;
   state.log_start = raw(core_.log().first());
-  for (Index index = core_.log().first(); index <= core_.log().last().index; index = next(index)) {
+  for (Index index = core_.log().first(); state.wants_entries && index <= core_.log().last().index;
+       index = next(index)) {
     log.push_back(shown_entry(core_.log().at(index)));
   }
   state.log = std::move(log);

@@ -1,6 +1,8 @@
 #include "lab/framework/protocol.hpp"
 
 #include <array>
+#include <map>
+#include <utility>
 
 #include "lab/tcc/tcc.hpp"
 
@@ -43,18 +45,20 @@ class Shop final : public Cluster {
   }
 
   void check(Id id) override {
-    const Ledger& ledger = ledgers_[id];
-    std::int64_t tried = 0;
-    std::int64_t confirmed = 0;
-    for (const auto& [order, branch] : ledger.branches) {
-      tried += branch == Branch::tried ? 1 : 0;
-      confirmed += branch == Branch::confirmed ? 1 : 0;
+    Ledger& ledger = ledgers_[id];
+    Tally& tally = tallies_[id];
+    for (const std::uint64_t order : std::exchange(ledger.touched, {})) {
+      const Branch branch = ledger.branches.at(order);
+      --tally.counts[std::exchange(tally.branches[order], branch)];
+      ++tally.counts[branch];
       if ((branch == Branch::confirmed || branch == Branch::cancelled) &&
           outcomes_.try_emplace(order, branch).first->second != branch) {
         world_.violate("all-or-nothing",
                        fmt::format("order {} is confirmed at one service and cancelled at another", order));
       }
     }
+    const std::int64_t tried = tally.counts[Branch::tried];
+    const std::int64_t confirmed = tally.counts[Branch::confirmed];
     if (ledger.reserved != tried || ledger.spent != confirmed ||
         ledger.available != initial_units - tried - confirmed) {
       world_.violate("conservation",
@@ -75,10 +79,17 @@ class Shop final : public Cluster {
   }
 
  private:
+  // A ledger's branches as of the last check, and how many are in each state, so that a check need not count them all.
+  struct Tally {
+    std::map<std::uint64_t, Branch> branches;
+    std::map<Branch, std::int64_t> counts;
+  };
+
   World& world_;
   Options options_;
   Journal journal_;
-  std::array<Ledger, 5> ledgers_;             // Indexed by node id.
+  std::array<Ledger, 5> ledgers_;  // Indexed by node id.
+  std::array<Tally, 5> tallies_;
   std::map<std::uint64_t, Branch> outcomes_;  // Each order's outcome at the first service that finished it.
 };
 

@@ -110,7 +110,7 @@ void Service::on_message(Id from, const Message& message) {
 }
 
 Message Service::reserve(std::uint64_t order) {
-  Branch& branch = ledger_.branches[order];
+  Branch& branch = ledger_.branch_of(order);
   if (branch == Branch::cancelled) {
     // A reservation made after its cancel would never be released.
     say("{} refuses the late try of order {}.", name(), order);
@@ -131,7 +131,7 @@ Message Service::reserve(std::uint64_t order) {
 }
 
 Message Service::confirm(std::uint64_t order) {
-  Branch& branch = ledger_.branches[order];
+  Branch& branch = ledger_.branch_of(order);
   if (branch == Branch::confirmed && options_.variant != "not-idempotent") {
     say("{} has already confirmed order {}, and only answers.", name(), order);
     return Confirmed{{order}};
@@ -149,7 +149,7 @@ Message Service::confirm(std::uint64_t order) {
 }
 
 Message Service::cancel(std::uint64_t order) {
-  Branch& branch = ledger_.branches[order];
+  Branch& branch = ledger_.branch_of(order);
   if (branch == Branch::tried || (branch == Branch::none && options_.variant == "empty-cancel-releases")) {
     say_detail("{} releases the reservation of order {}.", name(), order);
     --ledger_.reserved;

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <variant>
+#include <vector>
 
 #include "lab/framework/node.hpp"
 
@@ -68,6 +69,13 @@ struct Ledger {
   std::int64_t reserved = 0;
   std::int64_t spent = 0;
   std::map<std::uint64_t, Branch> branches;
+  std::vector<std::uint64_t> touched;  // The orders whose branches the invariant checker has yet to look at.
+
+  // Every change of a branch goes through this.
+  Branch& branch_of(std::uint64_t order) {
+    touched.push_back(order);
+    return branches[order];
+  }
 };
 
 class Service final : public TypedNode<Message> {

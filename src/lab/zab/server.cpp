@@ -177,8 +177,8 @@ void Server::describe(NodeState& state) const {
   state.term = current_epoch;
   state.commit = delivered;
   state.log.emplace();
-  for (const Transaction& transaction : history) {
-    state.log->push_back(LogEntry{.term = transaction.zxid.epoch, .value = transaction.value});
+  for (std::size_t at = 0; state.wants_entries && at < history.size(); ++at) {
+    state.log->push_back(LogEntry{.term = history[at].zxid.epoch, .value = history[at].value});
   }
   state.fields.add("phase", phases[static_cast<std::size_t>(phase())])
       .add("round", election_->round())

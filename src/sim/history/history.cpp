@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/display/pasted_text.hpp"
 #include "base/ensure.hpp"
 #include "base/text.hpp"
 
@@ -25,7 +26,7 @@ class Words {
   [[nodiscard]] bool empty() const { return rest_.empty(); }
 
   std::string_view take() {
-    const std::string_view word = rest_.substr(0, rest_.find_first_of(" \t\r"));
+    const std::string_view word = rest_.substr(0, rest_.find_first_of(" \t"));
     rest_.remove_prefix(word.size());
     skip();
     return word;
@@ -41,7 +42,7 @@ class Words {
   }
 
  private:
-  void skip() { rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r"), rest_.size())); }
+  void skip() { rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t"), rest_.size())); }
 
   std::string_view rest_;
 };
@@ -230,9 +231,11 @@ std::string describe(const History& history) {
 }
 
 Result<History> parse_history(std::string_view text) {
+  const std::string plain = with_plain_blanks(text);
+  std::string_view rest = plain;
   History history;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = take_field(text, '\n');
+  for (std::size_t number = 1; !rest.empty(); ++number) {
+    const std::string_view line = take_field(rest, '\n');
     const Words words(line);
     if (words.empty()) {
       continue;
