@@ -110,6 +110,22 @@ def files_of_other_editors(options):
         check("string" in said and "without quotes" in said, said)
 
 
+def own_lines_with_a_wildcard(options):
+    """R-428. Only server 1 has a weight, so it bootstraps the cluster from its own file, and always leads."""
+    for reconfig in ("false", "true"):
+        cluster = Cluster(options, settings={"group.1": "1:2:3", "weight.2": "0", "weight.3": "0",
+                                             "reconfigEnabled": reconfig})
+        for member in cluster:
+            own = f"server.{member.number}"
+            member.settings[own] = member.settings[own].replace("127.0.0.1", "0.0.0.0")
+        with running(cluster):
+            for member in cluster:
+                client = protocol.opened(member.port)
+                others = [f"server.{other.number}=127.0.0.1:".encode() for other in cluster.followers(member)]
+                waiting.until(lambda: all(line in client.get("/zookeeper/config").body[0] for line in others), 30,
+                              f"server {member.number} names the others, with reconfigEnabled={reconfig}")
+
+
 def main():
     parser = servers.arguments(__doc__)
     parser.add_argument("--inside", action="store_true", help="the network namespace exists already")
@@ -121,6 +137,7 @@ def main():
     report.run("the log has ZooKeeper's phrases", phrases, options)
     report.run("an application keeps its port", port_of_an_application, options)
     report.run("files of other editors", files_of_other_editors, options)
+    report.run("each server lists itself as 0.0.0.0", own_lines_with_a_wildcard, options)
     report.finish()
 
 

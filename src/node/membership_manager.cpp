@@ -6,6 +6,7 @@
 #include "formats/quorum_groups.hpp"
 #include "node/common/server_list.hpp"
 #include "node/members/relocation.hpp"
+#include "node/members/wildcard_lines.hpp"
 
 namespace quorate::node {
 
@@ -436,6 +437,11 @@ void MembershipManager::admit(Round& round, MonoTime now) {
   const Change::Kind kind = step ? Change::Kind::admission : Change::Kind::address_update;
   if (!step) {
     step = may_reconfig_move() ? follow_move() : joiners_.follow_files(current());
+  }
+  if (!step) {
+    const auto our_line_at = [this](NodeId id) { return links_.state_of(id).our_line; };
+    step = replace_wildcards(settings_.listed, current(), settings_.self.id, our_line_at,
+                             may_reconfig_move() ? &initial_ : nullptr);
   }
   if (!step) {
     return;

@@ -24,6 +24,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -49,6 +50,7 @@ class PeerLinks {
     std::uint16_t protocol_version = 0;   // The version used on the latest link; 0 if there was none.
     std::uint64_t announced_address = 0;  // The formats::address_digest() in its latest greeting; 0 if unknown.
     const formats::ListedServers* listed = nullptr;  // The servers in the peer's configuration file; null if unknown.
+    std::string_view our_line = {};  // This server's line in that file, if it lists itself by a wildcard; or empty.
   };
 
   virtual ~PeerLinks() = default;

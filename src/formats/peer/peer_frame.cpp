@@ -21,6 +21,7 @@ constexpr std::size_t sequence_at = 16;
 constexpr std::size_t small = 256;  // Enough for a dozen integer fields.
 constexpr std::size_t founding_bytes_max = 512U << 10;
 constexpr std::size_t listed_bytes_max = 16U << 10;
+constexpr std::size_t server_line_bytes_max = 1024;
 constexpr std::size_t standing_bytes_max = 64U << 10;
 constexpr std::size_t application_bytes_max = 64U << 10;
 
@@ -31,6 +32,10 @@ constexpr std::array rules{
     FrameRule{.type = FrameType::pong, .lane = Lane::control, .payload_bytes_max = 0},
     FrameRule{.type = FrameType::listed_servers, .lane = Lane::control, .payload_bytes_max = listed_bytes_max},
     FrameRule{.type = FrameType::status, .lane = Lane::control, .payload_bytes_max = status_bytes_max},
+    FrameRule{.type = FrameType::receiver_line,
+              .lane = Lane::control,
+              .payload_bytes_max = server_line_bytes_max,
+              .version_min = receiver_line_version},
     FrameRule{.type = FrameType::founding, .lane = Lane::founding, .payload_bytes_max = founding_bytes_max},
     FrameRule{.type = FrameType::vote_request, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::vote_reply, .lane = Lane::control, .payload_bytes_max = small},

@@ -24,6 +24,7 @@ enum class FrameType : std::uint8_t {
   pong = 2,            // The answer to a ping. It has no payload.
   listed_servers = 3,  // See listed_payload.hpp.
   status = 4,          // A status report for the console. See admin/cluster/report_codec.hpp.
+  receiver_line = 5,   // The value of the server line that the sender's configuration file has for the receiver.
   founding = 8,
   vote_request = 16,
   vote_reply = 17,
@@ -84,6 +85,8 @@ inline constexpr std::uint16_t row_note_version = 8;
 inline constexpr std::uint16_t shortcuts_version = 9;
 // The first protocol version with Standing.
 inline constexpr std::uint16_t standing_version = 10;
+// The first protocol version with FrameType::receiver_line.
+inline constexpr std::uint16_t receiver_line_version = 11;
 
 // Numbers the frames in one direction of one connection.
 struct FrameCounter {

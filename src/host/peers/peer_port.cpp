@@ -229,6 +229,10 @@ Result<void> PeerPort::read_frame(Link& link, const formats::Frame& frame) {
     link.listed = std::move(*listed);
     return {};
   }
+  if (frame.type == formats::FrameType::receiver_line) {
+    link.our_line = frame.payload.view();
+    return {};
+  }
   if (frame.type == formats::FrameType::status) {
     if (table_.find(link.peer)->is_member(&link) && inbox_.status.size() < status_frames_max) {
       inbox_.status.emplace_back(link.peer, frame.payload);
@@ -485,6 +489,11 @@ std::uint32_t PeerPort::pinned_level_of(NodeId peer) const {
 const formats::ListedServers* PeerPort::listed_by(NodeId peer) const {
   const Link* const link = table_.member_control_link(peer);
   return link != nullptr && !link->listed.ids.empty() ? &link->listed : nullptr;
+}
+
+std::string_view PeerPort::our_line_at(NodeId peer) const {
+  const Link* const link = table_.member_control_link(peer);
+  return link != nullptr ? link->our_line : std::string_view();
 }
 
 std::uint16_t PeerPort::version_of(NodeId peer) const {

@@ -117,6 +117,8 @@ class PeerPort {
   [[nodiscard]] std::uint32_t pinned_level_of(NodeId peer) const;
   // The ids in the member's configuration file; null if it is not connected or has reported none.
   [[nodiscard]] const formats::ListedServers* listed_by(NodeId peer) const;
+  // The value of this server's line in the member's file; empty if it is not connected or has not sent it.
+  [[nodiscard]] std::string_view our_line_at(NodeId peer) const;
   // The protocol version of the latest control lane with this peer, even a closed one, or 0 if there was none.
   [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
   // The shortest recent round trip to the member, or 0 if none has been measured.

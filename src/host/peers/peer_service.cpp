@@ -13,6 +13,7 @@
 #include "host/common/split_risk.hpp"
 #include "host/peers/host_cache.hpp"
 #include "node/members/relocation.hpp"
+#include "node/members/wildcard_lines.hpp"
 #include "storage/directory/founding_file.hpp"
 
 namespace quorate::host {
@@ -99,6 +100,7 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                          .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
                          .listed = options_.reconfig_enabled ? formats::ListedServers()
                                                              : node::report_of_lines(options_.cluster.servers, groups_),
+                         .line_of = [this](NodeId id) { return node::line_to_report(listed_, id); },
                          .logger = options_.logger,
                          .versions = options_.versions},
           transport),
@@ -227,7 +229,8 @@ node::PeerLinks::State PeerService::PortLinks::state_of(NodeId peer) const {
           .feature_level = port_.feature_level_of(peer),
           .protocol_version = port_.version_of(peer),
           .announced_address = port_.announced_address(peer),
-          .listed = port_.listed_by(peer)};
+          .listed = port_.listed_by(peer),
+          .our_line = port_.our_line_at(peer)};
 }
 
 void PeerService::set_peers(node::PeerList list, MonoTime now) {

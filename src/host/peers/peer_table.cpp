@@ -217,6 +217,16 @@ void PeerTable::report_listed(Link& link) {
     formats::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.version, link.pipe.counter());
     want_flush(link);
   }
+  // A server that announces no address lists itself by a wildcard, and needs to be told how the others reach it.
+  if (link.version >= formats::receiver_line_version && link.announced_address == 0 && config_.line_of) {
+    if (const std::string line = config_.line_of(link.peer); !line.empty()) {
+      std::string& out = link.pipe.outgoing();
+      const std::size_t begun = formats::begin_frame(out);
+      out += line;
+      formats::finish_frame(out, begun, formats::FrameType::receiver_line, link.pipe.counter());
+      want_flush(link);
+    }
+  }
 }
 
 // Once the member itself is connected, closes the stale links with the same server id: those from other incarnations,

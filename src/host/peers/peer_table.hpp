@@ -56,6 +56,7 @@ class PeerTable {
     std::uint32_t feature_level = 0;
     std::uint32_t pinned_level = 0;
     formats::ListedServers listed = {};
+    std::string our_line = {};  // This server's line in the other side's configuration file, if it has sent that.
     std::uint16_t version = 0;  // The negotiated protocol version, on a control lane.
     MonoTime opened{};
     MonoTime last_input{};

@@ -41,6 +41,8 @@ struct PeerPortConfig {
   // This helps to tell a restart of that member from a process on a copy of its data directory.
   std::function<node::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
   formats::ListedServers listed = {};  // The servers in our configuration file, which are reported to every peer.
+  // Optional. Returns the value of a server's line in our configuration file, or an empty string if there is none.
+  std::function<std::string(NodeId)> line_of = {};
   Logger logger = {};
   formats::VersionRange versions = formats::known_versions;
 
