@@ -10,7 +10,8 @@ import tempfile
 from harness import cases, servers
 from harness.cases import check, same
 from harness.conda import Unavailable
-from harness.helm import CHART, find_helm, objects_of, run_helm, selects
+from harness.helm import CHART, call_helm, find_helm, find_helm_4, objects_of, run_helm, selects
+from harness.kubernetes_api import KubernetesApi
 
 NAME = "zk-quorate"
 EVERYTHING = {
@@ -240,6 +241,45 @@ def guards_only_on_request(helm):
     same(plain["StatefulSet", NAME], guarded["StatefulSet", NAME], "the pods")
 
 
+def starts_guarded(api):
+    """Runs a pod's start.sh on the ConfigMaps that it mounts, in a directory that stands for its root."""
+    pod = api.objects["statefulsets", NAME]["spec"]["template"]["spec"]
+    sources = {each["name"]: each["configMap"]["name"] for each in pod["volumes"] if "configMap" in each}
+    with tempfile.TemporaryDirectory(prefix="quorate-test-pod-") as root:
+        for mount in pod["containers"][0]["volumeMounts"]:
+            folder = pathlib.Path(root + mount["mountPath"])
+            folder.mkdir(parents=True)
+            for name, text in api.objects.get(("configmaps", sources.get(mount["name"])), {}).get("data", {}).items():
+                (folder / name).write_text(text)
+        script = pathlib.Path(root, "chart/start.sh").read_text().replace("/docker-entrypoint.sh", "true")
+        script = re.sub(r"(?<=[ <>=-])(?=/(chart|guard|conf|data|secrets|usr/local)\b)", root, script)
+        subprocess.run(["bash", "-c", script, "start.sh", "check-config"], check=True, timeout=60,
+                       env={"PATH": os.environ["PATH"], "POD_NAME": f"{NAME}-0"})
+        return "db.autocreate=false" in pathlib.Path(root, "conf/zoo.cfg").read_text().split()
+
+
+def a_rollback_keeps_the_guard():
+    helm = find_helm_4()
+    change = ("zk", CHART, "--set", "hooks.enabled=false")
+    with KubernetesApi() as api:
+        def run(*words):
+            done = call_helm(helm, *words, "--wait=legacy", "--timeout=60s", server=api.url)
+            same(done.returncode, 0, f"helm {words}: {done.stderr}")
+
+        for is_guarded, *words in ((False, "install", *change), (True, "upgrade", *change),
+                                   (True, "rollback", "zk", "1")):
+            run(*words)
+            same(starts_guarded(api), is_guarded, f"the guard after helm {words[0]}")
+        api.objects["statefulsets", NAME]["status"]["readyReplicas"] = 0
+        run("upgrade", *change)
+        same(starts_guarded(api), True, "the guard after an upgrade in an outage")
+        run("upgrade", *change, "--set", "persistence.guard=false", "--no-hooks")
+        same(starts_guarded(api), False, "the guard that the operator has turned off")
+        run("uninstall", "zk")
+        run("install", *change)
+        same(starts_guarded(api), False, "the guard of a new installation")
+
+
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
@@ -253,6 +293,7 @@ def main():
     report.run("labels, the network policy and the hooks' pods", labels_and_policy, helm)
     report.run("the kinds of volumes", volumes, helm)
     report.run("a first start is not guarded", guards_only_on_request, helm)
+    report.run("a rollback keeps the guard", a_rollback_keeps_the_guard)
     report.run("the hooks have their own resources, and a deadline", hooks_are_small_and_end, helm)
     report.run("OpenShift assigns the ids", openshift_assigns_the_ids, helm)
     report.run("pods that follow ZooKeeper are ready", following_pods_are_ready, helm)

@@ -22,19 +22,32 @@ def find_helm():
     return shutil.which("helm") or conda_environment("helm", ["kubernetes-helm=4"]) / "bin/helm"
 
 
-def run_helm(helm, verb, values, *flags):
-    """Runs `helm VERB` on the chart, with a kubeconfig of its own so that the user's clusters are out of reach."""
+def find_helm_4():
+    """Like find_helm(), for a test that needs server-side apply."""
+    helm = find_helm()
+    if "v4." in call_helm(helm, "version", "--short").stdout:
+        return helm
+    return conda_environment("helm", ["kubernetes-helm=4"]) / "bin/helm"
+
+
+def call_helm(helm, *words, values=None, server="http://127.0.0.1:1"):
+    """Runs helm with a kubeconfig of its own, so that the user's clusters are out of reach."""
     kubeconfig = {"apiVersion": "v1", "kind": "Config", "current-context": "test",
-                  "clusters": [{"name": "test", "cluster": {"server": "http://127.0.0.1:1"}}],
+                  "clusters": [{"name": "test", "cluster": {"server": server}}],
                   "contexts": [{"name": "test", "context": {"cluster": "test"}}]}
     with tempfile.TemporaryDirectory(prefix="quorate-test-helm-") as home:
         config = pathlib.Path(home, "kubeconfig")
         config.touch(0o600)
         config.write_text(json.dumps(kubeconfig))
-        release = ["zk"] if verb == "template" else []
-        return subprocess.run([helm, verb, *release, CHART, "--namespace", NAMESPACE, "--values", "-", *flags],
+        return subprocess.run([helm, *words, "--namespace", NAMESPACE],
                               input=json.dumps(values), capture_output=True, text=True, timeout=300, check=False,
                               env={"PATH": os.environ["PATH"], "HOME": home, "KUBECONFIG": str(config)})
+
+
+def run_helm(helm, verb, values, *flags):
+    """Runs `helm VERB` on the chart."""
+    release = ["zk"] if verb == "template" else []
+    return call_helm(helm, verb, *release, CHART, "--values", "-", *flags, values=values)
 
 
 def objects_of(done):

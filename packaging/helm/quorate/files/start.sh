@@ -40,6 +40,10 @@ refuse_other_id() {
 
 # The settings stay as they were when the container started. Only the server lines follow the chart.
 settings=$(grep -v '^server\.' /chart/zoo.cfg)
+# After a rollback, the chart's files can be older than the decision to guard against empty volumes.
+if grep -qsx auto /chart/guard && grep -qsx true /guard/guard && ! grep -q '^db\.autocreate=' <<<"$settings"; then
+  settings+=$'\n'db.autocreate=false
+fi
 if [[ -d /secrets/config ]]; then
   settings+=$'\n'$(</secrets/config/zoo.cfg)
 fi

@@ -133,18 +133,25 @@ remember the pod's IP address, which changes with every restart.
 {{- if include "quorate.plaintext" . }};{{ $host }}:2181{{ end }}
 {{- end -}}
 
+{{/* persistence.guard, or false if there are no volumes or `config` decides. */}}
+{{- define "quorate.guardWish" -}}
+{{- $applies := and (dig "enabled" true .Values.persistence) (not (hasKey (.Values.config | default dict) "db.autocreate")) -}}
+{{- ternary (dig "guard" "auto" .Values.persistence) false $applies -}}
+{{- end -}}
+
 {{/*
 Not empty if the chart keeps empty volumes from starting a new cluster. A ready pod shows that the cluster has served, unless it follows
 ZooKeeper. The guard matters only at a start, so turning it on restarts no pod.
 */}}
 {{- define "quorate.isGuarded" -}}
 {{- $name := include "quorate.fullname" . -}}
-{{- $wish := dig "guard" "auto" .Values.persistence | toString -}}
+{{- $wish := include "quorate.guardWish" . -}}
 {{- $isReady := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "status" "readyReplicas" 0 -}}
 {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "zoo.cfg" "" -}}
-{{- $hasServed := or (contains "\ndb.autocreate=false" $installed) (and $isReady (not (contains "\nmigration.source=" $installed))) -}}
-{{- $applies := and (dig "enabled" true .Values.persistence) (not (hasKey (.Values.config | default dict) "db.autocreate")) -}}
-{{- if and $applies (or (eq $wish "true") (and (eq $wish "auto") $hasServed)) }}true{{ end -}}
+{{- $recorded := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-guard") | dig "data" "guard" "" -}}
+{{- $wasGuarded := or (contains "\ndb.autocreate=false" $installed) (and $installed (eq $recorded "true")) -}}
+{{- $hasServed := or $wasGuarded (and $isReady (not (contains "\nmigration.source=" $installed))) -}}
+{{- if or (eq $wish "true") (and (eq $wish "auto") $hasServed) }}true{{ end -}}
 {{- end -}}
 
 {{/* The data of the ConfigMap that pods mount at /chart. */}}
@@ -157,6 +164,7 @@ zoo.cfg: |
   {{- range until (include "quorate.size" . | int) }}
   server.{{ add . (include "quorate.minServerId" $) }}={{ include "quorate.addresses" $ | replace "POD" (printf "%s-%d" (include "quorate.fullname" $) .) }}
   {{- end }}
+guard: {{ include "quorate.guardWish" . | quote }}
 {{- with (.Values.migration).source }}
 source.cfg: {{ toJson . }}
 {{- end }}

@@ -105,6 +105,7 @@ spec:
             - {name: {{ quote (first $stores).claimName }}, mountPath: /volumes/data, readOnly: true}
             {{- end }}
             - {name: resize, mountPath: /resize, readOnly: true}
+            - {name: guard, mountPath: /guard, readOnly: true}
             {{- include "quorate.volumeMounts" . | nindent 12 }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -117,6 +118,9 @@ spec:
         # It exists only while a hook waits for surplus servers to leave.
         - name: resize
           configMap: {name: {{ $name }}-resize, optional: true}
+        # It exists from the first upgrade on.
+        - name: guard
+          configMap: {name: {{ $name }}-guard, optional: true}
         {{- $claims := list }}
         {{- range $stores }}
         {{- if eq .kind "template" }}
