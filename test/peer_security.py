@@ -232,6 +232,39 @@ def quorum_tls(options):
         cluster.start()
 
 
+def stores_for_each_role(options):
+    """One authority signs the certificates for accepting connections, and another those for opening them."""
+    cluster = Cluster(options, settings=SETTINGS)
+    home = cluster.members[1].home
+    of_servers, of_clients = certificates.Authority(home, "servers"), certificates.Authority(home, "clients")
+    accepting, connecting = of_servers.issue("accepting"), of_clients.issue("connecting", days=9)
+    for member in cluster:
+        change(member, {"sslQuorum": "true", **certificates.settings("ssl.quorum.", accepting, of_servers),
+                        "ssl.quorum.client.keyStore.location": str(connecting.key_store("jks")),
+                        "ssl.quorum.client.keyStore.password": certificates.PASSWORD,
+                        "ssl.quorum.server.trustStore.location": str(of_clients.pem)})
+    first, secure_port = cluster.members[1], servers.free_port()
+    change(first, {"secureClientPort": secure_port, "secureClientPortAddress": "127.0.0.1",
+                   **certificates.settings("ssl.", accepting, of_servers),
+                   "ssl.server.trustStore.location": str(of_clients.pem)})
+    with running(cluster):
+        await_followers(cluster, 2)
+        same(figures(first)["tls_quorum_key_store_expiry_seconds"], str(connecting.expiry), "the first expiry")
+        for key, code in ((connecting, 0), (accepting, 1)):
+            done = subprocess.run([options.quorate, "status", "--server", f"127.0.0.1:{secure_port}", "--tls-ca",
+                                   of_servers.pem, "--tls-key", key.pem], capture_output=True, timeout=60, check=False)
+            same(done.returncode, code, f"the client port with {key.pem}: {done}")
+        shared = {"ssl.quorum.client.keyStore.location": None, "ssl.quorum.server.trustStore.location": None}
+        is_refused(cluster, shared, "the certificate was refused", "unknown ca")
+        first.stop()
+        change(first, {"ssl.quorum.client.keyStore.location": str(of_clients.issue("renewed").pem)})
+        first.launch()
+        await_followers(cluster, 1)
+        of_clients.issue("renewed", days=40)
+        await_line(first, "reloaded the outbound quorum certificates")
+        nothing_shows(options, cluster, certificates.PASSWORD)
+
+
 def jaas_file(cluster, password, accepted):
     path = cluster.members[1].home / f"jaas-{secrets.token_hex(4)}.conf"
     module = "org.apache.zookeeper.server.auth.DigestLoginModule required"
@@ -297,6 +330,7 @@ def main():
     report.run("handshakes are limited in time and size", handshake_limits, options)
     report.run("failed handshakes are slowed, and block no valid one", failing_neighbours, options)
     report.run("sslQuorum is turned on under load, and refuses bad certificates", quorum_tls, options)
+    report.run("each role of TLS has stores of its own", stores_for_each_role, options)
     report.run("quorum.auth is turned on under load, and refuses wrong passwords", quorum_sasl, options)
     report.finish()
 

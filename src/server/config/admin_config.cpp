@@ -83,7 +83,9 @@ class AdminConfigReader {
           values_.is_true("admin.needClientAuth") ? net::tls::ClientAuth::need : net::tls::ClientAuth::none;
       if (tls.client_auth == net::tls::ClientAuth::none && values_.is_true("admin.wantClientAuth")) {
         std::vector<Finding> of_client_port;
-        tls.trust_store = read_tls_config("ssl.", needed_by, values_, of_client_port).trust_store;
+        const TlsConfig client_port = read_tls_config("ssl.", needed_by, values_, of_client_port);
+        tls.trust_store = client_port.trust_store;
+        tls.trust_store_name = client_port.trust_store_name;
         tls.client_auth = tls.trust_store.path.empty() ? net::tls::ClientAuth::none : net::tls::ClientAuth::want;
       }
       config_.tls = std::move(tls);

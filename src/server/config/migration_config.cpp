@@ -125,7 +125,7 @@ Result<void> take_quorum_access(const ZooKeeperFile& file, const ConfigReading& 
   }
   const PeerSecurityConfig* security = theirs.config.peer_security_config.get();
   if (security != nullptr && has_tls) {
-    config.tls = security->certificates;
+    config.tls = security->outbound_certificates ? security->outbound_certificates : security->certificates;
   }
   if (security != nullptr && has_sasl && security->sasl) {
     config.login = security->sasl->login;

@@ -1,5 +1,6 @@
 #include "server/config/peer_security_config.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <memory>
 #include <utility>
@@ -119,6 +120,21 @@ class PeerSecurityReader {
       warn("ssl.quorum.clientAuth",
            "ssl.quorum.clientAuth is not need, so the peer port accepts TLS connections without a certificate");
     }
+    if (values_.is_true("sslQuorum") && (!values_.text("ssl.quorum.client.keyStore.location").empty() ||
+                                         !values_.text("ssl.quorum.server.trustStore.location").empty())) {
+      read_outbound_certificates();
+    }
+  }
+
+  // Most settings are shared by both directions, and their findings are not repeated.
+  void read_outbound_certificates() {
+    std::vector<Finding> findings;
+    config_.outbound_certificates = read_tls_config("ssl.quorum.", "sslQuorum", values_, findings, TlsRole::connecting);
+    for (Finding& finding : findings) {
+      if (std::ranges::find(reading_.findings, finding.text, &Finding::text) == reading_.findings.end()) {
+        reading_.findings.push_back(std::move(finding));
+      }
+    }
   }
 
   // ZooKeeper refuses the same combinations.
@@ -231,6 +247,9 @@ void check_peer_security(ConfigReading& reading) {
   const PeerSecurityConfig* const config = reading.config.peer_security_config.get();
   if (config != nullptr && config->certificates) {
     check_tls_stores(*config->certificates, reading.findings);
+  }
+  if (config != nullptr && config->outbound_certificates) {
+    check_tls_stores(*config->outbound_certificates, reading.findings);
   }
   if (config != nullptr && config->sasl && reading.is_usable()) {
     const PeerSaslConfig& sasl = *config->sasl;

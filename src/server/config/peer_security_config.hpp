@@ -31,6 +31,8 @@ struct PeerSecurityConfig {
   std::string secret_file;
   std::vector<std::string> secrets;  // In the order of the file.
   std::optional<TlsConfig> certificates;
+  // Set only if the connections that this server opens use other stores than those that it accepts.
+  std::optional<TlsConfig> outbound_certificates;
   bool connects_with_certificate = false;  // sslQuorum
   bool allows_plaintext = true;
   std::optional<PeerSaslConfig> sasl;

@@ -151,7 +151,8 @@ constexpr std::string_view jvm_trust_store_key = "javax.net.ssl.trustStore";
 bool is_open_without_value(const Setting& setting, const GivenValues& values, const Config& config) {
   const bool is_trust_store =
       setting.name == "ssl.quorum.trustStore.location" ||
-      (setting.name == "ssl.trustStore.location" && client_auth_rank(values.text("ssl.clientAuth")) > 0);
+      (setting.name == "ssl.trustStore.location" && client_auth_rank(values.text("ssl.clientAuth")) > 0 &&
+       values.text("ssl.server.trustStore.location").empty());
   // An empty admin.serverAddress means loopback.
   const bool is_address = setting.protection == Protection::address && setting.name != "admin.serverAddress";
   return (is_trust_store || is_address) && values.text(setting.name).empty() && !is_unused_detail(setting, config);

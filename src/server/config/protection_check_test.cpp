@@ -209,6 +209,7 @@ TEST(Protections, every_setting_that_sounds_like_one_is_marked) {
                                                            "audit.file",
                                                            "ssl.keyStore.location",
                                                            "ssl.quorum.keyStore.location",
+                                                           "ssl.quorum.client.keyStore.location",
                                                            "quorum.auth.kerberos.servicePrincipal",
                                                            "quorum.auth.learner.saslLoginContext",
                                                            "quorum.auth.server.saslLoginContext"};

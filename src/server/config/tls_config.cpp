@@ -16,11 +16,16 @@ class TlsGroupReader {
   TlsGroupReader(const std::string& prefix, const GivenValues& values, std::vector<Finding>& findings)
       : prefix_(prefix), values_(values), findings_(findings) {}
 
-  TlsConfig read(const std::string& needed_by) {
+  TlsConfig read(const std::string& needed_by, TlsRole role) {
     TlsConfig config;
     config.prefix = prefix_;
-    config.key_store = store("keyStore");
-    config.trust_store = store("trustStore");
+    if (role == TlsRole::connecting && !text("client.keyStore.location").empty()) {
+      config.key_store_name = "client.keyStore";
+    } else if (role == TlsRole::accepting && !text("server.trustStore.location").empty()) {
+      config.trust_store_name = "server.trustStore";
+    }
+    config.key_store = store(config.key_store_name);
+    config.trust_store = store(config.trust_store_name);
     config.client_auth = client_auth();
     config.protocols = protocols();
     config.cipher_suites = supported("ciphersuites", net::tls::is_supported_cipher_suite);
@@ -34,7 +39,8 @@ class TlsGroupReader {
     if (config.key_store.path.empty()) {
       findings_.push_back({Finding::Severity::error, values_.origin_of(needed_by),
                            needed_by + " needs a key and a certificate; set " + prefix_ + "keyStore.location"});
-    } else if (config.trust_store.path.empty() && config.client_auth != net::tls::ClientAuth::none) {
+    } else if (config.trust_store.path.empty() &&
+               (role == TlsRole::connecting || config.client_auth != net::tls::ClientAuth::none)) {
       findings_.push_back({Finding::Severity::warning, values_.origin_of(needed_by),
                            prefix_ + "trustStore.location is not set, so certificates of all of the system's "
                                      "authorities are accepted"});
@@ -118,18 +124,18 @@ class TlsGroupReader {
 }  // namespace
 
 TlsConfig read_tls_config(const std::string& prefix, const std::string& needed_by, const GivenValues& values,
-                          std::vector<Finding>& findings) {
-  return TlsGroupReader(prefix, values, findings).read(needed_by);
+                          std::vector<Finding>& findings, TlsRole role) {
+  return TlsGroupReader(prefix, values, findings).read(needed_by, role);
 }
 
 Result<net::tls::ContextPtr> load_tls_context(const TlsConfig& config) {
   Result<std::string> key = auth::load_key_store(config.key_store);
   if (!key) {
-    return failure(ErrorCode::invalid, config.prefix + "keyStore: " + key.error().message);
+    return failure(ErrorCode::invalid, config.prefix + config.key_store_name + ": " + key.error().message);
   }
   Result<std::string> trust = auth::load_trust_store(config.trust_store);
   if (!trust) {
-    return failure(ErrorCode::invalid, config.prefix + "trustStore: " + trust.error().message);
+    return failure(ErrorCode::invalid, config.prefix + config.trust_store_name + ": " + trust.error().message);
   }
   Result<net::tls::ContextPtr> context =
       net::tls::Context::create({.key_pem = std::move(*key),
@@ -160,8 +166,8 @@ std::vector<std::string> tls_store_warnings(const TlsConfig& config, const net::
   }
   const Result<auth::StoreContent> trust = auth::read_store(config.trust_store);
   if (const std::size_t count = trust ? auth::count_untrusted_authorities(*trust) : 0; count > 0) {
-    lines.push_back(config.prefix + "trustStore: " + config.trust_store.path + " has " + std::to_string(count) +
-                    (count == 1 ? " authority that is" : " authorities that are") +
+    lines.push_back(config.prefix + config.trust_store_name + ": " + config.trust_store.path + " has " +
+                    std::to_string(count) + (count == 1 ? " authority that is" : " authorities that are") +
                     " not trusted, because a key's chain is no trusted entry; to trust an authority, add it with "
                     "keytool -importcert");
   }

@@ -16,8 +16,15 @@ namespace quorate::server {
 class GivenValues;
 struct Finding;
 
+// Which side of a connection this server is. If they are set, the connecting side presents `client.keyStore` instead of
+// `keyStore`, and the accepting side trusts `server.trustStore` instead of `trustStore`.
+enum class TlsRole : std::uint8_t { accepting, connecting };
+
 struct TlsConfig {
   std::string prefix;  // "ssl." or "ssl.quorum.", for messages.
+  // The names of the stores' settings, without the prefix, for messages.
+  std::string key_store_name = "keyStore";
+  std::string trust_store_name = "trustStore";
   auth::StoreFile key_store;
   auth::StoreFile trust_store;  // Without one, the system's authorities are trusted.
   net::tls::ClientAuth client_auth = net::tls::ClientAuth::need;
@@ -34,7 +41,7 @@ struct TlsConfig {
 // Reads the TLS keys with this prefix. `needed_by` names the setting that turned TLS on, such as "sslQuorum". Keys that
 // cannot be honoured are added to `findings` as errors. Opens no file.
 TlsConfig read_tls_config(const std::string& prefix, const std::string& needed_by, const GivenValues& values,
-                          std::vector<Finding>& findings);
+                          std::vector<Finding>& findings, TlsRole role = TlsRole::accepting);
 
 // Reads the stores and makes a context of them. Errors name the setting and the file.
 Result<net::tls::ContextPtr> load_tls_context(const TlsConfig& config);

@@ -35,6 +35,13 @@ Result<std::shared_ptr<const PeerSecurity>> PeerSecurity::open(PeerSecurityConfi
     }
     security->certificates_ = std::move(*certificates);
   }
+  if (security->config_.outbound_certificates) {
+    auto certificates = ReloadingContext::open("outbound quorum", *security->config_.outbound_certificates);
+    if (!certificates) {
+      return std::unexpected(std::move(certificates.error()));
+    }
+    security->outbound_certificates_ = std::move(*certificates);
+  }
   if (const auto& sasl = security->config_.sasl; sasl && sasl->principals && sasl->users.kerberos) {
     security->kerberos_ = std::make_unique<PeerKerberos>(*sasl->principals, *sasl->users.kerberos);
   }
@@ -94,7 +101,7 @@ std::size_t PeerSecurity::outbound_ways() const {
 
 net::tls::ContextPtr PeerSecurity::outbound_context(std::size_t way) const {
   if (config_.connects_with_certificate) {
-    return certificates_->current();
+    return (outbound_certificates_ ? outbound_certificates_ : certificates_)->current();
   }
   const std::scoped_lock lock(mutex_);
   if (way < secret_contexts_.size()) {

@@ -60,6 +60,7 @@ class PeerSecurity final : public host::LinkSecurity {
   // One per secret. Each offers its own secret, and accepts all of them.
   std::vector<net::tls::ContextPtr> secret_contexts_;
   std::unique_ptr<ReloadingContext> certificates_;
+  std::unique_ptr<ReloadingContext> outbound_certificates_;  // Null if both directions use `certificates_`.
   std::unique_ptr<PeerKerberos> kerberos_;
   std::unique_ptr<FollowedFile> secret_file_;  // Declared last, because its thread uses the other members.
 };

@@ -1,6 +1,7 @@
 #include "server/startup/start.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <fmt/format.h>
 #include <functional>
@@ -17,6 +18,7 @@
 #include "host/posix/peer_start.hpp"
 #include "host/posix/true_random.hpp"
 #include "host/startup/directory_row.hpp"
+#include "host/startup/empty_guard.hpp"
 #include "host/startup/open_data.hpp"
 #include "host/startup/start_plan.hpp"
 #include "net/clock.hpp"
@@ -43,15 +45,24 @@ namespace quorate::server {
 
 namespace {
 
+// Whether a server or the operator has prepared the directory, which tells it from the mount point of a missing volume.
+// As for ZooKeeper, the operator does so with the folder version-2. A myid or a pid file proves nothing, because start
+// scripts write them.
+bool is_prepared(storage::Disk& disk, const std::string& directory) {
+  return std::ranges::any_of(std::array{"identity", "log", "damaged", host::restore_folder, "version-2"},
+                             [&](const char* name) { return disk.exists(directory + "/" + name).value_or(false); });
+}
+
 // Returns an error if a directory is missing and must not be created, belongs to `quorate up`, or fails the checks for
 // an import.
 std::optional<Error> refuse_place(const Config& config, storage::Disk& disk) {
   if (!config.create_directories) {
     for (const std::string* path : {&config.data_directory, &config.log_directory}) {
-      const Result<bool> exists = disk.exists(*path);
-      if (!exists || !*exists) {
+      if (!is_prepared(disk, *path)) {
         return Error{ErrorCode::not_found,
-                     "the directory " + *path + " does not exist, and datadir.autocreate is false"};
+                     fmt::format("the directory {0} {1}, and datadir.autocreate is false. Mount its volume, or run "
+                                 "mkdir -p {0}/version-2 to start without its data",
+                                 *path, disk.exists(*path).value_or(false) ? "has no data" : "does not exist")};
       }
     }
   }

@@ -81,8 +81,8 @@ CertificateStatus ReloadingContext::status() const {
   const std::scoped_lock lock(mutex_);
   const std::optional<std::int64_t> lists_end = context_->trust().lists_end();
   // A certificate is a login on the admin port only if the client port would accept it, so the lists count there.
-  const bool admits_by_certificate =
-      config_.client_auth != net::tls::ClientAuth::none && (name_ == "client" || name_ == "quorum");
+  const bool admits_by_certificate = name_ == "outbound quorum" || (config_.client_auth != net::tls::ClientAuth::none &&
+                                                                    (name_ == "client" || name_ == "quorum"));
   return {.name = name_,
           .key_store_expiry = context_->key_expiry(),
           .trust_store_expiry = context_->trust_expiry(),

@@ -21,7 +21,7 @@
 namespace quorate::server {
 
 struct CertificateStatus {
-  std::string name;  // "client", "quorum", "admin" or "metrics".
+  std::string name;  // "client", "quorum", "outbound quorum", "admin" or "metrics".
   // The earliest expiry of a certificate in each store, in seconds since 1970.
   std::optional<std::int64_t> key_store_expiry;
   std::optional<std::int64_t> trust_store_expiry;

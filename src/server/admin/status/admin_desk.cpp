@@ -61,12 +61,14 @@ void gather_tls(const TlsAcceptor* acceptor, admin::Metrics& into) {
     into.plaintext_local_connections = acceptor->figures().plaintext_local;
     into.connections_rejected += acceptor->figures().refused;
   }
+  const auto keep_earlier = [](std::optional<std::int64_t>& kept, std::optional<std::int64_t> end) {
+    kept = end ? std::min(*end, kept.value_or(*end)) : kept;
+  };
   for (const CertificateStatus& status : certificate_statuses()) {
     admin::CertificateExpiry& expiry = status.name == "client" ? into.client_certificates : into.quorum_certificates;
-    expiry = {.key_store = status.key_store_expiry, .trust_store = status.trust_store_expiry};
-    if (const std::optional<std::int64_t> end = status.revocation_list_expiry) {
-      into.revocation_list_expiry = std::min(*end, into.revocation_list_expiry.value_or(*end));
-    }
+    keep_earlier(expiry.key_store, status.key_store_expiry);
+    keep_earlier(expiry.trust_store, status.trust_store_expiry);
+    keep_earlier(into.revocation_list_expiry, status.revocation_list_expiry);
     into.ignores_revocation_lists = into.ignores_revocation_lists || status.ignores_revocation_lists;
     into.certificate_reloads += status.reloads;
     into.certificate_reloads_failed += status.failed_reloads;

@@ -167,6 +167,10 @@ constexpr std::array java_client = std::to_array<std::string_view>({
     "sasl.clientconfig",
     "server.principal",
     "server.realm",
+    "ssl.client.keyStore.location",
+    "ssl.client.keyStore.password",
+    "ssl.client.keyStore.passwordPath",
+    "ssl.client.keyStore.type",
 });
 
 }  // namespace
