@@ -18,8 +18,8 @@ install(FILES packaging/monitoring/alerts.yml packaging/monitoring/grafana-dashb
 set(zookeeper_home ${CMAKE_INSTALL_DATADIR}/quorate/zookeeper)
 install(PROGRAMS packaging/zookeeper/bin/zkServer.sh packaging/zookeeper/bin/zkCli.sh DESTINATION ${zookeeper_home}/bin)
 install(DIRECTORY packaging/zookeeper/conf packaging/zookeeper/libexec DESTINATION ${zookeeper_home})
-install(FILES packaging/docker/lib/files.sh packaging/docker/lib/java.sh packaging/docker/lib/status.sh
-  DESTINATION ${zookeeper_home}/libexec)
+install(FILES packaging/docker/lib/files.sh packaging/docker/lib/java.sh packaging/docker/lib/java_env.sh
+  packaging/docker/lib/status.sh DESTINATION ${zookeeper_home}/libexec)
 # systemd looks in lib/, whatever the platform calls its library directory.
 install(FILES packaging/quorate.sysusers DESTINATION lib/sysusers.d RENAME quorate.conf)
 

@@ -194,8 +194,11 @@ def java_scripts(engine):
     flags = " ".join(f"-Dzookeeper.{key}={value}" for key, value in wanted.items())
     for folder, name in (("/conf", "zookeeper-env.sh"), ("/opt/bitnami/zookeeper/conf", "java.env")):
         conf = engine.volume()
-        (conf / name).write_text(f'export JVMFLAGS="{flags}"')
+        (conf / name).write_text(f'declare -x JVMFLAGS="{flags}"')
         has_settings(effective(engine, {}, {folder: conf})[0], wanted)
+    guarded = Container(engine, environment={"ZOO_DATADIR_AUTOCREATE_DISABLE": "1"}, mounts=new_volumes(engine, 0, 0))
+    same(guarded.wait(), 3, "the exit code on empty volumes, with ZOO_DATADIR_AUTOCREATE_DISABLE")
+    says(guarded, "/data has no data")
 
 
 def java_variables(engine):

@@ -29,7 +29,7 @@ variables=(
   "ZOO_4LW_COMMANDS_WHITELIST 4lw.commands.whitelist srvr"
 )
 known_names=("${variables[@]%% *}" "${bitnami_names[@]}" ZOO_{CONF,DATA,DATA_LOG,LOG}_DIR ZOO_LOG4J_PROP ZOO_PORT ZOO_MY_ID
-  ZOO_SERVERS ZOO_IMPORT_DATA ZOO_ALLOW_EMPTY_START JVMFLAGS)
+  ZOO_SERVERS ZOO_IMPORT_DATA ZOO_ALLOW_EMPTY_START ZOO_DATADIR_AUTOCREATE_DISABLE JVMFLAGS)
 
 say() { printf 'entry point: %s\n' "$1" >&2; }
 fail() {
@@ -216,6 +216,7 @@ if $has_own_config; then
       say "$name is ignored, because the command names its own configuration file"
   done
   (take_java_properties true) || true  # Only for the warnings.
+  [[ -z ${ZOO_DATADIR_AUTOCREATE_DISABLE:-} ]] || set -- "$@" --set datadir.autocreate=false
   exec "$@"
 fi
 
@@ -226,8 +227,10 @@ write_id
 write_config
 # ZooKeeper's admin server listens on all interfaces, and a published port cannot reach the container's loopback.
 set_default admin.serverAddress=0.0.0.0
-source_java_scripts "$bitnami_conf_dir"
-source_java_scripts "$conf_dir"
+for ZOOCFGDIR in "$bitnami_conf_dir" "$conf_dir"; do
+  # shellcheck source=packaging/docker/lib/java_env.sh
+  . /usr/local/lib/quorate/java_env.sh
+done
 take_java_properties set_property
 # A server that follows a running ZooKeeper gets its data from there.
 if [[ -n $(config_value "$config" migration.source) || "${flags[*]} $*" =~ migration[.-]source ]]; then

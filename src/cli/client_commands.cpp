@@ -294,6 +294,7 @@ void add_shell(CLI::App& app, int& exit_code) {
       "command failed, or there was no connection; 2 invalid arguments.");
   reading->prefix_command();
   reading->add_flag("-r,--read-only", flags->allow_read_only, "Also accept a server that is in read-only mode");
+  reading->add_flag("--srvr", flags->asks_srvr)->group("");
   add_connection_flags(*reading, flags->connection);
   reading
       ->add_option("--client-configuration", flags->client_configuration,

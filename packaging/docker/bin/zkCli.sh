@@ -15,5 +15,8 @@ jaas=${ZOO_CONF_DIR:-/conf}/generated-jaas.conf
 if [[ -z ${QUORATE_JAAS:-}${QUORATE_SASL_USER:-} ]] && grep -qs '^Client ' "$jaas"; then
   export QUORATE_JAAS=$jaas
 fi
+ZOOCFGDIR=${ZOO_CONF_DIR:-/conf}
+# shellcheck source=packaging/docker/lib/java_env.sh
+. /usr/local/lib/quorate/java_env.sh
 [[ -z ${CLIENT_JVMFLAGS:-} ]] || run_shell "$@"
 exec quorate shell "$@"

@@ -1,10 +1,18 @@
 #!/bin/bash
 # The commands of ZooKeeper's zkServer.sh that make sense in a container (docs/containers.md).
 set -euo pipefail
+set -o noglob  # Java options are split at white space, and may contain `*`.
 # shellcheck source=packaging/docker/lib/files.sh
 . /usr/local/lib/quorate/files.sh
+# shellcheck source=packaging/docker/lib/java.sh
+. /usr/local/lib/quorate/java.sh
 # shellcheck source=packaging/docker/lib/status.sh
 . /usr/local/lib/quorate/status.sh
+
+fail() {
+  echo "zkServer.sh: $2" >&2
+  exit "$1"
+}
 
 usage() {
   echo "Usage: zkServer.sh [--config DIR] start-foreground|status|version [FILE]" >&2
@@ -29,7 +37,12 @@ fi
 
 case ${1:-} in
   start-foreground) exec /docker-entrypoint.sh quorate serve "${@:2}" ;;
-  status) status ;;
+  status)
+    ZOOCFGDIR=${config%/*}
+    # shellcheck source=packaging/docker/lib/java_env.sh
+    . /usr/local/lib/quorate/java_env.sh
+    status
+    ;;
   version) exec quorate --version ;;
   *) usage ;;
 esac

@@ -1,15 +1,38 @@
 # shellcheck shell=bash
 # What the image's scripts and the Helm chart need to know about a server's files.
 
-# Prints the last value of the setting $2 in the zoo.cfg $1. Without zero bytes and byte order marks, sed can read UTF-16
-# too. Fails if the file does not set it.
+# Prints the file $1 in UTF-8, with line feeds and without byte order marks. As in the server, UTF-16 is recognized by
+# its mark, or by a first character that is ASCII.
+print_text() {
+  local decode=(cat)
+  case $(od -An -N2 -tx1 -- "$1") in
+    ' ff fe' | ' '??' 00') decode=(iconv -f UTF-16LE -t UTF-8) ;;
+    ' fe ff' | ' 00 '??) decode=(iconv -f UTF-16BE -t UTF-8) ;;
+  esac
+  "${decode[@]}" <"$1" | LC_ALL=C sed 's/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g'
+}
+
+# Prints the value $1 of a properties file without its escapes.
+print_unescaped() {
+  local LC_ALL=C rest=$1 escape
+  while [[ $rest =~ ^([^\\]*)(\\u[[:xdigit:]]{4}|\\.)(.*)$ ]]; do
+    printf %s "${BASH_REMATCH[1]}"
+    escape=${BASH_REMATCH[2]} rest=${BASH_REMATCH[3]}
+    if [[ $escape == \\[utnrf]* ]]; then LC_ALL=C.UTF-8 printf %b "$escape"; else printf %s "${escape:1}"; fi
+  done
+  printf '%s\n' "$rest"
+}
+
+# Prints the last value of the setting $2 in the zoo.cfg $1. Fails if the file does not set it. The first sed drops
+# comments and joins continued lines.
 config_value() {
   local found
-  found=$(tr -d '\0\r\357\273\277\376\377' <"$1" |
-    sed -nE "s/^[[:space:]]*${2//[^[:alnum:]]/.}([[:space:]]*[=:]|[[:space:]])[[:space:]]*(.*[^[:space:]])?[[:space:]]*$/=\2/p")
+  found=$(print_text "$1" |
+    LC_ALL=C sed -E '/^[[:space:]]*[#!]/d; :a; /(^|[^\\])(\\\\)*\\$/ { $!N; s/\\(\n[[:space:]]*|$)//; ba; }' |
+    LC_ALL=C sed -nE "s/^[[:space:]]*${2//[^[:alnum:]]/.}([[:space:]]*[=:]|[[:space:]])[[:space:]]*(.*[^[:space:]])?[[:space:]]*$/=\2/p")
   [[ -n $found ]] || return 1
   found=${found##*$'\n'}
-  printf '%s\n' "${found#=}"
+  print_unescaped "${found#=}"
 }
 
 # Prints a directory that holds the data of server $1, if its data directory $2 has none. $3 is its log directory, and

@@ -11,7 +11,7 @@ set_default() {
 
 # Appends the options in the variable $1 to `java_options`. The JVM reads that variable itself, and allows quotes in it.
 add_java_options() {
-  local rest=${!1:-} word='' part=$'^([^"\'[:space:]]+)|^"([^"]*)"|^\'([^\']*)\''
+  local LC_ALL=C rest=${!1:-} word='' part=$'^([^"\'[:space:]]+)|^"([^"]*)"|^\'([^\']*)\''
   while [[ -n $rest ]]; do
     if [[ $rest =~ ^[[:space:]]+ ]]; then
       java_options+=("$word") word=
@@ -23,19 +23,6 @@ add_java_options() {
     rest=${rest:${#BASH_REMATCH[0]}}
   done
   java_options+=("$word")
-}
-
-# Sources the scripts that ZooKeeper reads from the configuration directory $1.
-source_java_scripts() {
-  local script
-  for script in "$1"/{zookeeper-env.sh,java.env}; do
-    [[ -e $script ]] || continue
-    [[ -f $script && -r $script ]] || fail 2 "$script is not a file that user $EUID can read"
-    set +euf
-    # shellcheck source=/dev/null
-    . "$script"
-    set -euf
-  done
 }
 
 # Fills `java_options` in the JVM's order, in which the last value of a property counts. $1 holds the options that only
@@ -83,8 +70,9 @@ drop_java_variables() {
 # Some of ZooKeeper's settings exist only as Java system properties, among them those that protect it. Calls the
 # function $1 with each as KEY=VALUE.
 take_java_properties() {
-  local word
+  local word key
   read_java_options "${SERVER_JVMFLAGS:-}"
+  [[ -z ${ZOO_DATADIR_AUTOCREATE_DISABLE:-} ]] || flags+=(--set datadir.autocreate=false)
   for word in "${java_options[@]}"; do
     case $word in
       @* | -XX:VMOptionsFile=*)
@@ -97,6 +85,17 @@ take_java_properties() {
       # ZooKeeper falls back to this store. The server refuses to trust all of the system's authorities in its place.
       -Djavax.net.ssl.trustStore=*) "$1" "${word#-D}" ;;
       -Djava.security.krb5.conf=*) export KRB5_CONFIG=${word#*=} ;;
+      # ZooKeeper takes the default of its own two properties from this one.
+      -Dcom.sun.net.ssl.checkRevocation=[Tt][Rr][Uu][Ee])
+        for key in zookeeper.ssl{,.quorum}.crl; do
+          [[ ${java_options[*]} == *"-D$key="* ]] || "$1" "$key=true"
+        done
+        ;;
+      # Java refuses a stray quote before an option, and most options that lack the space between them.
+      *-Dzookeeper.*=* | *-Djava.security.auth.login.config=*)
+        word=-D${word##*-D}
+        fail 2 "the Java option ${word%%=*} must be a word of its own, without quotes around it"
+        ;;
       *) drop_java_option "$word" ;;
     esac
   done
@@ -110,7 +109,8 @@ print_client_properties() {
   for word in "${java_options[@]}"; do
     [[ $word != -Dzookeeper.sasl.clientconfig=* ]] || section=${word#*=}
     [[ $word != -Djava.security.auth.login.config=* ]] || jaas=${word#*=}
-    [[ $word == -Dzookeeper.*=* || $word =~ ^-Djute\.maxbuffer=([0-9]+|0x[[:xdigit:]]+)$ ]] || continue
+    [[ $word == -Dzookeeper.*=* || $word == -Djavax.net.ssl.trustStore*=* ||
+      $word =~ ^-Djute\.maxbuffer=([0-9]+|0x[[:xdigit:]]+)$ ]] || continue
     word=${word#-D}
     printf '%s\n' "${word//\\/\\\\}"
   done

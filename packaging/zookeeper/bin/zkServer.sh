@@ -16,9 +16,23 @@ read_config() {
   pid_file=${ZOOPIDFILE:-$data_dir/zookeeper_server.pid}
 }
 
+# Debian's package has its Java options in the file `environment`, and some roles write theirs into zkEnv.sh. Neither file
+# is run here, because both prepare a JVM and override the directories.
+refuse_unread_options() {
+  local file option
+  for file in "$ZOOCFGDIR/environment" "$ZOOBINDIR/zkEnv.sh" "$zookeeper_home/libexec/zkEnv.sh"; do
+    while read -r option; do
+      [[ $option =~ ^-Dzookeeper\.(log|root|jmx)\. || ${java_options[*]} == *"$option"* ]] ||
+        fail 2 "$file sets ${option%=}, but Quorate does not read that file. Set it in SERVER_JVMFLAGS, in $ZOOCFGDIR/java.env"
+    done < <(grep -asv '^[[:space:]]*#' -- "$file" | grep -aoE -- '-D(zookeeper\.[[:alnum:]._]+|java\.security\.auth\.login\.config)=')
+  done
+}
+
 prepare_start() {
   flags=()
   take_java_properties set_default
+  refuse_unread_options
+  # The server checks this too, but the pid file would create the directory first.
   [[ -z ${ZOO_DATADIR_AUTOCREATE_DISABLE:-} || -e $data_dir/identity || -d $data_dir/version-2 ]] ||
     fail 1 "$data_dir has no data, and ZOO_DATADIR_AUTOCREATE_DISABLE is set. To start empty, create version-2 in it"
 }

@@ -28,8 +28,10 @@ if [[ ${1:-} == --config ]]; then
   ZOOCFGDIR=$2
   shift 2
 fi
+[[ -e $zookeeper_home/conf || ! -d $zookeeper_home/etc/zookeeper ]] || : "${ZOOCFGDIR:=$zookeeper_home/etc/zookeeper}"
 : "${ZOOCFGDIR:=$zookeeper_home/conf}"
-source_java_scripts "$ZOOCFGDIR"
+# shellcheck source=packaging/docker/lib/java_env.sh
+. "$libexec/java_env.sh"
 
 # The binary of the same installation comes first. A copy of this folder uses the one in the path.
 PATH=$PATH:/usr/local/bin

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/text.hpp"
+#include "cli/connect/four_letter_word.hpp"
 #include "cli/connect/outage.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
@@ -18,6 +19,7 @@
 #include "cli/shell/requests.hpp"
 #include "cli/shell/zkcli_options.hpp"
 #include "cli/znodes/subtree.hpp"
+#include "client/io/tls_connector.hpp"
 #include "dump/notation.hpp"
 #include "server/process/version.hpp"
 
@@ -271,12 +273,34 @@ class Interpreter {
   bool has_failed_ = false;
 };
 
+// A host name may have several addresses, of which the server listens on only one.
+zk::Result<void> print_srvr_answer(const zk::Options& options) {
+  const auto tls = client::TlsConnector::open(options.tls);
+  const auto servers = tls ? client::resolve_servers(options.servers, *tls) : std::unexpected(tls.error());
+  if (!servers) {
+    return zk::error(zk::Code::bad_arguments, servers.error().message);
+  }
+  std::string tls_failure;
+  for (const client::Destination& server : *servers) {
+    if (const std::string answer = ask_word(server, "srvr", &tls_failure); !answer.empty()) {
+      print_line(answer, Lines::keep);
+      return flush_stdout();
+    }
+  }
+  return zk::error(zk::Code::connection_loss,
+                   tls_failure.empty() ? options.servers + " does not answer" : "TLS failed: " + tls_failure);
+}
+
 }  // namespace
 
 int run_shell(const ShellOptions& given, const std::vector<std::string>& command) {
   zk::Result<zk::Options> options = with_client_configuration(given.connection, given.client_configuration);
   if (!options) {
     return report_failure("shell", options.error());
+  }
+  if (given.asks_srvr) {
+    const zk::Result<void> printed = print_srvr_answer(*options);
+    return printed ? 0 : report_failure("shell", printed.error());
   }
   options->allow_read_only = given.allow_read_only;
   ShellSession session(std::move(*options));

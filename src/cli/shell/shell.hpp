@@ -13,6 +13,8 @@ struct ShellOptions {
   ConnectionOptions connection{};
   std::string client_configuration{};  // The path of a properties file of the Java client, or empty.
   bool allow_read_only = false;
+  // Only prints the answer to the four-letter word srvr, without a session. zkServer.sh status needs that for TLS.
+  bool asks_srvr = false;
 };
 
 // Runs `command`, or if it is empty, the lines of standard input. Returns the exit code: 1 if the last command failed.

@@ -44,14 +44,22 @@ class ClientProperties {
  private:
   void apply_tls(zk::TlsOptions& tls) {
     if (tls.key_store.empty()) {
-      tls.key_store = text("zookeeper.ssl.keyStore.location");
-      tls.key_store_password = text("zookeeper.ssl.keyStore.password");
-      fill(tls.key_store_password_file, "zookeeper.ssl.keyStore.passwordPath");
+      const std::string store = text("zookeeper.ssl.client.keyStore.location").empty()
+                                    ? "zookeeper.ssl.keyStore"
+                                    : "zookeeper.ssl.client.keyStore";
+      tls.key_store = text(store + ".location");
+      tls.key_store_password = text(store + ".password");
+      fill(tls.key_store_password_file, store + ".passwordPath");
     }
     if (tls.trust_store.empty()) {
       tls.trust_store = text("zookeeper.ssl.trustStore.location");
       tls.trust_store_password = text("zookeeper.ssl.trustStore.password");
       fill(tls.trust_store_password_file, "zookeeper.ssl.trustStore.passwordPath");
+    }
+    if (tls.trust_store
+            .empty()) {  // Java's client then trusts the JVM's store, and not all of the system's authorities.
+      tls.trust_store = text("javax.net.ssl.trustStore");
+      tls.trust_store_password = text("javax.net.ssl.trustStorePassword");
     }
     tls.verify_host = boolean("zookeeper.ssl.hostnameVerification", true) && tls.verify_host;
     tls.protocols = list("zookeeper.ssl.enabledProtocols");
