@@ -21,6 +21,7 @@
 #include <utility>
 
 #include "storage/disk_error.hpp"
+#include "storage/modification_time.hpp"
 
 namespace quorate::storage {
 namespace {
@@ -114,7 +115,7 @@ class PosixFile final : public File {
 
   Result<void> write(std::uint64_t offset, ByteView bytes) override {
     while (!bytes.empty()) {
-      const ssize_t put = ::pwrite(descriptor_.value(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+      const ssize_t put = write_once(offset, bytes);
       if (put < 0 && errno == EINTR) {
         continue;
       }
@@ -139,7 +140,7 @@ class PosixFile final : public File {
     if (flags < 0 || ::fcntl(file, F_SETFL, flags | O_DIRECT) != 0) {
       return write(offset, bytes);
     }
-    const ssize_t put = ::pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    const ssize_t put = write_once(offset, bytes);
     if (::fcntl(file, F_SETFL, flags) != 0) {
       return system_failure("write", path_);
     }
@@ -188,6 +189,16 @@ class PosixFile final : public File {
   }
 
  private:
+  // Returns what pwrite() returns, and keeps its errno.
+  ssize_t write_once(std::uint64_t offset, ByteView bytes) {
+    modified_.before_write(offset, bytes.size());
+    const ssize_t put = ::pwrite(descriptor_.value(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (put > 0) {
+      modified_.after_write();
+    }
+    return put;
+  }
+
   // After a failed fsync the kernel marks the pages as clean, so a second fsync would succeed without writing them.
   // Therefore, once a sync has failed, all later syncs of this file fail too.
   Result<void> synced(int outcome) {
@@ -205,6 +216,7 @@ class PosixFile final : public File {
 
   Descriptor descriptor_;
   Descriptor held_;
+  ModificationTime modified_{descriptor_.value()};
   std::string path_;
   bool failed_ = false;
 };
@@ -336,6 +348,8 @@ Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, Open how)
   if ((flags & O_CREAT) != 0) {
     keep_in_place(*descriptor);
   }
+  // The access time is to show only the reads of other programs. This fails for a file of another user.
+  (void)::fcntl(descriptor->value(), F_SETFL, O_NOATIME);
   return std::make_unique<PosixFile>(std::move(*descriptor), path);
 }
 
@@ -414,6 +428,7 @@ std::uint64_t PosixDisk::birth_of(const std::string& path) {
 }
 
 Result<void> PosixDisk::rename(const std::string& from, const std::string& to) {
+  distinguish_replacement(from, to);
   if (::rename(from.c_str(), to.c_str()) != 0) {
     return system_failure("rename", from);
   }
@@ -458,6 +473,12 @@ Result<std::uint64_t> PosixDisk::free_bytes(const std::string& path) {
   if (::statvfs(path.c_str(), &status) != 0) {
     return system_failure("inspect the file system of", path);
   }
+  // Some file systems report no size, such as ramfs and many FUSE drivers. Only a failed write shows that they are
+  // full.
+  const bool has_size = status.f_blocks != 0 && status.f_frsize != 0;
+  if (!has_size || status.f_bavail > UINT64_MAX / status.f_frsize) {
+    return UINT64_MAX;
+  }
   return std::uint64_t{status.f_bavail} * std::uint64_t{status.f_frsize};
 }
 
@@ -465,6 +486,10 @@ bool PosixDisk::share_space(const std::string& one, const std::string& other) {
   struct stat first{};
   struct stat second{};
   return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev == second.st_dev;
+}
+
+bool lacks_creation_times(const std::string& directory) {
+  return ::access(directory.c_str(), F_OK) == 0 && PosixDisk().birth_of(directory) == 0;
 }
 
 bool is_same_directory(const std::string& one, const std::string& other) {

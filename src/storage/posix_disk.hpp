@@ -22,6 +22,7 @@ class PosixDisk final : public Disk {
   Result<void> link(const std::string& from, const std::string& to) override;
   Result<std::uint64_t> inode_of(const std::string& path) override;
   Result<void> sync_directory(const std::string& path) override;
+  // Returns UINT64_MAX if the file system reports no size.
   Result<std::uint64_t> free_bytes(const std::string& path) override;
   bool share_space(const std::string& one, const std::string& other) override;
   Result<std::unique_ptr<File>> lock(const std::string& path) override;
@@ -29,6 +30,9 @@ class PosixDisk final : public Disk {
 
 // Opens a file that the user has named, for reading only. Unlike PosixDisk::open(), it follows symbolic links.
 Result<std::unique_ptr<File>> open_for_reading(const std::string& path);
+
+// Whether the directory exists, but has no known creation time. A copy of it is then not recognized (F-706).
+[[nodiscard]] bool lacks_creation_times(const std::string& directory);
 
 // Whether both paths name the same directory. A path may be relative, end with a slash or contain symbolic links, and
 // it need not exist yet.

@@ -2,9 +2,12 @@
 
 #include <chrono>
 #include <future>
+#include <utility>
 
 #include "server/config/loop_config.hpp"
 #include "server/process/logging.hpp"
+#include "storage/modification_time.hpp"
+#include "storage/segment/segment.hpp"
 
 namespace quorate::server {
 
@@ -27,6 +30,20 @@ ServerStorage::ServerStorage(const Config& config, std::unique_ptr<storage::Data
 void ServerStorage::stop() {
   history_.stop();
   stop_threads();
+}
+
+void ServerStorage::show_last_write() {
+  const storage::Wal::Extent extent = log().wal().extent();
+  const std::uint64_t end = storage::log_position(extent.last, extent.end);
+  const bool is_idle = std::exchange(log_end_, end) == end;
+  if (!std::exchange(is_log_idle_, is_idle) && is_idle) {
+    post([path = storage::segment_path(directory(), extent.last)] { storage::advance_modification_time(path); });
+  }
+}
+
+void ServerStorage::show_final_writes() {
+  storage::advance_modification_time(storage::segment_path(directory(), log().wal().extent().last));
+  storage::advance_modification_time(directory().identity_path());
 }
 
 void ServerStorage::exclusively(const std::function<void()>& change) {

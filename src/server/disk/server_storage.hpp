@@ -3,6 +3,7 @@
 // Extends host::ThreadedStorage with the ZooKeeper layer's own disk work: the history, and the snapshots that an
 // operator requests. Only the main loop may call this class.
 
+#include <cstdint>
 #include <memory>
 
 #include "host/posix/threaded_storage.hpp"
@@ -27,6 +28,10 @@ class ServerStorage final : public host::ThreadedStorage {
 
   // Runs `task` on a background thread, which may wait for the disk.
   void post(Task task) { run_on(host::DiskThread::segments, std::move(task)); }
+  // Call this once a second. When the log has become idle, it advances the modification time of its segment.
+  void show_last_write();
+  // Does the same for the writes of a shutdown, because the process exits without closing its files.
+  void show_final_writes();
   [[nodiscard]] SnapshotOrder& snapshot_order() { return snapshot_order_; }
   [[nodiscard]] HistoryService& history() { return history_; }
 
@@ -40,6 +45,8 @@ class ServerStorage final : public host::ThreadedStorage {
   ClientLoops& readers_;
   SnapshotOrder snapshot_order_;
   HistoryService history_;
+  std::uint64_t log_end_ = 0;  // The log's position at the last call of show_last_write().
+  bool is_log_idle_ = false;
 };
 
 }  // namespace quorate::server

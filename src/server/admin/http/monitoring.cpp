@@ -76,7 +76,8 @@ class DiskGauge {
     Disks disks;
     const auto add = [&disks](std::string_view setting, const std::string& directory) {
       std::error_code error;
-      if (const std::filesystem::space_info space = std::filesystem::space(directory, error); !error) {
+      const std::filesystem::space_info space = std::filesystem::space(directory, error);
+      if (!error && space.capacity != 0) {  // A file system without a size would look full.
         disks.push_back({.setting = setting, .free_bytes = space.available, .size_bytes = space.capacity});
       }
     };
