@@ -19,7 +19,7 @@ from harness import cases, certificates, protocol, servers, waiting, web
 from harness.cases import check, same
 from harness.cluster import Cluster, running, synced
 from harness.full_disk import FullDisk, may_mount
-from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
+from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine, preload
 from harness.segments import flip_a_bit, newest_segment
 
 WARNING, CRITICAL = 26, 27  # docs/exit-codes.md
@@ -427,6 +427,21 @@ def teams_in_an_open_tree(options):
         finds(options, server, "shared_open_tree", "warning", "every client may change /")
 
 
+def a_file_system_without_creation_times(options):
+    without = preload(NO_CREATION_TIMES=1)
+    with running(trio(options, wrappers={2: without})) as cluster:
+        first, second, _ = cluster
+        finds(options, first, "no_creation_times", "warning", "server 2 .* can lose acknowledged writes", on=[2])
+        check(second.logs("reports no creation times", 200), "the log says nothing")
+        check("creation times" not in first.log_tail(200), "a warning on a file system that has creation times")
+        for member in cluster:
+            member.kill()
+        for member, wrapper in ((first, ()), (second, without)):
+            done = subprocess.run([*wrapper, options.quorate, "doctor", "--config", member.config_path],
+                                  capture_output=True, text=True, timeout=120)
+            same("WARNING no_creation_times" in done.stdout, member is second, f"the finding in {done}")
+
+
 def every_finding_is_provoked():
     page = (servers.ROOT / "docs/doctor.md").read_text()
     sources = "".join(path.read_text() for path in (servers.ROOT / "src/admin/doctor").glob("*.cpp"))
@@ -448,6 +463,7 @@ def main():
                           (a_history_that_was_off, True), (sequence_counters_near_their_limit, True),
                           (a_cap_that_is_reached, True), (a_damaged_member, True), (teams_in_an_open_tree, True),
                           (revocation_lists_and_members_that_refuse, True),
+                          (a_file_system_without_creation_times, True),
                           (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),
                           (three_hosts_and_one_file_server, has_mounts), (unprotected_ports, has_network)):
         name = case.__name__.replace("_", " ")

@@ -2,6 +2,7 @@
 //
 // BAD_INODE, BAD_FROM: this file cannot be read any more from that offset on (F-304).
 // FAILING_FILES, FAILING_ERRNO: reads of the files whose paths contain this text fail with that error (F-313).
+// NO_CREATION_TIMES: the file systems report none (F-706).
 // HANGS_ONLY: an order to hang concerns only the files whose paths contain this text.
 // MACHINE: a file with orders, which may change at any time: what becomes of a sync (F-306, F-308), by how many seconds
 // the wall clock is wrong (F-401), and in the midst of which change of the disk from now on the process is gone
@@ -9,6 +10,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/stat.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -161,6 +163,15 @@ int clock_gettime(clockid_t clock, struct timespec* now) {
   const int done = (int)syscall(SYS_clock_gettime, clock, now);
   if (done == 0 && clock == CLOCK_REALTIME) {
     now->tv_sec += orders->wall_seconds;
+  }
+  return done;
+}
+
+int statx(int directory, const char* path, int flags, unsigned mask, struct statx* facts) {
+  const int done = (int)syscall(SYS_statx, directory, path, flags, mask, facts);
+  if (done == 0 && getenv("NO_CREATION_TIMES") != NULL) {
+    facts->stx_mask &= ~STATX_BTIME;
+    memset(&facts->stx_btime, 0, sizeof(facts->stx_btime));
   }
   return done;
 }

@@ -321,9 +321,10 @@ struct MachineReport {
   std::uint64_t memory_free_bytes = 0;  // The memory that this process can still allocate.
   std::uint64_t memory_bytes = 0;       // The total memory, or 0 if unknown.
   UploadReport upload = {};
+  bool lacks_creation_times = false;  // The file system of dataDir reports none.
 
   static void fields(auto& it, auto& pass) {
-    pass(it.kernel, it.disks, it.memory_free_bytes, it.memory_bytes, it.upload);
+    pass(it.kernel, it.disks, it.memory_free_bytes, it.memory_bytes, it.upload, it.lacks_creation_times);
   }
 };
 

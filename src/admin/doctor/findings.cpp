@@ -242,7 +242,7 @@ Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCou
   return sorted;
 }
 
-JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& rows) {
+JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& rows, bool lacks_creation_times) {
   Survey survey{.self = self};
   survey.time_ms = static_cast<std::uint64_t>(raw(now));
   for (const formats::ServerRow& row : rows) {
@@ -250,7 +250,12 @@ JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& row
     survey.groups = row.voter_sets.empty() ? survey.groups : row.voter_sets.front().groups;
     survey.members.back().reach = row.is_running() ? MemberAnswer::Reach::up : MemberAnswer::Reach::down;
   }
-  return doctor_json(survey, diagnose_rows(rows));
+  Diagnoses findings = diagnose_rows(rows);
+  if (lacks_creation_times) {
+    findings.push_back(missing_creation_times(self, rows.size() > 1));
+    std::ranges::stable_sort(findings, {}, &Diagnosis::severity);
+  }
+  return doctor_json(survey, findings);
 }
 
 JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings) {

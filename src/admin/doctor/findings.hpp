@@ -64,8 +64,11 @@ struct OpenTree {
 // Returns the findings, the most severe first.
 [[nodiscard]] Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCounters& counters = {},
                                  const OpenTree& open = {});
-// Returns the findings that the rows alone show, for when no running member can be asked.
-[[nodiscard]] JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& rows);
+// The finding for a server whose file system cannot tell a copied directory from the original.
+[[nodiscard]] Diagnosis missing_creation_times(NodeId server, bool has_peers);
+// Returns the findings that the rows and the file system of `self` show, for when no running member can be asked.
+[[nodiscard]] JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& rows,
+                                     bool lacks_creation_times = false);
 [[nodiscard]] JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings);
 
 }  // namespace quorate::admin

@@ -47,6 +47,16 @@ TEST(doctor, a_slow_answer_is_no_clock_difference) {
   EXPECT_THAT(summaries_of(survey), IsEmpty());
 }
 
+TEST(doctor, missing_creation_times_are_a_warning_only_in_a_cluster) {
+  const Checkup checkup{.machine = MachineReport{.lacks_creation_times = true}};
+  Survey cluster = sound_survey(3);
+  cluster.members[1].report.checkup = checkup;
+  EXPECT_THAT(summaries_of(cluster), ElementsAre("no_creation_times ?"));
+  Survey alone = sound_survey(1);
+  alone.members[0].report.checkup = checkup;
+  EXPECT_THAT(summaries_of(alone), ElementsAre("no_creation_times ."));
+}
+
 TEST(doctor, the_severity_follows_what_is_left_of_the_quorum) {
   Survey survey = sound_survey(5);
   survey.members[1].report.checkup = survey.members[0].report.checkup;

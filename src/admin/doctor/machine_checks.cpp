@@ -242,10 +242,25 @@ void check_damage(NodeId server, const DamageReport& damage, Diagnoses& findings
 
 }  // namespace
 
+Diagnosis missing_creation_times(NodeId server, bool has_peers) {
+  return {has_peers ? warning : note,
+          "no_creation_times",
+          {server},
+          fmt::format("The file system of dataDir on server {} reports no creation times, so a copy of that directory "
+                      "is not recognized as a copy.{}",
+                      raw(server),
+                      has_peers ? " A member that is put back from a file copy can lose acknowledged writes." : ""),
+          "Never put a file copy back on a member of a cluster. To have copies recognized, move dataDir to a file "
+          "system that has creation times, and let the server call statx."};
+}
+
 void check_machines(const Survey& survey, Diagnoses& findings) {
   for (const MemberAnswer& answer : survey.members) {
     if (const MachineReport* machine = machine_of(answer)) {
       check_space(answer.server, *machine, findings);
+      if (machine->lacks_creation_times) {
+        findings.push_back(missing_creation_times(answer.server, survey.members.size() > 1));
+      }
     }
     if (answer.report.checkup) {
       check_tree_limit(answer.server, *answer.report.checkup, findings);

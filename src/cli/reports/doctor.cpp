@@ -17,6 +17,7 @@
 #include "cli/reports/doctor_rows.hpp"
 #include "net/clock.hpp"
 #include "recovery/row_text.hpp"
+#include "storage/posix_disk.hpp"
 
 namespace quorate::cli::reports {
 namespace {
@@ -36,7 +37,7 @@ constexpr auto finding_ids = std::to_array<std::string_view>(
      "sequence_counter",    "incomplete_log",        "damaged_data",        "accepted_loss",
      "short_history",       "membership_difference", "two_clusters",        "indispensable_server",
      "indispensable_group", "client_certificate",    "unfinished_rotation", "kerberos_ticket",
-     "failed_upload"});
+     "failed_upload",       "no_creation_times"});
 
 // Rejects unknown ids in --ignore. An id that occurs in the answer is accepted too, because the server may be newer.
 Result<ApiAnswer> with_known_ids(Result<ApiAnswer> answer, const ReportOptions& options) {
@@ -116,7 +117,9 @@ void print_advice(const recovery::Advice& advice) {
 // Returns the server's answer with the rows and the step that this command has found.
 ApiAnswer complete_answer(Examination& found, const recovery::Advice& advice, const server::ConfigReading* local) {
   if (found.answer.is_null()) {
-    found.answer = parse_answer(admin::doctor_json(local->config.node, net::wall_now(), found.rows).finish());
+    const bool lacks_times = storage::lacks_creation_times(local->config.data_directory);
+    found.answer =
+        parse_answer(admin::doctor_json(local->config.node, net::wall_now(), found.rows, lacks_times).finish());
     found.answer["unreachable"] = Json::array();  // No member was asked for its records.
   }
   if (!found.rows.empty()) {

@@ -316,6 +316,7 @@ Started<void> StartDriver::open_log(storage::Plan plan) {
   if (directory_->expects_late_mount()) {
     options_.logger.warning(storage::explain_late_mount(*directory_));
   }
+  warn_of_missing_birth(options_.logger, *directory_, !options_.cluster.is_alone());
   storage::Recovery& recovery = inspection_.recovery;
   StartFindings findings = find_at_start(*directory_, recovery, environment_.wall_time());
   findings.member_levels = std::move(member_levels);

@@ -41,6 +41,21 @@ void mend_founding(const Logger& logger, const storage::DataDirectory& directory
   }
 }
 
+void warn_of_missing_birth(const Logger& logger, const storage::DataDirectory& directory, bool has_peers) {
+  if (directory.disk().birth_of(directory.identity_path()) != 0) {
+    return;
+  }
+  const std::string fact = "the file system of " + directory.paths().data +
+                           " reports no creation times, so a copy of this directory is not recognized as a copy";
+  if (has_peers) {
+    logger.warning(fact +
+                   ". A member that is put back from a file copy can lose acknowledged writes: start it with an "
+                   "empty directory instead");
+  } else {
+    logger.info(fact);
+  }
+}
+
 // Damage in files that the start did not need is not counted here. The scrubber counts it when it replaces them.
 StartFindings find_at_start(storage::DataDirectory& directory, const storage::Recovery& recovery, WallTime now) {
   StartFindings findings{.snapshots = known_snapshots(directory, recovery), .repairs = {}};

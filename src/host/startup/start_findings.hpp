@@ -16,4 +16,7 @@ namespace quorate::host {
 // again. A missing copy counts as damage only if the server `has_run` before.
 void mend_founding(const Logger& logger, const storage::DataDirectory& directory, bool has_run, RepairStats& stats);
 
+// Logs it if the file system has no creation times, by which a copy of the directory is recognized (F-706).
+void warn_of_missing_birth(const Logger& logger, const storage::DataDirectory& directory, bool has_peers);
+
 }  // namespace quorate::host

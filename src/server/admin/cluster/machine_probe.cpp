@@ -13,6 +13,7 @@
 #include "base/text.hpp"
 #include "server/disk/upload_file.hpp"
 #include "server/process/process_facts.hpp"
+#include "storage/posix_disk.hpp"
 
 namespace quorate::server {
 namespace {
@@ -66,6 +67,7 @@ admin::MachineReport examine_machine(const std::string& data_directory, const st
   // Unlike the host name, the boot id is shared by a host's containers, and differs between copies of a virtual
   // machine.
   std::ifstream("/proc/sys/kernel/random/boot_id") >> report.kernel;
+  report.lacks_creation_times = storage::lacks_creation_times(data_directory);
   add_disk_report("dataDir", data_directory, report.disks);
   add_disk_report("dataLogDir", log_directory, report.disks);
   return report;
