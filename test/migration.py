@@ -20,6 +20,7 @@ from kazoo.client import KazooClient, KazooState
 from harness import cases, protocol, servers, waiting
 from harness.cases import check, same
 from harness.cluster import Cluster, role, synced
+from harness.full_disk import may_mount
 from harness.programs import Programs
 from harness.protocol import buffer, integer, long
 
@@ -59,6 +60,11 @@ def refuses_to_start(server, code, *phrases):
 
 def contents(folder):
     return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+def seals(*folders):
+    """The files by which Quorate keeps ZooKeeper from starting on what it has imported."""
+    return [path for folder in folders for path in folder.glob("version-2/log.*7ffffffffffffff*")]
 
 
 def derived_password(session):
@@ -121,6 +127,7 @@ def sample(options, name):
     run(options, "export", server.data, server.home / "out")
     (snapshot,) = (server.home / "out/version-2").iterdir()
     same(tree_digest(snapshot.read_bytes()), expected["treeDigest"], "the digest of an export")
+    same(seals(server.data), [], "the seal before the first start")
     server.start()
     last = int(expected["lastZxid"], 16)
     for session in (int(text, 16) for text in expected["sessions"]):
@@ -132,6 +139,9 @@ def sample(options, name):
     check(client.session.password != derived_password(client.session.id), "a new password can be derived")
     same(hashlib.sha256(json.dumps(listing(client)).encode()).hexdigest(), expected["listingSha256"], "the tree")
     check(client.create("/new").zxid >> 32 > last >> 32, "a zxid is not above ZooKeeper's epochs")
+    same(len(seals(server.data)), 2, "the files of the seal")
+    for path in seals(server.data):
+        path.unlink()
     same(contents(server.data / "version-2"), contents(options.samples / name / "version-2"), "ZooKeeper's files")
     server.destroy()
 
@@ -234,9 +244,14 @@ def majority(options):
     three.launch()
     logs(three, "--found is refused: another listed server has imported")
     same([role(member) for member in cluster], [None] * 4, "the roles without a majority")
+    same(seals(one.data, observer.data), [], "seals before anybody is served")
     write_copy(two, 7)
+    (two.data / "version-2/acceptedEpoch").rename(two.data / "version-2/acceptedEpoch.quorate")
+    (two.data / "version-2/acceptedEpoch").write_text("Sealed by Quorate at an operator's request")
+    says(imported(options, two, "--dry-run"), "warning: a live migration has sealed these files")
     two.launch()
     same([writes_at(member) for member in cluster], [7] * 4, "the writes at each server")
+    same([bool(seals(member.data)) for member in cluster], [True, True, False, True], "the seals")
     for copy, phrase in (({"clock": 1}, "not from the same ensemble"), ({"epoch": 2}, "ZooKeeper has run since")):
         three.kill()
         cluster.wipe(three)
@@ -268,6 +283,7 @@ def foreign(options):
     empty.launch()
     waiting.until(lambda: list(empty.data.glob("snapshots/*.snapshot")), 60, "the empty server has the data")
     check(not one.answers_handshakes() and not empty.answers_handshakes(), "a single voter's cluster serves clients")
+    same(seals(one.data, two.data, three.data), [], "seals before anybody is served")
     three.kill()
     three.wrapper = ()
     three.launch()
@@ -335,6 +351,162 @@ def round_trip(options):
     same(listing(resumed), before, "the tree after the round trip")
     for server in (second, zookeeper, first):
         server.destroy()
+
+
+def forget_quorate(server):
+    """Leaves only what was there before the import."""
+    for path in server.data.iterdir():
+        if path.name not in ("version-2", "myid"):
+            shutil.rmtree(path) if path.is_dir() else path.unlink()
+
+
+def sealed_files_alone(options):
+    """A server that has lost its own data does not go back to the imported files by itself."""
+    server = with_sample(options, "plain", {"importZooKeeperData": "true"}).start()
+    server.stop()
+    for path in seals(server.data):  # As release 0.6.0 leaves a directory, or a crash in the middle of sealing.
+        path.write_bytes(b"")
+    server.start().stop()
+    check(all(path.read_text().startswith("Sealed by Quorate") for path in seals(server.data)), "the seal is not whole")
+    forget_quorate(server)
+    refuses_to_start(server, UNUSABLE, "They are sealed", "import --replace")
+    says(run(options, "check-config", server.config_path, code=UNUSABLE), "They are sealed")
+    says(imported(options, server, code=1), "They are sealed")
+    says(imported(options, server, "--replace"), "warning: these files are sealed")
+    same(protocol.opened(server.start().port).exists("/acl").error, 0, "an imported znode")
+    server.destroy()
+
+
+def sealed_files_of_members(options):
+    """Members that have lost their own data resync from one that has it, and start no cluster from the old files."""
+    cluster = importing_cluster(options)
+    for member in cluster:
+        write_copy(member, 5)
+    one, two, three = cluster.start()
+    same(synced(one).create("/w6").error, 0, "a create")
+    three.kill()
+    forget_quorate(three)
+    same(writes_at(three.launch()), 6, "the writes at a member that has lost its data")
+    for member in cluster:
+        member.kill()
+        forget_quorate(member)
+    for member in (one.launch(), two.launch()):
+        logs(member, "server 1 does not count")
+        logs(member, "server 2 does not count")
+    same([role(one), role(two)], [None, None], "the roles")
+    cluster.destroy()
+
+
+def read_only_source(options):
+    server = with_sample(options, "plain")
+    source = server.data / "version-2"
+    subprocess.run(["mount", "--bind", "-o", "ro", source, source], check=True)
+    try:
+        says(imported(options, server, "--dry-run"), "warning: ZooKeeper's files cannot be sealed", "Read-only")
+        says(imported(options, server), "warning: ZooKeeper's files cannot be sealed")
+        same(protocol.opened(server.start().port).create("/since").error, 0, "a create")
+        logs(server, "ZooKeeper's files cannot be sealed")
+        server.stop()
+    finally:
+        subprocess.run(["umount", "-l", source], check=False)
+    check(seals(server.start().data), "the next start has not sealed the files")
+    server.destroy()
+
+
+def zookeeper_refuses(settings, data, phrase):
+    zookeeper = servers.ZooKeeper(settings, data)
+    zookeeper.JAR += ":/usr/share/java/slf4j-simple.jar"  # Without it, ZooKeeper logs nothing.
+    check(zookeeper.launch().process.wait(120) != 0, "ZooKeeper has exited with 0")
+    says(zookeeper.log_tail(200), phrase)
+    zookeeper.destroy()
+
+
+class InPlace:
+    """One machine on which ZooKeeper and Quorate take turns with the same directories."""
+
+    def __init__(self, options):
+        self.options, self.written = options, []
+        self.quorate = servers.tested(options, {**SETTINGS, "importZooKeeperData": "true"})
+        self.data, self.logs = self.quorate.data, self.quorate.home / "logs"
+        self.quorate.settings["dataLogDir"] = str(self.logs)
+        self.zookeeper = servers.ZooKeeper({**SETTINGS, "dataLogDir": str(self.logs)}, self.data, durable=True)
+
+    def serve(self, server):
+        """The server has every write, and takes one more."""
+        server.launch()
+        waiting.until(lambda: role(server), 120, f"{server.kind} serves", every=0.1)
+        client = protocol.opened(server.port)
+        found = sorted(f"/{name}" for name in client.children("/").body[0] if name != "zookeeper")
+        same(found, self.written, f"the writes at {server.kind}")
+        self.written += client.create("/w", b"", 2).body
+        server.kill()
+
+    def export(self):
+        """The steps of docs/back-to-zookeeper.md."""
+        out = self.quorate.home / "out"
+        run(self.options, "export", self.data, out, "--log-dir", self.logs)
+        for folder in (self.data, self.logs):
+            shutil.rmtree(folder / "version-2", ignore_errors=True)
+        (out / "version-2").rename(self.data / "version-2")
+
+    def unseal(self, *flags, code=0):
+        return run(self.options, "migrate", "unseal", "--config", self.quorate.config_path, *flags, code=code)
+
+    def destroy(self):
+        self.zookeeper.destroy()
+        self.quorate.destroy()
+
+
+def there_and_back_twice(options):
+    """No write is lost, and at each step the system whose data is out of date refuses to start."""
+    host = InPlace(options)
+    host.serve(host.zookeeper)
+    imported(options, host.quorate)
+    host.serve(host.zookeeper)  # An import alone leaves ZooKeeper's files as a way back.
+    for is_first in (True, False):
+        refuses_to_start(host.quorate, UNUSABLE, "has changed since it was imported")
+        imported(options, host.quorate, "--replace")
+        host.serve(host.quorate)
+        if is_first:  # The log's volume is missing.
+            zookeeper_refuses({"dataLogDir": "empty"}, host.data, "Snapshot directory has log files")
+        else:  # These are the only parts of the seal that the oldest releases of ZooKeeper notice.
+            for path in (*seals(host.data), *host.logs.glob("version-2/*.sealed-by-quorate")):
+                path.unlink()
+            zookeeper_refuses({"dataLogDir": host.logs}, host.data, "log.+7fffffffffffffff has invalid magic number")
+        host.export()
+        host.serve(host.zookeeper)
+    host.destroy()
+
+
+def lifted_seal(options):
+    host = InPlace(options)
+    host.serve(host.zookeeper)
+    host.serve(host.quorate)
+    subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", servers.ZooKeeper.JAR,
+                    "org.apache.zookeeper.server.PurgeTxnLog", host.logs, host.data, "-n", "3"], capture_output=True)
+    says(host.unseal(), "would lack all writes since the import", "nothing was changed")
+    host.quorate.start()
+    says(host.unseal("--yes", code=1), "Quorate is running")
+    host.quorate.stop()
+    same(len(seals(host.data, host.logs)), 4, "the files of the seal")
+    says(host.unseal("--yes"), "removed the seal")
+    says(host.unseal(), "is not sealed")
+    host.written.pop()
+    host.serve(host.zookeeper)
+    refuses_to_start(host.quorate, UNUSABLE, "has changed since it was imported")
+    host.destroy()
+
+
+def export_without_import(options):
+    """A server that began as Quorate does not return to its own data after ZooKeeper has run in its place."""
+    host = InPlace(options)
+    host.serve(host.quorate)
+    host.export()
+    host.serve(host.zookeeper)
+    refuses_to_start(host.quorate, UNUSABLE, "which was not imported", "import --replace")
+    imported(options, host.quorate, "--replace")
+    host.serve(host.quorate)
+    host.destroy()
 
 
 def write_until_closed(member, acknowledged):
@@ -430,6 +602,8 @@ def reconfigured(options):
     same([writes_at(leader), writes_at(follower)], [1, 1], "the writes")
     members = re.findall(rb"server\.(\d)", synced(leader).get("/zookeeper/config").body[0])
     same(set(map(int, members)), {leader.number, follower.number}, "the members")
+    leader.kill()
+    zookeeper_refuses(leader.settings, leader.data, "sealed-by-quorate has invalid magic number")
     cluster.destroy()
 
 
@@ -447,17 +621,23 @@ def main():
     options = servers.arguments(__doc__).parse_args()
     logging.getLogger("kazoo").setLevel(logging.ERROR)
     report = cases.Report(options.only)
+    has_mounts = may_mount()
     with servers.quick_disk() as options.samples:
         with tarfile.open(SAMPLES / "3.8-samples.tar.xz") as archive:
             archive.extractall(options.samples)
         for name in EXPECTED:
             report.run(f"files: sample {name}", sample, options, name)
-        for case in (life_cycle, interrupted, damage, first_format):
+        for case in (life_cycle, interrupted, damage, first_format, sealed_files_alone):
             report.run(f"files: {case.__name__}", case, options)
-        report.run("zookeeper: round_trip", round_trip, options)
+        if has_mounts:
+            report.run("files: read_only_source", read_only_source, options)
+        else:
+            report.not_tested("files: read_only_source", "it needs mounts, and so root")
+        for case in (round_trip, there_and_back_twice, lifted_seal, export_without_import):
+            report.run(f"zookeeper: {case.__name__}", case, options)
         for name, case in (("cluster: majority", majority), ("cluster: foreign", foreign),
-                           ("cluster: three_of_five", three_of_five), ("zookeeper: live", live),
-                           ("zookeeper: reconfigured", reconfigured)):
+                           ("cluster: three_of_five", three_of_five), ("cluster: sealed", sealed_files_of_members),
+                           ("zookeeper: live", live), ("zookeeper: reconfigured", reconfigured)):
             report.run(name, case, options, before_failure=lambda: options.cluster.log_tails())
     report.finish()
 

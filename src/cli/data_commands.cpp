@@ -445,7 +445,7 @@ void add_rescue(CLI::App& app, int& exit_code) {
 
 void add_import(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand(
-      "import", "Convert a stopped ZooKeeper server's data in place. ZooKeeper's files (version-2) are not modified");
+      "import", "Convert a stopped ZooKeeper server's data in place. ZooKeeper's files (version-2) are only read");
   auto options = std::make_shared<server::ImportOptions>();
   command->add_flag("--dry-run", options->is_dry_run, "Read and check the data, but write nothing");
   command->add_flag("--replace", options->replaces, "Move existing Quorate data to replaced-N and import again");

@@ -67,7 +67,7 @@ void add_migrate(CLI::App& app, int& exit_code) {
 
   add("abort", "Abort a switch that has not finished, so that ZooKeeper starts again", migration::run_abort);
   add("resync", "Discard the copy, and make a new one from a snapshot of ZooKeeper", migration::run_resync);
-  CLI::App* unseal = add("unseal", "Remove a seal by force, without asking Quorate. Without --yes, only show it",
+  CLI::App* unseal = add("unseal", "Remove the seal of a switch or an import by force. Without --yes, only show it",
                          migration::run_unseal, false);
   add_config(unseal);
   unseal->add_flag("--yes", options->is_confirmed, "Remove the seal");

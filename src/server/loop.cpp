@@ -98,7 +98,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
       fresh_reads_([this](std::uint64_t id, bool by_lease) {
         ask_barrier(http_front, {.id = id, .by_lease = by_lease});
         work_left_ = true;
-      }) {
+      }),
+      needs_seal_(needs_seal(config_, storage_.directory().disk())) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox can be added to a new poller");
   if (signals_ != nullptr) {
@@ -136,6 +137,9 @@ ExitCode Loop::run(LoopLink& link) {
     clients_.stop_accepting();
     cluster_.finish(net::monotonic_now());
     member_.finish();
+    if (!member_.disk_failure()) {
+      storage_.show_final_writes();
+    }
     // The next start would record these changes again, but restore --to, for example, may read the journal before then.
     if (const std::future<void> flushed = storage_.history().flush(); flushed.valid()) {
       flushed.wait_for(std::chrono::seconds(1));
@@ -152,6 +156,7 @@ bool Loop::begin_service() {
   if (!peers_ && !replay_log()) {
     return false;
   }
+  seal_import();
   clients_.start();
   if (!peers_) {
     announce_service();
@@ -198,6 +203,18 @@ void Loop::announce_service() {
     storage_.post([this] { end_forming(storage_.directory()); });
   }
   service_log_.announce();
+}
+
+// A voter seals before it serves clients itself, because it already acknowledges the writes of the leader's clients.
+// This waits for the disk, so that no such write comes first. It happens only once.
+void Loop::seal_import() {
+  if (!needs_seal_ || replica_.node().is_forming()) {
+    return;
+  }
+  if (!peers_ || replica_.node().is_serving() || raft::is_voter(replica_.core().configuration(), config_.node)) {
+    needs_seal_ = false;
+    seal_imported_files(config_);
+  }
 }
 
 LoopView Loop::view() {
@@ -415,6 +432,7 @@ void Loop::deliver(MonoTime /*until*/) {
 }
 
 void Loop::end_turn(MonoTime /*now*/) {
+  seal_import();
   work_left_ = (migration_ && migration_->turn(now_)) || work_left_;
   work_left_ = storage_.history().step() || work_left_;
   work_left_ = admin_.answer_words(now_) || work_left_;
@@ -435,6 +453,7 @@ void Loop::end_turn(MonoTime /*now*/) {
 void Loop::tick(MonoTime /*now*/) {
   clients_.door().tick();
   storage_.history().tick(now_);
+  storage_.show_last_write();
   config_.cluster.rows->set_journal_end(static_cast<std::uint64_t>(storage_.history().written_through()));
   if (peers_) {
     // If a reconfig may change members' addresses, the client port in /zookeeper/config overrides the one in the file.

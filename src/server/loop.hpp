@@ -55,6 +55,7 @@ class Loop final : private host::MemberApplication {
   [[nodiscard]] bool begin_service();
   [[nodiscard]] bool replay_log();
   void announce_service();
+  void seal_import();
   [[nodiscard]] LoopView view();
 
   // Waiting for events.
@@ -111,6 +112,7 @@ class Loop final : private host::MemberApplication {
   api::FreshReads fresh_reads_;
 
   const bool was_forming_ = replica_.node().is_forming();
+  bool needs_seal_;  // ZooKeeper could still start on the files that this server has imported.
   // The largest size of the tree since free memory was last returned to the system.
   std::size_t tree_bytes_peak_ = SIZE_MAX;
   bool work_left_ = false;  // The next loop iteration must not wait for events.

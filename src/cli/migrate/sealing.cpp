@@ -19,11 +19,14 @@
 #include "cli/migrate/commands.hpp"
 #include "cli/migrate/forwarder.hpp"
 #include "host/posix/true_random.hpp"
+#include "migrate/io/import_seal.hpp"
+#include "migrate/io/seal_files.hpp"
 #include "migrate/io/zookeeper_host.hpp"
 #include "net/clock.hpp"
 #include "server/config/config.hpp"
 #include "server/config/migration_config.hpp"
 #include "server/config/properties.hpp"
+#include "storage/posix_disk.hpp"
 
 namespace quorate::cli::migration {
 namespace {
@@ -240,6 +243,29 @@ int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint
   }
 }
 
+// Removes the seal of an import. Quorate's lock shows whether a server still runs on these directories.
+int unseal_import(const std::string& data_directory, const migrate::ImportSeal& seal, bool is_confirmed) {
+  say("sealed by Quorate, which has imported these files and has served clients since");
+  if (!is_confirmed) {
+    say("ZooKeeper would lack all writes since the import, and would hand out locks and sequence numbers again. "
+        "quorate export goes back with all writes.");
+    say("next: to accept the loss, stop all Quorate servers and add --yes; nothing was changed");
+    return 0;
+  }
+  storage::PosixDisk disk;
+  const std::string lock_path = data_directory + "/quorate.lock";
+  const auto lock = disk.exists(lock_path).value_or(false) ? disk.lock(lock_path) : nullptr;
+  if (!lock && lock.error().code == ErrorCode::busy) {
+    return fail("unseal", {.code = ErrorCode::busy,
+                           .message = "Quorate is running in " + data_directory + "; stop all of its servers first"});
+  }
+  if (const Result<void> removed = seal.remove(); !removed) {
+    return fail("unseal", removed.error());
+  }
+  say("removed the seal of the import");
+  return 0;
+}
+
 }  // namespace
 
 int run_seal(const Options& options) {
@@ -290,6 +316,23 @@ int run_seal(const Options& options) {
 }
 
 int run_unseal(const Options& options) {
+  const migrate::ServerDirectories named = directories_in(options.config);
+  const std::string data(trimmed(named.data));
+  if (const migrate::ImportSeal seal(data, std::string(trimmed(named.log))); !data.empty() && seal.is_present()) {
+    const int code = unseal_import(data, seal, options.is_confirmed);
+    if (code != 0 || !options.is_confirmed) {
+      return code;
+    }
+    // Files that a live migration has sealed can be imported too, and then have both seals.
+    if (const auto live = migrate::read_seal_files(data + "/version-2"); !live || !live->is_sealed) {
+      say("next: do the same on any other servers, and start ZooKeeper");
+      return 0;
+    }
+  } else if (::access((data + "/version-2").c_str(), X_OK) == 0 &&
+             ::access((data + "/version-2/acceptedEpoch").c_str(), F_OK) != 0) {
+    say("OK: this ZooKeeper server is not sealed");  // A standalone server has no other seal.
+    return 0;
+  }
   const Result<LocalServer> local = find_local_server(options);
   if (!local) {
     return fail("unseal", local.error());

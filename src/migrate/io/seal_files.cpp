@@ -39,17 +39,6 @@ bool holds_sentence(const std::string& path) {
   return read_part(path, 0, seal_opening.size()).value_or("") == seal_opening;
 }
 
-// Never follows a symbolic link, because ZooKeeper's user controls the directory and the sealer may run as root.
-Result<void> write_anew(const std::string& path, std::string_view text) {
-  (void)::unlink(path.c_str());
-  const net::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-  if (!file.is_open() || ::fchmod(file.number(), 0644) != 0 ||
-      ::write(file.number(), text.data(), text.size()) != std::ssize(text) || ::fsync(file.number()) != 0) {
-    return cannot("write", path);
-  }
-  return {};
-}
-
 Result<void> exchange_seal(const std::string& directory) {
   const std::string epoch = epoch_path(directory);
   if (::renameat2(AT_FDCWD, trace_path(directory).c_str(), AT_FDCWD, epoch.c_str(), RENAME_EXCHANGE) != 0) {
@@ -59,6 +48,17 @@ Result<void> exchange_seal(const std::string& directory) {
 }
 
 }  // namespace
+
+// Never follows a symbolic link, because ZooKeeper's user controls the directory and the sealer may run as root.
+Result<void> write_seal_file(const std::string& path, std::string_view text) {
+  (void)::unlink(path.c_str());
+  const net::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  if (!file.is_open() || ::fchmod(file.number(), 0644) != 0 ||
+      ::write(file.number(), text.data(), text.size()) != std::ssize(text) || ::fsync(file.number()) != 0) {
+    return cannot("write", path);
+  }
+  return {};
+}
 
 Result<VoterHost::SealState> read_seal_files(const std::string& directory) {
   const Result<std::string> text = read_whole(epoch_path(directory), sentence_bytes_max);
@@ -91,15 +91,15 @@ Result<void> seal_directory(const std::string& directory, const Seal& seal) {
       "{} {} of a migration: this ZooKeeper server must not start, because Quorate may have taken over "
       "its data. See quorate migrate status.\n",
       seal_opening, whose);
-  const Result<void> written = write_anew(trace_path(directory), sentence);
+  const Result<void> written = write_seal_file(trace_path(directory), sentence);
   return written ? exchange_seal(directory) : written;
 }
 
 Result<void> try_exchange(const std::string& directory) {
   const std::string first = trace_path(directory) + "-test1";
   const std::string second = trace_path(directory) + "-test2";
-  Result<void> outcome = write_anew(first, "1");
-  outcome = outcome ? write_anew(second, "2") : outcome;
+  Result<void> outcome = write_seal_file(first, "1");
+  outcome = outcome ? write_seal_file(second, "2") : outcome;
   if (outcome && ::renameat2(AT_FDCWD, first.c_str(), AT_FDCWD, second.c_str(), RENAME_EXCHANGE) != 0) {
     outcome = cannot("exchange two files (RENAME_EXCHANGE) in", directory);
     outcome.error().message += "; a seal needs that, so move dataDir to a local file system, or use quorate import";
@@ -138,7 +138,7 @@ Result<void> check_log_directory(const std::string& directory) {
 }
 
 Result<void> seal_log_directory(const std::string& directory) {
-  const Result<void> written = write_anew(log_seal_path(directory), "See quorate migrate status.\n");
+  const Result<void> written = write_seal_file(log_seal_path(directory), "See quorate migrate status.\n");
   return written ? storage::PosixDisk().sync_directory(directory) : written;
 }
 

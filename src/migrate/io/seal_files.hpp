@@ -5,6 +5,7 @@
 // acceptedEpoch and start.
 
 #include <string>
+#include <string_view>
 
 #include "migrate/live/sealer.hpp"
 
@@ -27,5 +28,8 @@ Result<void> remove_seal_trace(const std::string& directory);
 Result<void> check_log_directory(const std::string& directory);
 Result<void> seal_log_directory(const std::string& directory);
 Result<void> unseal_log_directory(const std::string& directory);
+
+// Replaces the file with one that holds `text`, and syncs it but not its directory. Everybody may read it. Errors: io.
+Result<void> write_seal_file(const std::string& path, std::string_view text);
 
 }  // namespace quorate::migrate

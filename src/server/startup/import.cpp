@@ -11,6 +11,7 @@
 #include "host/posix/true_random.hpp"
 #include "host/startup/open_data.hpp"
 #include "migrate/conversion.hpp"
+#include "migrate/io/import_seal.hpp"
 #include "migrate/source.hpp"
 #include "net/clock.hpp"
 #include "server/process/logging.hpp"
@@ -48,6 +49,28 @@ std::vector<NodeId> voter_ids(const Config& config) {
   return voters;
 }
 
+bool has_other_voters(const Config& config) {
+  return std::ranges::any_of(voter_ids(config), [&config](NodeId id) { return id != config.node; });
+}
+
+migrate::ImportSeal seal_of(const Config& config) {
+  const storage::Paths paths = paths_of(config);
+  return {paths.data, paths.log};
+}
+
+// Returns an error if ZooKeeper has run in a directory of Quorate's that has no import, as it does after an export.
+std::optional<Error> refuse_foreign_run(const Config& config) {
+  const auto logs = migrate::list_files(paths_of(config).log + "/version-2", "log.");
+  if (!logs || logs->empty() || seal_of(config).is_present()) {
+    return std::nullopt;
+  }
+  return Error{ErrorCode::refused,
+               fmt::format("{} holds Quorate's data, but also ZooKeeper's log {}, which was not imported and may have "
+                           "newer writes. To start from ZooKeeper's data, run quorate import --replace; to keep "
+                           "Quorate's data instead, move version-2 away",
+                           config.data_directory, logs->back().path)};
+}
+
 // An empty version-2 does not count, because provisioning tools create one. A directory that cannot be listed is
 // assumed to hold data.
 bool holds_zookeepers_data(storage::Disk& disk, const std::string& directory) {
@@ -56,7 +79,7 @@ bool holds_zookeepers_data(storage::Disk& disk, const std::string& directory) {
   }
   const Result<std::vector<std::string>> names = disk.list(directory);
   return !names || std::ranges::any_of(*names, [](const std::string& name) {
-    return name.starts_with("snapshot.") || name.starts_with("log.");
+    return name.starts_with("snapshot.") || (name.starts_with("log.") && !migrate::ImportSeal::is_seal_name(name));
   });
 }
 
@@ -266,21 +289,40 @@ class Importer {
            (!options_.trusts_ensemble || former.copy.marks.empty()) && !refuse_import_state(config_, disk_);
   }
 
+  // Returns whether the files are sealed, and so lack the writes since an earlier import. A member of a cluster may
+  // import them nevertheless, because its copy then does not count, and it resyncs from the others.
+  Result<bool> check_seal() {
+    if (options_.replaces || has_identity(config_, disk_) || !seal_of(config_).is_present()) {
+      return false;
+    }
+    if (has_other_voters(config_)) {
+      return true;
+    }
+    return failure(
+        ErrorCode::refused,
+        fmt::format("{} holds only ZooKeeper's files from before an earlier import. They are sealed, because "
+                    "Quorate has served clients since. Check dataDir, or restore Quorate's data from a "
+                    "backup. To accept the loss of all writes since that import, run quorate import --replace",
+                    config_.data_directory));
+  }
+
   Result<void> load() {
-    const bool has_other_voters =
-        std::ranges::any_of(voter_ids(config_), [this](NodeId id) { return id != config_.node; });
     Result<migrate::Loaded> loaded = migrate::load(source_.files, {.secret = host::true_random(),
                                                                    .bytes_max = usable_memory(),
                                                                    .accepts_loss = options_.accepts_loss,
                                                                    .ignores_digest = options_.ignores_digest,
                                                                    .trusts_empty = config_.trusts_empty_snapshot,
                                                                    .has_353_ttls = config_.has_353_ttls,
-                                                                   .accepts_partial = has_other_voters,
+                                                                   .accepts_partial = has_other_voters(config_),
                                                                    .trusts_logs = options_.trusts_logs,
                                                                    .is_of_ensemble = source_.current_epoch.has_value(),
                                                                    .progress = options_.progress});
     if (!loaded) {
       return std::unexpected(loaded.error());
+    }
+    const Result<bool> is_superseded = check_seal();
+    if (!is_superseded) {
+      return std::unexpected(is_superseded.error());
     }
     loaded_ = std::move(*loaded);
     record_.copy = {.server = config_.node,
@@ -290,7 +332,7 @@ class Importer {
                     .voters = voter_ids(config_),
                     .recorded_voters = {},
                     .marks = {},
-                    .has_loss = loaded_.has_loss,
+                    .has_loss = loaded_.has_loss || *is_superseded,
                     .is_partial = loaded_.is_partial,
                     .groups = config_.cluster.groups};
     if (!options_.trusts_ensemble) {
@@ -353,7 +395,10 @@ std::optional<Error> refuse_record(const Config& config, storage::Disk& disk, co
     return refusal("was imported with another myid or other server lines: restore them, or run quorate import again");
   }
   if (!*is_staged && (!record.decree.chosen || (config.cluster.is_alone() && !has_identity(config, disk)))) {
-    return refusal("has lost the data that was imported into it: run quorate import --replace");
+    return refusal(seal_of(config).is_present()
+                       ? "has lost the data that was imported into it, and the writes since: restore a backup, or "
+                         "accept their loss with quorate import --replace"
+                       : "has lost the data that was imported into it: run quorate import --replace");
   }
   return std::nullopt;
 }
@@ -395,7 +440,7 @@ std::optional<Error> refuse_import_state(const Config& config, storage::Disk& di
     return refusal ? refusal : refuse_missing_logs(config, disk);
   }
   if (!disk.exists(config.data_directory + "/" + migrate::record_name).value_or(false)) {
-    return std::nullopt;  // If the directory is unreadable, opening it reports that later.
+    return refuse_foreign_run(config);  // If the directory is unreadable, opening it reports that later.
   }
   const auto record = migrate::read_record(disk, config.data_directory);
   if (!record) {
@@ -406,6 +451,24 @@ std::optional<Error> refuse_import_state(const Config& config, storage::Disk& di
 
 Result<bool> is_import_staged(const Config& config, storage::Disk& disk) {
   return disk.exists(config.data_directory + staging_name + imported_snapshot);
+}
+
+bool needs_seal(const Config& config, storage::Disk& disk) {
+  const storage::Paths paths = paths_of(config);
+  return disk.exists(paths.data + "/" + migrate::record_name).value_or(false) &&
+         (holds_zookeepers_data(disk, paths.data + "/version-2") ||
+          holds_zookeepers_data(disk, paths.log + "/version-2")) &&
+         !seal_of(config).is_complete();
+}
+
+void seal_imported_files(const Config& config) {
+  if (const Result<void> sealed = seal_of(config).add(); !sealed) {
+    log_warning(describe_failed_seal(sealed.error()));
+    return;
+  }
+  log_info(
+      "import: ZooKeeper's files in version-2 are now sealed, because they are out of date from here on. The way back "
+      "is quorate export");
 }
 
 Result<storage::DataDirectory> open_for_import(const Config& config, storage::Disk& disk,

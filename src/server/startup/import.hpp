@@ -44,6 +44,11 @@ Result<std::string> import_zookeeper_data(const Config& config, storage::Disk& d
 // Whether an imported snapshot is still in the staging directory.
 Result<bool> is_import_staged(const Config& config, storage::Disk& disk);
 
+// Whether the directory has imported ZooKeeper's files, and these are still there and not sealed.
+[[nodiscard]] bool needs_seal(const Config& config, storage::Disk& disk);
+// Keeps ZooKeeper from starting on the imported files. A failure is logged, and the next start tries again.
+void seal_imported_files(const Config& config);
+
 // Opens or creates the data directory of a staged import, and calls begin_start() on it.
 Result<storage::DataDirectory> open_for_import(const Config& config, storage::Disk& disk,
                                                const migrate::ImportRecord& record);

@@ -8,6 +8,8 @@
 
 #include "formats/quorum_groups.hpp"
 #include "migrate/conversion.hpp"
+#include "migrate/io/import_seal.hpp"
+#include "server/startup/stored_state.hpp"
 #include "tree/state.hpp"
 
 namespace quorate::server {
@@ -99,7 +101,34 @@ void warn_of_voters(const migrate::Source& source, const migrate::Copy& copy, st
   }
 }
 
+void warn_of_seal(const Config& config, const migrate::Copy& copy, std::vector<std::string>& warnings) {
+  const storage::Paths paths = paths_of(config);
+  const migrate::ImportSeal seal(paths.data, paths.log);
+  const std::string epoch_path = paths.data + "/version-2/acceptedEpoch";
+  if (migrate::read_part(epoch_path, 0, migrate::seal_opening.size()).value_or("") == migrate::seal_opening) {
+    warnings.emplace_back(
+        "a live migration has sealed these files. If Quorate took over then, they lack all writes since");
+  }
+  if (seal.is_present()) {
+    warnings.push_back(fmt::format(
+        "these files are sealed, because Quorate has served clients since an earlier import. They lack all writes "
+        "since then{}",
+        copy.has_loss ? ", so this server's copy does not count. If no server has newer data, restore a backup, or "
+                        "accept the loss with quorate import --replace on each server"
+                      : ""));
+  } else if (const Result<void> writable = seal.check_writable(); !writable) {
+    warnings.push_back(describe_failed_seal(writable.error()));
+  }
+}
+
 }  // namespace
+
+std::string describe_failed_seal(const Error& error) {
+  return fmt::format(
+      "ZooKeeper's files cannot be sealed ({}). Once Quorate serves clients, nothing keeps ZooKeeper from starting on "
+      "them and serving old data. Let the server write to version-2, or then move version-2 away and disable ZooKeeper",
+      error.message);
+}
 
 ImportReport report_import(const Config& config, const migrate::Source& source, const migrate::Loaded& loaded,
                            const migrate::Copy& copy) {
@@ -107,6 +136,7 @@ ImportReport report_import(const Config& config, const migrate::Source& source, 
   ImportReport report{.summary = {}, .warnings = loaded.warnings};
   warn_of_settings(config, *loaded.tree, census, report.warnings);
   warn_of_voters(source, copy, report.warnings);
+  warn_of_seal(config, copy, report.warnings);
   const char* digest = loaded.digest == migrate::DigestCheck::matches   ? "matches ZooKeeper's"
                        : loaded.digest == migrate::DigestCheck::differs ? "DIFFERS from ZooKeeper's"
                        : loaded.is_partial ? "not checked, the logs end before the snapshot"

@@ -22,4 +22,7 @@ struct ImportReport {
 // Returns one line that tells the operator what to do after the import.
 [[nodiscard]] std::string describe_next_step(const migrate::Copy& copy);
 
+// Returns the warning that ZooKeeper's files cannot be sealed because of `error`.
+[[nodiscard]] std::string describe_failed_seal(const Error& error);
+
 }  // namespace quorate::server
