@@ -21,7 +21,7 @@ strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-1
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java libjackson2-databind-java
   curl wget libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
   iproute2 python3-yaml python3-jsonschema openapi-specification valgrind librocksdb-dev
-  python3-pytest junit5 dpkg-dev lintian mount systemd zsh chromium)
+  rsync python3-pytest junit5 dpkg-dev lintian mount systemd zsh chromium)
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
   strict_packages+=(clickhouse-server)  # test/keeper_move.py is written for Debian 12's, which is 18.16.
 fi
