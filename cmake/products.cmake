@@ -27,5 +27,5 @@ set(lab_components ${common_components} base_checksum base_long_checksum
   sim_kernel sim_history lab_framework lab_protocols server_version cli_common cli_lab)
 
 # The whole binary, as it is released.
-set(quorate_components ${service_components} ${lab_components} sim_cluster sim_zookeeper sim_routine sim_programs
+set(quorate_components ${service_components} ${lab_components} sim_cluster sim_zookeeper sim_http sim_routine sim_programs
   lab_migration cli_sim)

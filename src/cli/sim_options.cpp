@@ -64,7 +64,7 @@ void add_plan_options(CLI::App& command, SimOptions& options, CLI::Option* seed)
           "What the simulated servers run\n"
           "registers: the Raft core with a few registers\n"
           "replica: the data tree and its sessions, with ZooKeeper protocol clients\n"
-          "recipes: the same servers, with the C++ client library and its recipes\n"
+          "recipes: the same servers, with the C++ library's recipes, and with contenders for locks over HTTP\n"
           "history: the same servers with their journals, and clients that read, follow and undo\n"
           "migration: a cluster that follows Zab and takes over from it; ignores the profile\n"
           "recovery: an operator who obeys quorate doctor; the seed alone chooses the incident\n"

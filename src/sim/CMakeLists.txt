@@ -1,5 +1,5 @@
 quorate_module(sim UNFUZZED
-  USES base raft paxos node tree formats wire history replica storage net host journal recovery client subtree)
+  USES base raft paxos node tree formats wire history replica storage net host journal recovery client subtree api)
 
 # The scheduler and the trace of a message, which the lab uses too.
 quorate_component(sim_kernel FILES kernel/scheduler.cpp cluster/message_fields.cpp)
@@ -8,6 +8,7 @@ quorate_component(sim_search FILES search)  # Only the tests and the program `ex
 # A cluster of any application, with its disks, faults and checkers.
 quorate_component(sim_cluster PRELUDE member FILES kernel plan checkers damage cluster nemesis liveness world.cpp)
 quorate_component(sim_zookeeper PRELUDE member FILES zookeeper access recipes)
+quorate_component(sim_http COLD PRELUDE member FILES http)
 quorate_component(sim_routine PRELUDE member FILES routine)
 quorate_component(sim_programs PRELUDE member)
 

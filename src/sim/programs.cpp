@@ -6,9 +6,9 @@
 
 #include "sim/access/access_workload.hpp"
 #include "sim/bootstrap/founding_program.hpp"
+#include "sim/http/http_workload.hpp"
 #include "sim/incidents/recovery_program.hpp"
 #include "sim/journal/history_workload.hpp"
-#include "sim/recipes/recipe_workload.hpp"
 #include "sim/registers/register_workload.hpp"
 #include "sim/routine/routine_workload.hpp"
 #include "sim/world.hpp"
@@ -25,7 +25,7 @@ std::unique_ptr<Workload> make_program(const Plan& plan, const Surroundings& aro
     return std::make_unique<ReplicaWorkload>(around, plan.seed);
   }
   if (plan.program == ProgramKind::recipes) {
-    return std::make_unique<RecipeWorkload>(around, plan.seed);
+    return make_http_workload(around, plan.seed);
   }
   if (plan.program == ProgramKind::history) {
     return std::make_unique<HistoryWorkload>(around, plan.seed);

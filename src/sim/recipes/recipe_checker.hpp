@@ -58,6 +58,7 @@ class RecipeChecker {
   RightId granted(Right right);
   // Records and checks a holder's new deadline. `seen` is the newest zxid that the client has seen.
   void moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at, std::int64_t seen);
+  void extended(RightId id, MonoTime end_at) { rights_.at(id).end_at = end_at; }
   // Records that the client has crashed, or was told that it lost the resource. The Right now ends at its deadline.
   void stops(RightId id) { rights_.at(id).is_unaware = nullptr; }
   void released(RightId id) { rights_.erase(id); }

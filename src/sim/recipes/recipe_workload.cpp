@@ -1,5 +1,6 @@
 #include "sim/recipes/recipe_workload.hpp"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <utility>
@@ -29,7 +30,11 @@ RecipeWorkload::RecipeWorkload(const Surroundings& around, std::uint64_t seed)
       checker_(around, chronicle_),
       // A draw here would change the runs that ./check repeats by their seeds.
       stage_{.around = around, .checker = checker_, .delays_retries = seed % 4 == 1} {
-  around_.judges.tell_of_commits([this](const raft::Entry& entry) { checker_.committed(chronicle_.committed(entry)); });
+  around_.judges.tell_of_commits([this](const raft::Entry& entry) {
+    const Written& written = chronicle_.committed(entry);
+    checker_.committed(written);
+    on_commit(written);
+  });
   list_role_goals(stage_.goals);
   stage_.goals.insert({{crashes_goal, 0}, {pauses_goal, 0}, {silences_goal, 0}});
 }
@@ -69,6 +74,10 @@ void RecipeWorkload::begin() {
     }
   }
   supervise();
+}
+
+bool RecipeWorkload::has_role(RoleKind kind) const {
+  return std::ranges::any_of(machines_, [kind](const auto& machine) { return machine->kind == kind; });
 }
 
 void RecipeWorkload::add_machines(std::initializer_list<RoleKind> kinds) {

@@ -19,7 +19,7 @@
 
 namespace quorate::sim {
 
-class RecipeWorkload final : public Workload {
+class RecipeWorkload : public Workload {
  public:
   RecipeWorkload(const Surroundings& around, std::uint64_t seed);
   ~RecipeWorkload() override;
@@ -36,6 +36,14 @@ class RecipeWorkload final : public Workload {
   [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * around_.knobs.loop_lag_us; }
   void judge() override {}  // All checks are made during the run.
   void add_to(Report& report) const override;
+
+ protected:
+  // Called for each log entry when that entry is committed.
+  virtual void on_commit(const Written& /*written*/) {}
+  [[nodiscard]] Chronicle& chronicle() { return chronicle_; }
+  [[nodiscard]] RecipeChecker& checker() { return checker_; }
+  [[nodiscard]] const std::vector<ReplicaServer*>& servers() const { return servers_; }
+  [[nodiscard]] bool has_role(RoleKind kind) const;  // Call it after begin().
 
  private:
   struct Machine;

@@ -248,7 +248,7 @@ void Chronicle::check_level(Written& written) {
 }
 
 // Checks that a session's writes are executed in order and only once (I-202, I-205). Comparing xids is enough, because
-// the simulated clients keep counting them up across reconnects.
+// each client keeps counting them up across its reconnects.
 void Chronicle::judge_order(const wire::Command& command) {
   std::int32_t& newest = newest_xid_[raw(command.session)];
   if (judges_.checks("I-202") && judges_.checks("I-205") && command.xid <= newest) {
@@ -320,6 +320,9 @@ void Chronicle::resume(const wire::Command& command, Written& written) {
   session->second.timeout_ms = wanted.timeout_ms;
   session->second.owner = command.stream.server;
   ++session->second.generation;
+  if (relayed_.contains(command.session)) {
+    newest_xid_.erase(raw(command.session));
+  }
 }
 
 // a session expiry takes effect only if the leader decided on it in the same term in which it was logged, and

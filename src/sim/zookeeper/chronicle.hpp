@@ -84,6 +84,8 @@ class Chronicle {
 
   // Must be called once for every committed entry, in log order.
   const Written& committed(const raft::Entry& entry);
+  // Says that a new client takes over this session with each resume, as the links of the HTTP gateway do (W-203).
+  void restart_xids_on_resume(SessionId session) { relayed_.insert(session); }
   [[nodiscard]] const MembersModel& members() const { return members_; }
   [[nodiscard]] const tree::testing::TreeModel& tree() const { return tree_; }
 
@@ -149,6 +151,7 @@ class Chronicle {
   std::vector<Written> written_;                              // The result of each entry, by log index.
   std::set<std::pair<std::int64_t, std::int32_t>> requests_;  // The session and xid of every request in the log.
   std::map<std::int64_t, std::int32_t> newest_xid_;           // The xid of each session's last executed write.
+  std::set<SessionId> relayed_;                               // The sessions whose xids start again with each resume.
   std::uint64_t outlived_ = 0;
   std::uint32_t level_ = 0;
   tree::ApplyContext context_;

@@ -15,6 +15,7 @@ namespace {
 constexpr std::int64_t container_check_ms = 1'000;
 // Used to encode the loop's number in the id of a read index request: `barrier id * loops_max + loop`.
 constexpr std::uint64_t loops_max = 16;
+constexpr std::uint64_t main_loop_number = loops_max - 1;
 
 }  // namespace
 
@@ -144,6 +145,10 @@ void ReplicaProcess::take(std::size_t loop, const replica::FrontOutput& output, 
   counters_.reads_by_lease += replica_->core().reads_by_lease() - by_lease;
 }
 
+void ReplicaProcess::ask_barrier(std::uint64_t id, bool by_lease, MonoTime now) {
+  replica_->node().read_index(id * loops_max + main_loop_number, now, by_lease);
+}
+
 void ReplicaProcess::answer_reads(const node::Output& output) {
   if (replica_->is_complete() && !loops_.front().mail.is_tree_complete) {
     // apply() is what tells the client loops that a repair has completed the tree. Call it even with no entry to apply.
@@ -151,6 +156,10 @@ void ReplicaProcess::answer_reads(const node::Output& output) {
   }
   const auto end = [this](std::uint64_t id, bool has_passed) {
     const std::size_t loop = id % loops_max;
+    if (loop == main_loop_number) {
+      on_barrier_(id / loops_max, has_passed);
+      return;
+    }
     loops_[loop].news.barriers.push_back({.id = id / loops_max, .has_passed = has_passed});
     if (has_passed) {  // A refusal needs no wake-up, because the loop retries at its next regular one.
       has_mail_(loop);

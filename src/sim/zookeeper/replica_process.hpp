@@ -54,6 +54,13 @@ class ReplicaProcess {
   void apply();
   void answer_reads(const node::Output& output);
 
+  // Asks for a read barrier on behalf of the main loop. Its outcome goes to the function of tell_of_barriers().
+  void ask_barrier(std::uint64_t id, bool by_lease, MonoTime now);
+  void tell_of_barriers(std::function<void(std::uint64_t id, bool has_passed)> on_end) {
+    on_barrier_ = std::move(on_end);
+  }
+  [[nodiscard]] replica::CapBudgets& cap_budgets() { return cap_budgets_; }
+
  private:
   [[nodiscard]] replica::Restored with_loaded_tree(node::StoredLog stored);
   void judge_stream(Index index) const;
@@ -64,6 +71,7 @@ class ReplicaProcess {
   Counters& counters_;
   HistoryHost* history_;
   std::function<void(std::size_t loop)> has_mail_;
+  std::function<void(std::uint64_t id, bool has_passed)> on_barrier_;
   tree::Tree loaded_;  // The tree that was last loaded through sink().
   std::optional<replica::Replica> replica_;
   replica::CapBudgets cap_budgets_;

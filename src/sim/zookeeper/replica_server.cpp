@@ -93,6 +93,9 @@ void ReplicaServer::after_installation() {
 
 // If only the process ends, the kernel closes its connections. After a power failure the clients are not notified.
 void ReplicaServer::ended(bool power) {
+  if (on_end_) {
+    on_end_();
+  }
   if (membership_) {  // `membership_` is empty after a failed start, which leaves no replica to query.
     read_floor_.on_end(zookeeper_->replica().tree().last_zxid());
   }
@@ -215,6 +218,7 @@ void ReplicaServer::answer(std::size_t number) {
       front.sent(action.connection, bytes.size());
     }
     if (action.close) {
+      connection->client->closing(connection->id, action.abort ? replica::CloseReason::none : action.reason);
       hang_up_on(*connection);
       front.closed(action.connection);
       std::erase_if(connections_, [id = connection->id](const Connection& each) { return each.id == id; });
@@ -235,7 +239,7 @@ ReplicaServer::Connection* ReplicaServer::find(std::size_t loop, replica::Connec
   return at == connections_.end() ? nullptr : &*at;
 }
 
-ConnectionId ReplicaServer::connect(ClientEnd& client) {
+ConnectionId ReplicaServer::connect(ClientEnd& client, std::vector<replica::VerifiedIdentity> identities) {
   if (!is_serving() || is_crowded() || (around().judges.is_retired() && !client.outlives_loss())) {
     return ConnectionId{};
   }
@@ -243,7 +247,8 @@ ConnectionId ReplicaServer::connect(ClientEnd& client) {
   connections_.push_back(Connection{.id = ConnectionId{last_connection_},
                                     .client = &client,
                                     .loop = static_cast<std::size_t>(chance_.below(loops_.size())),
-                                    .ref = {}});
+                                    .ref = {},
+                                    .identities = std::move(identities)});
   return ConnectionId{last_connection_};
 }
 
@@ -286,6 +291,9 @@ void ReplicaServer::arrive(ConnectionId id) {
   replica::Front& front = zookeeper_->loops()[connection->loop].front;
   if (!std::exchange(connection->is_accepted, true)) {
     connection->ref = front.open("10.0.0.1", 5000, now());
+    for (const replica::VerifiedIdentity& identity : connection->identities) {
+      (void)front.add_identity(connection->ref, identity);  // On failure, the front closes the connection.
+    }
   }
   if (arrival.is_end) {
     front.closed(connection->ref);

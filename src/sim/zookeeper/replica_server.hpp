@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,8 @@ class ClientEnd {
   virtual ~ClientEnd() = default;
   virtual void receive(ConnectionId connection, ByteView bytes) = 0;
   virtual void hung_up(ConnectionId connection) = 0;
+  // Tells why the server closes the connection after its last reply. Only a client in the same process can learn that.
+  virtual void closing(ConnectionId /*connection*/, replica::CloseReason /*reason*/) {}
   // Returns whether this client may still connect during a LossTrial, which replaces the cluster after data loss. Most
   // clients may not, because they check their replies against the old cluster's log.
   [[nodiscard]] virtual bool outlives_loss() const { return false; }
@@ -47,10 +50,17 @@ class ReplicaServer final : public Server {
   [[nodiscard]] HistoryHost& history() const { return *history_; }  // Requires keeps_history().
 
   // ---- The clients' interface. Data arrives after a delay and in order, or not at all.
-  // Returns 0 if the connection is refused. `client` must outlive the run.
-  ConnectionId connect(ClientEnd& client);
+  // Returns 0 if the connection is refused. `client` must outlive the run. It begins with `identities`.
+  ConnectionId connect(ClientEnd& client, std::vector<replica::VerifiedIdentity> identities = {});
   void send(ConnectionId connection, std::string bytes);
   void hang_up(ConnectionId connection);
+
+  // ---- For other code in the server's process, such as the HTTP API.
+  [[nodiscard]] ReplicaProcess& process() { return *zookeeper_; }  // Requires is_serving().
+  [[nodiscard]] MonoTime local_time() const { return now(); }
+  // Runs `call` after the delay and after any pause, unless the process has ended by then.
+  void run_later(std::int64_t microseconds, const std::function<void()>& call) { later(microseconds, call); }
+  void tell_of_ends(std::function<void()> on_end) { on_end_ = std::move(on_end); }
 
   // The number of requests, and of new sessions, that a rate limit has delayed. Both are summed over all restarts.
   [[nodiscard]] std::uint64_t delayed_requests() const { return delayed_requests_; }
@@ -75,6 +85,7 @@ class ReplicaServer final : public Server {
     ClientEnd* client = nullptr;
     std::size_t loop = 0;
     replica::ConnectionRef ref;
+    std::vector<replica::VerifiedIdentity> identities = {};
     bool is_accepted = false;
     MonoTime newest_in{};  // When the latest bytes will reach the server. `newest_out` is the same for the client.
     MonoTime newest_out{};
@@ -128,6 +139,7 @@ class ReplicaServer final : public Server {
   Prng chance_;
   HistoryHost* history_ = nullptr;
   TimeChecker* time_checker_ = nullptr;
+  std::function<void()> on_end_;
   std::optional<ReplicaProcess> zookeeper_;      // Exists while the process is running.
   std::optional<MembershipChecker> membership_;  // Exists once the process has started successfully.
   ReadFloor read_floor_;
