@@ -293,6 +293,25 @@ def order_and_repeats(options):
         up.post("session/keepalive", session=a["session"], error="NoSession")
 
 
+def a_long_queue(options):
+    """W-301, W-304"""
+    with Fixture(options, count=1) as up:
+        crowd, (a, b) = up.client(), ({"session": up.session(), "path": "/l"} for _ in range(2))
+        crowd.create("/l")
+        for number in range(201):
+            crowd.create(f"/l/{number:010}")
+        check("key" not in up.post("lock/acquire", error="Locked", wait_ms=0, **b), "a place without a wait")
+        places = {up.post("lock/acquire", error="Locked", wait_ms=1, **a)["key"] for _ in range(2)}
+        last = POOL.submit(up.post, "lock/acquire", **b)
+        waiting.until(lambda: read(up, "children?path=/l")["total"] == 205, 30, "both have one place")
+        for number in range(201):
+            crowd.delete(f"/l/{number:010}")
+        same({up.post("lock/acquire", **a)["key"]}, places, "the key")
+        check(not last.done(), "two holders")
+        up.post("session/close", session=a["session"])
+        last.result(25)
+
+
 def deleted_keys(options):
     with Fixture(options, count=1) as up:
         a, b = ({"session": up.session(), "path": "/l", "identifier": name} for name in "ab")
@@ -378,6 +397,6 @@ if __name__ == "__main__":
     for case in (the_manual, transactions, races_for_a_czxid, sessions, one_session_at_all_servers, order_and_repeats,
                  deleted_keys, a_cap_delays_only_its_subtree, waiters_are_bounded, logins_and_bad_input,
                  waiting_writes_nothing, keepalives_pass_caps_and_failed_logins, locks_inherit_their_acl, absence,
-                 mirror_history_and_traffic, a_login_lasts_as_long_as_its_session):
+                 mirror_history_and_traffic, a_long_queue, a_login_lasts_as_long_as_its_session):
         report.run(case.__name__.replace("_", " "), case, given)
     report.finish()

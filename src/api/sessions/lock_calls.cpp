@@ -47,6 +47,7 @@ JsonWriter kept_place(const std::string& key) {
 GatewayCall::Next AcquireCall::take_standing(const Standing& standing) {
   acl_ = request().parameter("acl") == "parent" ? standing.acl : chosen_acl(request());
   has_had_place_ = has_had_place_ || !standing.key.empty();
+  is_queue_long_ = standing.is_queue_long;
   if (standing.state != Standing::State::waiting || (has_joined_ && request().integer("wait_ms") == 0)) {
     return Next::use_link;
   }
@@ -82,6 +83,9 @@ void AcquireCall::start(client::Session& session, const std::function<void()>& /
   ticket_ = lasting_ticket(
       session, path_,
       request().parameter("identifier").value_or(request().caller().user() + "@" + request().caller().ip));
+  if (is_queue_long_) {
+    ticket_->expect_long_queue();
+  }
   ticket_->adopt([this](const zk::Result<bool>& has_place) {
     if (has_place) {
       on_adopted(*has_place);
@@ -174,6 +178,10 @@ void AcquireCall::grant() {
 
 // Only the first znode is read, because a thousand waiters may time out together.
 void AcquireCall::report_holder() {
+  if (is_queue_long_) {
+    refuse_as_held("another client", key());
+    return;
+  }
   const auto answer = [this](const zk::Result<zk::Data>& holder) {
     refuse_as_held(holder ? holder_text(holder->bytes, holder->stat.ephemeral_owner) : "another client", key());
   };

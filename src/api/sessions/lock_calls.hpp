@@ -47,7 +47,8 @@ class AcquireCall final : public GatewayCall {
   FeedWaiters& waiters_;
   FeedWaiters::Token admission_;
   bool has_slot_;
-  zk::Result<zk::Acl> acl_;  // That of a new place, and of the missing znodes above it.
+  zk::Result<zk::Acl> acl_;     // That of a new place, and of the missing znodes above it.
+  bool is_queue_long_ = false;  // If thousands of joining requests listed it, they would delay all keep-alives.
   bool has_had_place_ = false;
   bool has_joined_ = false;  // This call has asked for a new place.
   // These exist between start() and stop().

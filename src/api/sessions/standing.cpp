@@ -70,14 +70,19 @@ zk::Result<zk::Acl> inherited_lock_acl(const tree::Tree& tree, const Caller& cal
 
 Standing standing_in_queue(const tree::Tree& tree, const StandingQuery& query) {
   Standing standing{.state = Standing::State::needs_link, .key = place_of(tree, query)};
-  if (standing.key.empty()) {
-    standing.acl = inherited_lock_acl(tree, query.caller, query.lock);
-    return standing;
-  }
   const auto readable = [&](const std::string& path) {
     const std::optional<tree::ZnodeView> znode = tree.find(path);
     return znode && query.caller.may(tree, path, znode->acl, tree::permission::read) ? znode : std::nullopt;
   };
+  if (standing.key.empty()) {
+    constexpr std::int32_t short_queue_znodes_max = 200;
+    standing.acl = inherited_lock_acl(tree, query.caller, query.lock);
+    const std::string last_place = child_path(query.lock, std::string(wire::sequence_digits, '9'));
+    standing.is_queue_long =
+        readable(query.lock).value_or(tree::ZnodeView{}).stat.num_children > short_queue_znodes_max &&
+        !contender_ahead(tree, last_place, /*wants_first=*/false).empty();
+    return standing;
+  }
   const std::string ahead = contender_ahead(tree, standing.key, query.names_holder);
   if (ahead.empty() || !readable(query.lock)) {
     return standing;

@@ -32,10 +32,11 @@ struct Standing {
   };
   State state = State::unknown;
   std::int32_t timeout_ms = 0;
-  MonoTime renewed_at{};      // The leader has heard from the session since then.
-  std::string key{};          // The session's place in the queue, if it has one.
-  std::string holder{};       // In words, if the query has asked for it.
-  zk::Result<zk::Acl> acl{};  // What a new znode of the lock would inherit. It is read only if there is no place.
+  MonoTime renewed_at{};       // The leader has heard from the session since then.
+  std::string key{};           // The session's place in the queue, if it has one.
+  std::string holder{};        // In words, if the query has asked for it.
+  zk::Result<zk::Acl> acl{};   // What a new znode of the lock would inherit. It is read only if there is no place.
+  bool is_queue_long = false;  // The session would join a queue that it may read, and that is costly to list.
 };
 
 // Keeps the session alive, and calls `done` on the main loop after a read barrier.

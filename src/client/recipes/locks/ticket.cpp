@@ -121,6 +121,20 @@ void Ticket::withdraw(zk::Callback<void> done) {
 void Ticket::adopt(zk::Callback<bool> done) {
   is_adopted_ = true;
   session_id_ = scope_.session().id();
+  if (!is_queue_long_) {
+    find_own_place(std::move(done));
+    return;
+  }
+  scope_.ephemerals(child_path(path_, ""), [this, done = std::move(done)](const auto& owned) mutable {
+    if (owned && owned->empty()) {
+      done(false);
+    } else {
+      find_own_place(std::move(done));
+    }
+  });
+}
+
+void Ticket::find_own_place(zk::Callback<bool> done) {
   calls().children(path_, [this, done = std::move(done)](const zk::Result<zk::Children>& listed) mutable {
     if (!listed) {
       done(std::unexpected(listed.error()));
@@ -194,7 +208,12 @@ void Ticket::created(const zk::Result<std::vector<zk::OpResult>>& result) {
       paths_.push_back(each.path);
     }
     std::swap(paths_[0], paths_[1]);
-    look();
+    const std::int64_t number = counter_in(paths_[0]);
+    if (is_queue_long_ && blocking_ == Blocking::no && number > 0 && number < limits_.renew_at) {
+      finish(false);
+    } else {
+      look();
+    }
     return;
   }
   if (is_in_doubt(result.error())) {

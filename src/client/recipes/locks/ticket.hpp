@@ -38,6 +38,9 @@ class Ticket {
   // Takes over the place that the session already has, and passes false to `done` if it has none. From then on, a lost
   // place is the error no_node, and only withdraw() and the destructor give a place up.
   void adopt(zk::Callback<bool> done);
+  // Saves listings of a queue that is known to be long and readable. adopt() then lists only if the session has a znode
+  // there, and join() without blocking reports false as soon as it has a place.
+  void expect_long_queue() { is_queue_long_ = true; }
   // Like join(), but keeps the present place.
   void await_turn(Blocking blocking, zk::Callback<bool> done);
   // Forgets the place without deleting its znodes.
@@ -48,6 +51,7 @@ class Ticket {
   [[nodiscard]] std::int64_t session_id() const { return session_id_; }
 
  private:
+  void find_own_place(zk::Callback<bool> done);
   void start();
   void create();
   void created(const zk::Result<std::vector<zk::OpResult>>& result);
@@ -70,6 +74,7 @@ class Ticket {
   zk::Acl acl_;
   bool has_asked_width_ = false;  // Whether this attempt has asked if the counters are wide.
   bool is_adopted_ = false;
+  bool is_queue_long_ = false;
   Blocking blocking_ = Blocking::yes;
   zk::Callback<bool> done_;
 
