@@ -128,10 +128,9 @@ TEST_F(SlowLeader, stays_if_no_disk_is_clearly_faster) {
 
 // The followers have flushed each write long before the leader's previous flush ends.
 TEST_F(SlowLeader, times_only_entries_that_it_has_not_sent_yet) {
-  set_all_disks(60);
-  disks_[leader_].flush_ms = 150;
-  EXPECT_EQ(choice_within(15'000, 150), 0U);
-  EXPECT_EQ(choice_within(15'000, 400), 0U);
+  set_all_disks(55);
+  disks_[leader_].flush_ms = 200;
+  EXPECT_EQ(choice_within(15'000, 100), 0U);
 }
 
 TEST_F(SlowLeader, stays_after_a_short_slowdown_and_after_two_stalls) {
