@@ -298,6 +298,5 @@ if __name__ == "__main__":
     CASES = (a_survivor_that_answers, a_survivor_without_weight, an_observer_that_knows_better,
              an_observer_that_is_overruled_for_a_sole_voter, an_observer_that_is_silent, a_late_survivor,
              a_moved_directory, moved_directories, back_to_the_originals, back_to_the_originals_beside_the_leader,
-             a_host_without_its_lines)
-    CASES += (both_sides_of_a_fork,)
+             a_host_without_its_lines, both_sides_of_a_fork)
     run_together(servers.arguments(__doc__).parse_args(), [(each.__name__.replace("_", " "), each) for each in CASES])
