@@ -57,6 +57,13 @@ TEST(Comparison, a_higher_term_and_zxid_do_not_contain_a_fork) {
   }
 }
 
+TEST(Comparison, logs_need_no_clock_to_show_a_second_use_of_a_term) {
+  const DataEnd first = log_with({led(1, 1, 50, 1000), led(2, 51, 90, 3000)});
+  DataEnd second = first;
+  ++second.ancestry.lineage.back().noop;
+  EXPECT_EQ(host::compare(first, second), Kinship::forked);
+}
+
 TEST(Comparison, a_backup_is_recognized_by_its_time_if_its_term_was_used_again) {
   const DataEnd log = log_with({led(1, 1, 50, 1000), led(2, 51, 90, 3000), led(3, 91, 95, 9000)});
   EXPECT_EQ(host::compare(log, backup_at(2, 60, 3000)), Kinship::contains);
