@@ -115,7 +115,7 @@ def crash_ahead_of_the_disk(options):
                 waiting.until(lambda: "cannot write the log" in ahead.log_tail(), 30, "the server stops")
             ahead.kill()
             machines[ahead].set_disk(SYNC_WORKS)
-            cluster.start()
+            ahead.start()
             again = protocol.opened(ahead.port).exists("/n49")
             same((again.error, again.zxid >= seen.zxid), (0, True), "the last acknowledged write, after the restart")
             have_the_same(cluster, "/")
