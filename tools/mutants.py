@@ -49,6 +49,7 @@ TESTS = {
     "paxos": ("paxos_test", {"tables": "*"}),
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
+    "api": ("api_test", {"tables": "*"}),
     "migrate": ("migrate_test", {"tables": "*"}),
     "rsm": ("rsm_test", {"tasks": "SimulateTasks.*", "simulate": "SimulateFiles.*",
                          "tables": "Loads.*:Stalls.*:SlowCode.no_snapshot*:Attachments.*:DiskGroup.a_damaged_attachment*"}),
@@ -62,7 +63,7 @@ PROGRAMS = [
     (re.compile(r"src/paxos/"), ["--program", "founding"]),
     (re.compile(r"src/(history/|subtree/|journal/|client/recipes/cache/change_feed)"), ["--program", "history", "--seconds", "20"]),
     (re.compile(r"src/(migrate/|replica/state/zookeeper_copy)"), ["--program", "migration", "--seconds", "10"]),
-    (re.compile(r"src/client/"), ["--program", "recipes"]),
+    (re.compile(r"src/(client|api)/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
 LIBRARY_RULES = re.compile(r"R-(322|508|614|615)")
