@@ -35,7 +35,7 @@ void route(const Request& request) {
   int answers = 0;
   router.route(request, Responder([&answers](const Response& response) {
                  ++answers;
-                 const std::string head = format_head(response, "", true, WallTime{});
+                 const std::string head = format_head(response, "", true, quorate::WallTime{});
                  ensure(static_cast<std::size_t>(std::ranges::count(head, '\n')) == 6 + response.headers.size(),
                         "input cannot add a header");
                  ensure(response.status != 503, "the router answers by itself");
