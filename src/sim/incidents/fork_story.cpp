@@ -41,6 +41,7 @@ bool ForkStory::fork() {
   }
   oracle_.restrictions().demand_commands();
   std::vector<Disk> images;
+  images.reserve(site_.machines.size());
   for (const Machine& machine : site_.machines) {
     images.push_back(machine.disk.durable_copy());
   }
