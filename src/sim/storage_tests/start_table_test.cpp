@@ -19,6 +19,7 @@
 #include "storage/damage/verify.hpp"
 #include "storage/directory/acceptance.hpp"
 #include "storage/directory/founding_file.hpp"
+#include "storage/directory/set_aside.hpp"
 #include "storage/recovery/trial.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/entry/command.hpp"
@@ -384,6 +385,20 @@ TEST_F(StartTable, a_sole_voter_with_nothing_to_fetch_waits_for_the_volume_of_it
   disk.restart();
   disk.exchange("datalog", "unmounted");
   EXPECT_FALSE(start().value().stored.log.loss) << "the refusal has changed nothing";
+}
+
+// A temporary file is deleted and not moved, so its folder has nothing to move, and still needs a sync.
+TEST_F(StartTable, no_deleted_file_comes_back_after_the_data_was_set_aside) {
+  live(3);
+  disk.restart();
+  ASSERT_TRUE(disk.open("data/snapshots/incoming.tmp", storage::Disk::Open::create_new));
+  ASSERT_TRUE(disk.sync_directory("data/snapshots"));
+  {
+    storage::DataDirectory old = directory();
+    ASSERT_TRUE(storage::move_data_aside(old, /*drops_mark=*/false, storage::Aside::everything));
+  }
+  disk.lose_power([] { return Disk::Fate::lost; }, false);
+  EXPECT_EQ(disk.count("data/snapshots"), 0U);
 }
 
 TEST_F(StartTable, a_resync_replaces_only_data_of_its_own_cluster) {

@@ -57,6 +57,21 @@ Result<void> carry_out(Disk& disk, const Move& move) {
   return arrived ? disk.sync_directory(move.from) : arrived;
 }
 
+// A folder may look empty only because of deletions, or of an interrupted move, that are not durable yet. Its files
+// would then come back after a power failure, into a directory whose identity file has left.
+Result<void> confirm_empty(Disk& disk, const Move& move) {
+  for (const std::string& folder : {move.to, move.from}) {
+    const Result<bool> exists = disk.exists(folder);
+    if (!exists) {
+      return std::unexpected(exists.error());
+    }
+    if (auto synced = *exists ? disk.sync_directory(folder) : Result<void>(); !synced) {
+      return synced;
+    }
+  }
+  return {};
+}
+
 // Deletes preallocated and temporary files, and takes them out of `names`. On a full disk, the later steps need their
 // space.
 Result<void> remove_needless(Disk& disk, const std::string& directory, std::vector<std::string>& names) {
@@ -89,7 +104,7 @@ Result<void> move_directory(const DataDirectory& directory, const Paths& from, c
       return std::unexpected(names.error());
     }
     move.names = std::move(*names);
-    if (auto moved = move.names.empty() ? Result<void>() : carry_out(disk, move); !moved) {
+    if (auto moved = move.names.empty() ? confirm_empty(disk, move) : carry_out(disk, move); !moved) {
       return moved;
     }
   }
