@@ -248,6 +248,12 @@ def programs_under_any_name(site):
         for login, wanted in (({}, 401), (basic("ann:pw"), 200)):
             headers = {**deno, **login, "Content-Type": "application/json"}
             same(web.get(server.admin_port, "/api/v1/session/open", headers, "POST", "{}").status, wanted, "a POST")
+        # A browser adds a stored Basic login to an image on another page, and its User-Agent may be any.
+        image, root = {"User-Agent": "Kiosk/1.0", "Accept-Language": "en"}, basic("super:secret")
+        for method, headers, wanted in (("GET", {**image, **root}, 401), ("POST", {**deno, **root}, 200),
+                                        ("GET", {**deno, **web.SUPER}, 200), ("GET", {**program, **root}, 200)):
+            same(web.get(server.admin_port, "/commands/stat_reset", headers, method).status, wanted,
+                 f"a {method} of a super user's command with {headers}")
 
 
 def login_rules(site):

@@ -130,7 +130,7 @@ bool AdminRouter::has_known_host(const Request& request) const {
   return web::has_known_host(request, host_names_);
 }
 
-// A page that only looks like a program gains nothing under its own host name, because it has no login.
+// After DNS rebinding, a page can imitate a program's headers, but it knows no password. So a login relaxes the check.
 bool AdminRouter::is_host_refused(const Request& request, bool has_login) const {
   return (has_login ? web::is_from_browser(request) : web::may_be_from_browser(request)) && !has_known_host(request);
 }
@@ -146,6 +146,11 @@ Authenticator::Receiver AdminRouter::with_host_check(const Request& request, Aut
 
 void AdminRouter::run_for_super_user(const AdminCommand& command, const Request& request, const Responder& responder) {
   const std::string scheme = authorization_of(request).first;
+  // These commands act on a GET. A browser with an unusual User-Agent adds a stored Basic login to the GET of any page.
+  if (scheme == "basic" && web::may_be_from_browser(request)) {
+    refuse(command.names.front(), request, responder, 401, basic_ignored_in_browser);
+    return;
+  }
   const bool is_password = scheme == "digest" || scheme == "sasl" || basic_secret_of(request);
   if (is_password && !authenticator_.has_room(request)) {
     refuse(command.names.front(), request, responder, 429, "Too many failed authentication attempts");
