@@ -57,8 +57,8 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
     }
     is_incomplete_ = is_incomplete_ || page.is_incomplete;
     now_ms_ = page.time ? std::optional(page.time->now_ms) : now_ms_;
-    // A server that is cut off has nothing to wait for. The second lets an election finish, and slows down a client
-    // that asks again at once.
+    // A server that is cut off has nothing to wait for. It still waits briefly, to let an election finish and to slow
+    // down a client that asks again at once.
     constexpr std::int64_t stale_wait_ms = 1000;
     const MonoTime now = gate_.host().now();
     stale_since_ = is_stale ? std::optional(stale_since_.value_or(now)) : std::nullopt;

@@ -95,7 +95,7 @@ Standing standing_in_queue(const tree::Tree& tree, const StandingQuery& query) {
   return standing;
 }
 
-// One question, from its request to the leader until its last read barrier.
+// The state of one find_standing() call, which asks the leader for a renewal and then waits for read barriers.
 struct StandingSearch {
   void after_barrier(MainLoop& loop, bool is_fresh) {
     using enum Standing::State;
@@ -121,7 +121,7 @@ struct StandingSearch {
   StandingQuery query;
   std::function<void(Standing)> done;
   MonoTime asked_at{};
-  // It is empty if this server has not known the session, which it may have yet to apply.
+  // Empty if no renewal was asked for, because the session was not in this server's tree at the start.
   std::optional<replica::SessionRenewals::Round> round{};
   // The leader's answer normally arrives before the first barrier passes. A leader of 0.6.0 sends none.
   int barriers_left = 3;
