@@ -82,6 +82,7 @@ class Adviser {
   [[nodiscard]] std::string describe_copies() const;
   [[nodiscard]] std::string describe_observers() const;
   [[nodiscard]] std::string describe_abort() const;
+  [[nodiscard]] std::string describe_start() const;
   [[nodiscard]] std::string describe_source() const;
   void explain_unused_data();
 
@@ -180,6 +181,30 @@ std::string Adviser::describe_abort() const {
       raw(step_.abort->entry));
 }
 
+std::string Adviser::describe_start() const {
+  if (!step_.reverted.empty()) {
+    return fmt::format(
+        "The disks of {0} may have gone back in time, because they lack committed writes that {1} has. They would go "
+        "on without those writes, so start no other server until {1} runs. If it exits again, its log says why.",
+        servers_named(step_.reverted), servers_);
+  }
+  std::string text = fmt::format(
+      "Nothing in the rows speaks against starting {}. If a server exits again, its log says why.", servers_);
+  std::vector<NodeId> unseen;
+  for (const ServerRow& row : rows_) {
+    if (row.state == ServerRow::State::not_seen && !has_id(call_.said.gone, row.server)) {
+      unseen.push_back(row.server);
+    }
+  }
+  if (!unseen.empty() && std::ranges::count(rows_, ServerRow::State::serving, &ServerRow::state) == 0) {
+    text += fmt::format(
+        " This assumes that no disk was set back, for example to a snapshot. If one was, start nothing yet, because "
+        "writes may be lost: first run quorate doctor with --json on {}, and ask again with --rows for each result.",
+        servers_named(unseen));
+  }
+  return text;
+}
+
 void Adviser::explain() {
   switch (step_.kind) {
     case Step::Kind::none:
@@ -203,8 +228,7 @@ void Adviser::explain() {
       remove_cause();
       break;
     case Step::Kind::start:
-      advice_.reason = fmt::format(
-          "Nothing in the rows speaks against starting {}. If a server exits again, its log says why.", servers_);
+      advice_.reason = describe_start();
       say(fmt::format("Start {}.", servers_));
       break;
     case Step::Kind::stop:

@@ -214,6 +214,7 @@ std::string describe_unused_backup(const ServerRows& rows, const Step& step, con
                         data.ends_with(',') ? data : data + ",");
   } else if (is_behind(rival, backup)) {
     text += fmt::format("Keep it: it has later writes than {} has.", data);
+    text += kinship == host::Kinship::unknown ? " Whether it also has all the writes of that data cannot be told." : "";
   } else {
     text += fmt::format("Keep it: it cannot be told whether {} has all of its writes.", data);
   }

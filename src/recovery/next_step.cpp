@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <tuple>
+#include <utility>
 
 #include "host/common/copy_rules.hpp"
 #include "raft/common/quorum.hpp"
@@ -34,6 +36,7 @@ class Diagnosis {
   [[nodiscard]] std::optional<Step> wait() const;
   [[nodiscard]] std::optional<Step> remove_obstacle() const;
   [[nodiscard]] std::optional<Step> start_members() const;
+  [[nodiscard]] std::optional<Step> start_newest_first() const;
   [[nodiscard]] std::optional<Step> look() const;
   [[nodiscard]] std::optional<Step> check_network() const;
   [[nodiscard]] std::optional<Step> trust_quorum() const;
@@ -105,6 +108,9 @@ Step Diagnosis::first_step() const {
     return std::move(*step);
   }
   Step step = apply_rules();
+  if (step.kind == Kind::start && !step.source && !is_serving()) {
+    step = start_newest_first().value_or(step);
+  }
   if (!observer_choice_.empty()) {
     step.observers = observer_choice_.front().servers;
   } else if (step.kind == Kind::look || step.kind == Kind::check_mounts || step.kind == Kind::go_on) {
@@ -199,6 +205,34 @@ std::optional<Step> Diagnosis::start_members() const {
     return row.state == State::stopped && is_member(row) && (starts_copies || !row.is_file_copy) &&
            sides_.size() == 1 && !is_replacing;
   });
+}
+
+// A quorum can lack a committed entry only if disks have gone back in time. It would go on without that entry, unless a
+// server that has it already answers.
+std::optional<Step> Diagnosis::start_newest_first() const {
+  const ServerRow* newest = nullptr;
+  std::vector<NodeId> reverted;
+  for (const ServerRow& holder : rows_) {
+    const auto lacks_it = [&holder](const ServerRow& row) { return lacks_commit_of(row, holder); };
+    const auto would_elect = [&](const ServerRow& row) {
+      return row.is_voter && is_member(row) && row.damage == Damage::none && !row.is_file_copy && lacks_it(row);
+    };
+    const auto answers_for_it = [&](const ServerRow& row) {
+      return row.is_running() && is_member(row) && !lacks_it(row);
+    };
+    const bool is_at_risk = holder.state == State::stopped && is_member(holder) && !lacks_it(holder) &&
+                            is_logged_quorum(where(would_elect)) && where(answers_for_it).empty();
+    // Only a voter can pass the writes on, so it is preferred to an observer.
+    const auto rank = [](const ServerRow& row) { return std::tuple(row.is_voter, row.end.term, row.end.index); };
+    if (is_at_risk && (newest == nullptr || rank(holder) > rank(*newest))) {
+      newest = &holder;
+      reverted = where(would_elect);
+    }
+  }
+  if (newest == nullptr) {
+    return std::nullopt;
+  }
+  return Step{.kind = Kind::start, .servers = {newest->server}, .reverted = std::move(reverted)};
 }
 
 // Copied directories vote as soon as all voters answer, and then elect the most up-to-date log. Returns whether

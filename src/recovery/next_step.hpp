@@ -61,6 +61,8 @@ struct Step {
   // These observers have committed writes that all voters lack. Only their answers keep the voters from going on
   // without those writes.
   std::vector<NodeId> observers{};
+  // These voters are a quorum, and lack writes that `servers` have committed. So `servers` have to start before them.
+  std::vector<NodeId> reverted{};
 };
 
 [[nodiscard]] Step next_step(const ServerRows& rows, const Statements& said);

@@ -95,5 +95,29 @@ TEST_F(ObserverAhead, a_voter_with_the_writes_is_simply_started) {
   EXPECT_EQ(ask().id, "start");
 }
 
+TEST_F(ObserverAhead, the_voter_with_the_writes_starts_before_a_reverted_quorum) {
+  rows[2].end = end_at(60);
+  stop_all();
+  EXPECT_EQ(ask().instructions.at(0).text, "Start server 3.");
+  EXPECT_TRUE(ask().reason.starts_with("The disks of servers 1, 2 may have gone back in time")) << ask().reason;
+  rows[2].state = ServerRow::State::waiting;
+  EXPECT_EQ(ask().instructions.at(0).text, "Start servers 1, 2, 4.");
+}
+
+TEST_F(ObserverAhead, a_lagging_minority_starts_with_the_others) {
+  rows[1].end = rows[2].end = end_at(60);
+  stop_all();
+  EXPECT_EQ(ask().instructions.at(0).text, "Start servers 1, 2, 3, 4.");
+  EXPECT_FALSE(ask().reason.contains("set back")) << ask().reason;
+}
+
+TEST_F(ObserverAhead, a_start_beside_an_unseen_server_says_what_it_assumes) {
+  stop_all();
+  rows[3] = {.server = NodeId{4}, .is_voter = false, .state = ServerRow::State::not_seen};
+  EXPECT_TRUE(ask().reason.contains("assumes that no disk was set back")) << ask().reason;
+  said.gone = {NodeId{4}};
+  EXPECT_FALSE(ask().reason.contains("set back")) << ask().reason;
+}
+
 }  // namespace
 }  // namespace quorate::recovery
