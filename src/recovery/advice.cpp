@@ -414,7 +414,7 @@ void Adviser::write_source(const ServerRow& target) {
     from.data_path = from.log_path = copy;
   }
   const std::string journal = source.has_journal ? " --history " + shell_word(from.data_path + "/history") : "";
-  // An intact directory that is rescued in place knows its server's id, and whether it has a log.
+  // A rescue in place of an intact directory needs no --myid, and needs --log-dir only if the log is elsewhere.
   const bool is_plain = source.kind == Source::Kind::directory && source.server == target.server &&
                         target.directory == ServerRow::Directory::own && target.damage == ServerRow::Damage::none;
   const std::string to =

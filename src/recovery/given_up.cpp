@@ -11,7 +11,8 @@ namespace {
 // Returns nothing if `kept` has all of the server's writes.
 std::optional<GivenUp> given_up_on(const ServerRow& row, const DataEnd& kept) {
   const DataEnd own = host::history_of(row);
-  // The end of a journal or of a restore may have no time, so the comparison would not recognize the source itself.
+  // The comparison recognizes a journal or restored data by the time of its last entry, which may be unknown. So the
+  // case in which this server holds the kept data itself is checked separately.
   const bool is_source = (row.is_restored() || own.term == Term{}) && with_journal(row.end, row.journal) == kept;
   if (own.index == Index{} || is_source || host::contains(kept, own)) {
     return std::nullopt;

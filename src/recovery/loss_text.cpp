@@ -125,7 +125,8 @@ std::string describe_later_writes(const ServerRows& rows, const Step& step, cons
   return sign.empty() ? "Whether there were such writes cannot be told." : "Expect such writes, because " + sign + ".";
 }
 
-// Another server of the same history may know more of the times by which a backup is recognized.
+// A backup is matched to a history by the times at which each leader wrote. The kept data may lack some of those
+// times, so they are completed from the other servers that share its history.
 host::Kinship compare_with_backup(const ServerRows& rows, DataEnd kept, const DataEnd& backup) {
   for (const ServerRow& row : rows) {
     if (host::contains(kept, row.end) || host::contains(row.end, kept)) {

@@ -66,8 +66,9 @@ bool has_replaced_tail(const DataEnd& log, const DataEnd& data) {
          node::contradicts(log.ancestry.lineage, {.term = data.term, .index = data.index});
 }
 
-// Whether the binding part of `log` cannot lead to what `data` has committed. Neither terms nor times go back along a
-// log. This needs no lineage in `data`, so it also judges backups, journals and rows of 0.6.0.
+// Whether terms or times show that `log` and the committed entries of `data` are not one history, because neither goes
+// back along a log. Uncommitted entries of `log` count only if `data` knows no later term, which could have replaced
+// them. This needs no lineage in `data`, so it also judges backups, journals and rows of 0.6.0.
 bool is_out_of_order(const DataEnd& log, const DataEnd& data) {
   const bool is_binding = data.term != Term{} && log.term >= std::max(data.ancestry.newest_term, data.term);
   if (is_binding && log.term > data.term && log.index <= data.ancestry.committed) {
