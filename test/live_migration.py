@@ -20,9 +20,9 @@ from migration import JARS, derived_password, listing, run, says
 from harness import cases, certificates, java_systems, kdc, protocol, servers, waiting, web
 from harness.application import nothing_is_missing, reader
 from harness.cases import check, same
-from harness.cluster import figures, have_the_same_digests, synced
+from harness.cluster import figures, have_the_same_digests, role, synced
 from harness.conda import Unavailable
-from harness.takeover import SWITCH, TIMEOUT_MS, Takeover, ZooKeeper38, compiled
+from harness.takeover import SWITCH, TIMEOUT_MS, ZOOKEEPER_JARS, Takeover, ZooKeeper38, compiled
 
 NOT_READ_ONLY = -119
 
@@ -274,13 +274,26 @@ def check_restored_backup(move, expected):
     same((client.get("/first").body[0], client.create("/tried").error), (expected, 0), "the restored copy")
 
 
+def check_no_standalone_start(move, member):  # M-502
+    """Neither system serves the old files once their server lines are gone."""
+    alone = servers.ZooKeeper(directory=member.data)
+    alone.JAR = ZOOKEEPER_JARS
+    move.callback(alone.destroy)
+    alone.launch()
+    waiting.until(lambda: not alone.is_running() or role(alone), 120, "a standalone ZooKeeper exits or serves")
+    check(not alone.is_running(), "a standalone ZooKeeper serves the old data")
+    says(alone.log_tail(200), "sealed-by-quorate has invalid magic number")
+    says(run(move.options, "import", "--config", alone.config_path, "--dry-run", code=1), "They are sealed")
+
+
 def check_seals_hold(move):
     first = move.zookeeper.members[1]
+    check_no_standalone_start(move, first)
     same(first.launch().process.wait(120), 1, "the exit code of a sealed ZooKeeper server")
-    says(first.log_tail(200), "Sealed by Quorate cluster")
-    says(run(move.options, "import", "--config", first.config_path, "--dry-run"), "digest: matches")
+    says(first.log_tail(200), "sealed-by-quorate has invalid magic number")
+    says(run(move.options, "import", "--config", first.config_path, "--dry-run"), "digest: matches", "does not count")
     says(move.run("abort", code=1), "Quorate has taken over")
-    says(run(move.options, "migrate", "unseal", "--config", first.config_path), "add --yes")
+    says(run(move.options, "migrate", "unseal", "--config", first.config_path), "sealed by Quorate cluster", "add --yes")
     # An operator who forces the seals off gets a second system, and an alarm.
     revived = [move.zookeeper.members[number] for number in (1, 2)]
     for member in revived:
@@ -296,6 +309,7 @@ def check_seals_hold(move):
         check(member.is_running(), "it was killed without --yes")
         says(run(move.options, *seal, "--yes"), "stopped and sealed")
         waiting.until(lambda: not member.is_running(), 30, "its process is gone")
+    check_no_standalone_start(move, first)
 
 
 def check_stale_directories(move):  # M-301

@@ -146,6 +146,18 @@ Result<bool> seal_at_once(migrate::ZooKeeperHost& host, bool has_stop_command) {
   return failure(ErrorCode::refused, "ZooKeeper keeps coming back; stop its supervisor, and try again");
 }
 
+// Adds the seal of an import, because the one in acceptedEpoch does not stop a standalone ZooKeeper, and is lost if
+// somebody deletes that file (M-502). The server must have stopped for good, since a running one reads its logs too.
+Result<void> seal_for_good(const migrate::ZooKeeperHost::Options& server) {
+  Result<void> added = migrate::ImportSeal(server.data_directory, server.log_directory).add();
+  if (!added) {
+    added.error().message +=
+        "; ZooKeeper is stopped, but could still be started standalone on its old data. Correct that, and run "
+        "quorate migrate seal --now --yes";
+  }
+  return added;
+}
+
 std::string describe_stage(const migrate::Sealer& sealer) {
   using enum migrate::SealerReport::Stage;
   switch (sealer.stage()) {
@@ -199,10 +211,10 @@ int forward_until_stopped(ClusterAdmin& admin, const std::vector<ForwardedPort>&
 
 // The main loop of `quorate migrate seal`. The command keeps running after a lost connection or an aborted switch,
 // because it is responsible for removing the seal after an abort.
-int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint64_t server,
+int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, const migrate::ZooKeeperHost::Options& server,
                     const std::vector<ForwardedPort>& forwarded) {
   using Next = migrate::Sealer::Next;
-  migrate::Sealer sealer(host, server, host::true_random());
+  migrate::Sealer sealer(host, server.server, host::true_random());
   std::string said;
   MonoTime next_complaint{};
   for (bool has_order = false;;) {
@@ -211,6 +223,9 @@ int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint
       (void)std::signal(signal, sealer.stage() >= migrate::SealerReport::Stage::sealed ? warn_and_end : SIG_DFL);
     }
     if (next == Next::finished) {
+      if (const Result<void> sealed = seal_for_good(server); !sealed) {
+        say("warning: " + sealed.error().message);  // Clients may depend on the forwarding, so go on.
+      }
       say("OK: Quorate has taken over. This ZooKeeper server is stopped, and stays sealed");
       return forwarded.empty() ? 0 : forward_until_stopped(admin, forwarded, sealer.report());
     }
@@ -243,7 +258,18 @@ int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint
   }
 }
 
-// Removes the seal of an import. Quorate's lock shows whether a server still runs on these directories.
+// Quorate's lock shows whether a server that has imported the files still runs on these directories.
+Result<void> remove_import_seal(const std::string& data_directory, const migrate::ImportSeal& seal) {
+  storage::PosixDisk disk;
+  const std::string lock_path = data_directory + "/quorate.lock";
+  const auto lock = disk.exists(lock_path).value_or(false) ? disk.lock(lock_path) : nullptr;
+  if (!lock && lock.error().code == ErrorCode::busy) {
+    return failure(ErrorCode::busy, "Quorate is running in " + data_directory + "; stop all of its servers first");
+  }
+  return seal.remove();
+}
+
+// Carries out `quorate migrate unseal` for files that have only the seal of an import.
 int unseal_import(const std::string& data_directory, const migrate::ImportSeal& seal, bool is_confirmed) {
   say("sealed by Quorate, which has imported these files and has served clients since");
   if (!is_confirmed) {
@@ -252,17 +278,11 @@ int unseal_import(const std::string& data_directory, const migrate::ImportSeal& 
     say("next: to accept the loss, stop all Quorate servers and add --yes; nothing was changed");
     return 0;
   }
-  storage::PosixDisk disk;
-  const std::string lock_path = data_directory + "/quorate.lock";
-  const auto lock = disk.exists(lock_path).value_or(false) ? disk.lock(lock_path) : nullptr;
-  if (!lock && lock.error().code == ErrorCode::busy) {
-    return fail("unseal", {.code = ErrorCode::busy,
-                           .message = "Quorate is running in " + data_directory + "; stop all of its servers first"});
-  }
-  if (const Result<void> removed = seal.remove(); !removed) {
+  if (const Result<void> removed = remove_import_seal(data_directory, seal); !removed) {
     return fail("unseal", removed.error());
   }
   say("removed the seal of the import");
+  say("next: do the same on any other servers, and start ZooKeeper");
   return 0;
 }
 
@@ -289,6 +309,9 @@ int run_seal(const Options& options) {
     if (!has_seen_end) {
       return fail("seal", has_seen_end.error());
     }
+    if (const Result<void> sealed = seal_for_good(local->options); !sealed) {
+      return fail("seal", sealed.error());
+    }
     say(*has_seen_end ? "OK: this ZooKeeper server is stopped and sealed"
                       : "OK: this ZooKeeper server is stopped and sealed. No process was found to write its log, and "
                         "nothing answers on its election port");
@@ -312,24 +335,19 @@ int run_seal(const Options& options) {
   if (options.start_command.empty()) {
     say("warning: without --start-command, you or a supervisor must start ZooKeeper again after an aborted switch");
   }
-  return serve_as_sealer(*admin, host, local->options.server, *forwarded);
+  return serve_as_sealer(*admin, host, local->options, *forwarded);
 }
 
 int run_unseal(const Options& options) {
   const migrate::ServerDirectories named = directories_in(options.config);
   const std::string data(trimmed(named.data));
-  if (const migrate::ImportSeal seal(data, std::string(trimmed(named.log))); !data.empty() && seal.is_present()) {
-    const int code = unseal_import(data, seal, options.is_confirmed);
-    if (code != 0 || !options.is_confirmed) {
-      return code;
-    }
-    // Files that a live migration has sealed can be imported too, and then have both seals.
-    if (const auto live = migrate::read_seal_files(data + "/version-2"); !live || !live->is_sealed) {
-      say("next: do the same on any other servers, and start ZooKeeper");
-      return 0;
-    }
-  } else if (::access((data + "/version-2").c_str(), X_OK) == 0 &&
-             ::access((data + "/version-2/acceptedEpoch").c_str(), F_OK) != 0) {
+  const migrate::ImportSeal import_seal(data, std::string(trimmed(named.log)));
+  const auto live_seal = migrate::read_seal_files(data + "/version-2");
+  if (!data.empty() && import_seal.is_present() && (!live_seal || !live_seal->is_sealed)) {
+    return unseal_import(data, import_seal, options.is_confirmed);
+  }
+  if (::access((data + "/version-2").c_str(), X_OK) == 0 &&
+      ::access((data + "/version-2/acceptedEpoch").c_str(), F_OK) != 0) {
     say("OK: this ZooKeeper server is not sealed");  // A standalone server has no other seal.
     return 0;
   }
@@ -362,7 +380,8 @@ int run_unseal(const Options& options) {
         "was changed");
     return 0;
   }
-  const Result<void> unsealed = host.unseal();
+  Result<void> unsealed = remove_import_seal(data, import_seal);
+  unsealed = unsealed ? host.unseal() : unsealed;
   if (const Result<void> done = unsealed ? host.forget_seal() : unsealed; !done) {
     return fail("unseal", done.error());
   }

@@ -20,7 +20,7 @@ constexpr auto import_seal_names =
     std::to_array<std::string_view>({"log.7ffffffffffffffe.sealed-by-quorate", "log.+7fffffffffffffff"});
 
 constexpr std::string_view import_seal_text =
-    "Sealed by Quorate, which has imported the files in this directory and has served clients since.\n"
+    "Sealed by Quorate, which has taken over the data in this directory and has served clients since.\n"
     "ZooKeeper must not start on them, because they lack all later writes. This file is not a damaged log.\n"
     "To go back to ZooKeeper with all writes, use quorate export.\n"
     "To accept the loss of those writes, stop Quorate and run: quorate migrate unseal --config zoo.cfg --yes\n";

@@ -300,9 +300,9 @@ class Importer {
     }
     return failure(
         ErrorCode::refused,
-        fmt::format("{} holds only ZooKeeper's files from before an earlier import. They are sealed, because "
+        fmt::format("{} holds only ZooKeeper's files from before Quorate took over. They are sealed, because "
                     "Quorate has served clients since. Check dataDir, or restore Quorate's data from a "
-                    "backup. To accept the loss of all writes since that import, run quorate import --replace",
+                    "backup. To accept the loss of all those writes, run quorate import --replace",
                     config_.data_directory));
   }
 

@@ -111,7 +111,8 @@ void warn_of_seal(const Config& config, const migrate::Copy& copy, std::vector<s
   }
   if (seal.is_present()) {
     warnings.push_back(fmt::format(
-        "these files are sealed, because Quorate has served clients since an earlier import. They lack all writes "
+        "these files are sealed, because Quorate has served clients since an earlier import or switch. They lack all "
+        "writes "
         "since then{}",
         copy.has_loss ? ", so this server's copy does not count. If no server has newer data, restore a backup, or "
                         "accept the loss with quorate import --replace on each server"
