@@ -509,6 +509,50 @@ def export_without_import(options):
     host.destroy()
 
 
+def restored_over_old_files(options):
+    """A restore replaces the unsealed files beside it, until ZooKeeper runs there again."""
+    host = InPlace(options)
+    host.serve(host.zookeeper)
+    other = servers.tested(options).start()
+    other.stop()
+    run(options, "rescue", other.data, host.data, "--log-dir", host.logs, "--set-aside", "--yes")
+    other.destroy()
+    host.written.clear()
+    host.serve(host.quorate)
+    same(len(seals(host.data, host.logs)), 4, "the files of the seal")
+    host.export()
+    host.serve(host.zookeeper)
+    refuses_to_start(host.quorate, UNUSABLE, "which was not imported")
+    host.destroy()
+
+
+def still_running(options):
+    """A rehearsal that shares the log of an idle ZooKeeper neither serves beside it nor seals its files."""
+    host = InPlace(options)
+    same(protocol.opened(host.zookeeper.start(120).port, TIMEOUT_MS).create("/idle").error, 0, "a create")
+    says(imported(options, host.quorate, "--dry-run"), "nothing was written")
+    says(imported(options, host.quorate, code=UNUSABLE), "ZooKeeper is still writing its log")
+    refuses_to_start(host.quorate, UNUSABLE, "ZooKeeper is still writing its log")
+    same(seals(host.data, host.logs), [], "the seals")
+    host.destroy()
+
+
+def other_spelling(options):
+    """With the same line in zoo.cfg, ZooKeeper has its data in another directory if the path is not ASCII."""
+    server = servers.tested(options, {**SETTINGS, "importZooKeeperData": "true"})
+    ours = server.home / "donn\u00e9es"
+    zookeeper = servers.ZooKeeper(SETTINGS, ours)
+    zookeeper.wrapper = ("env", "LC_ALL=C.UTF-8")
+    same(protocol.opened(zookeeper.start(120).port).create("/theirs").error, 0, "a create")
+    zookeeper.destroy()
+    server.settings["dataDir"] = str(ours)
+    theirs = server.home / "donn\u00c3\u00a9es"
+    refuses_to_start(server, UNUSABLE, f"its data is in {theirs}")
+    (theirs / "version-2").rename(ours / "version-2")
+    same(protocol.opened(server.start().port).exists("/theirs").error, 0, "ZooKeeper's znode")
+    server.destroy()
+
+
 def write_until_closed(member, acknowledged):
     try:
         client = protocol.opened(member.port, TIMEOUT_MS)
@@ -633,7 +677,8 @@ def main():
             report.run("files: read_only_source", read_only_source, options)
         else:
             report.not_tested("files: read_only_source", "it needs mounts, and so root")
-        for case in (round_trip, there_and_back_twice, lifted_seal, export_without_import):
+        for case in (round_trip, there_and_back_twice, lifted_seal, export_without_import, restored_over_old_files,
+                     still_running, other_spelling):
             report.run(f"zookeeper: {case.__name__}", case, options)
         for name, case in (("cluster: majority", majority), ("cluster: foreign", foreign),
                            ("cluster: three_of_five", three_of_five), ("cluster: sealed", sealed_files_of_members),

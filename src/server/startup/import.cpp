@@ -1,23 +1,28 @@
 #include "server/startup/import.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <fmt/format.h>
 #include <memory>
 #include <system_error>
+#include <thread>
 #include <utility>
 #include <vector>
 
+#include "base/text_encoding.hpp"
 #include "host/posix/true_random.hpp"
 #include "host/startup/open_data.hpp"
 #include "migrate/conversion.hpp"
 #include "migrate/io/import_seal.hpp"
+#include "migrate/io/server_search.hpp"
 #include "migrate/source.hpp"
 #include "net/clock.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/startup/import_report.hpp"
 #include "server/startup/stored_state.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/snapshot/snapshots.hpp"
 #include "storage/whole_file.hpp"
@@ -58,16 +63,26 @@ migrate::ImportSeal seal_of(const Config& config) {
   return {paths.data, paths.log};
 }
 
+// Whether the operator has restored Quorate's data here after ZooKeeper's last write, and so has chosen it over that.
+bool is_restored_over_logs(const Config& config) {
+  const auto logs = migrate::list_files(paths_of(config).log + "/version-2", "log.");
+  std::error_code error;
+  const auto restored =
+      std::filesystem::last_write_time(config.data_directory + "/" + storage::origin_file_name, error);
+  return !error && logs && !logs->empty() && std::filesystem::last_write_time(logs->back().path, error) < restored &&
+         !error;
+}
+
 // Returns an error if ZooKeeper has run in a directory of Quorate's that has no import, as it does after an export.
 std::optional<Error> refuse_foreign_run(const Config& config) {
   const auto logs = migrate::list_files(paths_of(config).log + "/version-2", "log.");
-  if (!logs || logs->empty() || seal_of(config).is_present()) {
+  if (!logs || logs->empty() || seal_of(config).is_present() || is_restored_over_logs(config)) {
     return std::nullopt;
   }
   return Error{ErrorCode::refused,
                fmt::format("{} holds Quorate's data, but also ZooKeeper's log {}, which was not imported and may have "
-                           "newer writes. To start from ZooKeeper's data, run quorate import --replace; to keep "
-                           "Quorate's data instead, move version-2 away",
+                           "newer writes. If Quorate was the last to serve clients, move version-2 away. If ZooKeeper "
+                           "was, run quorate import --replace, which sets Quorate's data aside",
                            config.data_directory, logs->back().path)};
 }
 
@@ -89,6 +104,37 @@ bool has_identity(const Config& config, storage::Disk& disk) {
 
 bool has_no_quorate_data(const Config& config, storage::Disk& disk) {
   return !has_identity(config, disk) && !disk.exists(config.data_directory + "/" + migrate::record_name).value_or(true);
+}
+
+// ZooKeeper reads zoo.cfg as ISO 8859-1, so the same line names another directory there if the path is not ASCII.
+// Returns an error if ZooKeeper's data is in that directory, because the server would otherwise start empty.
+std::optional<Error> refuse_other_spelling(const Config& config, storage::Disk& disk) {
+  for (const std::string* directory : {&config.data_directory, &config.log_directory}) {
+    std::string theirs;
+    for (const char byte : *directory) {
+      append_utf8(theirs, static_cast<unsigned char>(byte));
+    }
+    if (theirs != *directory && disk.exists(theirs + "/version-2").value_or(false) &&
+        holds_zookeepers_data(disk, theirs + "/version-2") && !holds_zookeepers_data(disk, *directory + "/version-2")) {
+      return Error{ErrorCode::invalid,
+                   fmt::format("ZooKeeper reads zoo.cfg as ISO 8859-1, so its data is in {}, and not in {}. Stop "
+                               "ZooKeeper, and move the contents of the first directory into the second",
+                               theirs, *directory)};
+    }
+  }
+  return std::nullopt;
+}
+
+// Whether ZooKeeper still has its log open. One that has just been killed gets some time to exit.
+bool is_zookeeper_running(const Config& config) {
+  constexpr int looks_max = 30;
+  for (int look = 0; look < looks_max; ++look) {
+    if (!migrate::has_log_writer(paths_of(config).log).value_or(false)) {
+      return false;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  return true;
 }
 
 // Returns an error if ZooKeeper has run here, but neither snapshots nor logs are found. ZooKeeper 3.4 keeps all data in
@@ -354,6 +400,11 @@ class Importer {
   }
 
   Result<void> write() {
+    if (is_zookeeper_running(config_)) {
+      return failure(ErrorCode::busy, fmt::format("ZooKeeper is still writing its log in {}: stop it and import again. "
+                                                  "For a rehearsal, use copies of both dataDir and dataLogDir",
+                                                  paths_of(config_).log));
+    }
     const Result<migrate::Source> now = open_zookeeper_source(config_);
     if (!now || now->fingerprint != source_.fingerprint) {
       return failure(ErrorCode::busy, "ZooKeeper's files changed during the import: stop ZooKeeper and import again");
@@ -410,7 +461,8 @@ Result<std::string> import_zookeeper_data(const Config& config, storage::Disk& d
   if (!source) {
     return std::unexpected(source.error());
   }
-  if (const std::optional<Error> refusal = refuse_missing_logs(config, disk)) {
+  const auto refusal = refuse_other_spelling(config, disk).or_else([&] { return refuse_missing_logs(config, disk); });
+  if (refusal) {
     return std::unexpected(*refusal);
   }
   if (source->is_empty()) {
@@ -436,8 +488,9 @@ std::optional<Error> refuse_import_state(const Config& config, storage::Disk& di
                     is_in_data ? config.data_directory : config.log_directory)};
   }
   if (has_no_quorate_data(config, disk)) {
-    const std::optional<Error> refusal = refuse_version_directory(config, disk);
-    return refusal ? refusal : refuse_missing_logs(config, disk);
+    return refuse_other_spelling(config, disk)
+        .or_else([&] { return refuse_version_directory(config, disk); })
+        .or_else([&] { return refuse_missing_logs(config, disk); });
   }
   if (!disk.exists(config.data_directory + "/" + migrate::record_name).value_or(false)) {
     return refuse_foreign_run(config);  // If the directory is unreadable, opening it reports that later.
@@ -455,7 +508,7 @@ Result<bool> is_import_staged(const Config& config, storage::Disk& disk) {
 
 bool needs_seal(const Config& config, storage::Disk& disk) {
   const storage::Paths paths = paths_of(config);
-  return disk.exists(paths.data + "/" + migrate::record_name).value_or(false) &&
+  return (disk.exists(paths.data + "/" + migrate::record_name).value_or(false) || is_restored_over_logs(config)) &&
          (holds_zookeepers_data(disk, paths.data + "/version-2") ||
           holds_zookeepers_data(disk, paths.log + "/version-2")) &&
          !seal_of(config).is_complete();
