@@ -293,7 +293,7 @@ def check_seals_hold(move):
     says(first.log_tail(200), "sealed-by-quorate has invalid magic number")
     says(run(move.options, "import", "--config", first.config_path, "--dry-run"), "digest: matches", "does not count")
     says(move.run("abort", code=1), "Quorate has taken over")
-    says(run(move.options, "migrate", "unseal", "--config", first.config_path), "sealed by Quorate cluster", "add --yes")
+    says(run(move.options, "migrate", "unseal", "--config", first.config_path), "Quorate cluster", "add --yes")
     # An operator who forces the seals off gets a second system, and an alarm.
     revived = [move.zookeeper.members[number] for number in (1, 2)]
     for member in revived:

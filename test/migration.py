@@ -513,14 +513,15 @@ def restored_over_old_files(options):
     """A restore replaces the unsealed files beside it, until ZooKeeper runs there again."""
     host = InPlace(options)
     host.serve(host.zookeeper)
-    other = servers.tested(options).start()
-    other.stop()
-    run(options, "rescue", other.data, host.data, "--log-dir", host.logs, "--set-aside", "--yes")
+    other = with_sample(options, "plain")
+    imported(options, other)
+    backup = next(other.data.glob("snapshots/*.snapshot"))
+    run(options, "restore", backup, host.data, "--log-dir", host.logs, "--set-aside")
     other.destroy()
-    host.written.clear()
-    host.serve(host.quorate)
+    same(protocol.opened(host.quorate.start().port).exists("/acl").error, 0, "a restored znode")
+    host.quorate.stop()
     same(len(seals(host.data, host.logs)), 4, "the files of the seal")
-    host.export()
+    host.unseal("--yes")
     host.serve(host.zookeeper)
     refuses_to_start(host.quorate, UNUSABLE, "which was not imported")
     host.destroy()
@@ -529,7 +530,9 @@ def restored_over_old_files(options):
 def still_running(options):
     """A rehearsal that shares the log of an idle ZooKeeper neither serves beside it nor seals its files."""
     host = InPlace(options)
-    same(protocol.opened(host.zookeeper.start(120).port, TIMEOUT_MS).create("/idle").error, 0, "a create")
+    host.zookeeper.launch()
+    waiting.until(lambda: role(host.zookeeper), 120, "ZooKeeper serves", every=0.1)
+    same(protocol.opened(host.zookeeper.port, TIMEOUT_MS).create("/idle").error, 0, "a create")
     says(imported(options, host.quorate, "--dry-run"), "nothing was written")
     says(imported(options, host.quorate, code=UNUSABLE), "ZooKeeper is still writing its log")
     refuses_to_start(host.quorate, UNUSABLE, "ZooKeeper is still writing its log")
@@ -543,7 +546,9 @@ def other_spelling(options):
     ours = server.home / "donn\u00e9es"
     zookeeper = servers.ZooKeeper(SETTINGS, ours)
     zookeeper.wrapper = ("env", "LC_ALL=C.UTF-8")
-    same(protocol.opened(zookeeper.start(120).port).create("/theirs").error, 0, "a create")
+    zookeeper.launch()
+    waiting.until(lambda: role(zookeeper), 120, "ZooKeeper serves", every=0.1)
+    same(protocol.opened(zookeeper.port).create("/theirs").error, 0, "a create")
     zookeeper.destroy()
     server.settings["dataDir"] = str(ours)
     theirs = server.home / "donn\u00c3\u00a9es"
