@@ -98,6 +98,9 @@ def follower_flush_stalls(options):
         waiting.until(is_disconnected, 30, "the idle client is disconnected", every=0.2)
         cause = rf"log flush has taken [\d.]+ s \(dataLogDir={re.escape(str(stalled.data))}\)"
         waiting.until(lambda: re.search(cause, stalled.log_tail()), 10, "the log names the flush as the cause")
+        web.await_status(stalled.admin_port, "/readyz", 503)
+        checks = web.get(stalled.admin_port, "/readyz").body.decode()
+        check("drained (the log's disk is too slow)" in checks and "no contact" not in checks, checks)
 
 
 def crash_ahead_of_the_disk(options):

@@ -45,7 +45,7 @@ std::vector<ProbeCheck> checks_of(Probe probe, const Vitals& vitals) {
       {"membership", vitals.is_leaving ? "leaving the cluster, because its server line was removed" : ""},
       check_event_loop(vitals, stall_until_unready_ms),
       {"caught-up", vitals.is_caught_up ? "" : "has not caught up with the cluster yet"},
-      {"leader", vitals.has_leader ? "" : "no contact with a leader that has a quorum"},
+      {"leader", vitals.has_leader ? "" : "not up to date with a leader that has a quorum"},
       {"degradation", vitals.degradation}};
   if (vitals.follows_zookeeper) {
     checks.push_back({"migration", "following ZooKeeper; the client port opens at the switch"});

@@ -7,6 +7,21 @@
 #include "server/process/logging.hpp"
 
 namespace quorate::server {
+namespace {
+
+// A server also loses its service if it hears the leader but cannot keep up. Then the network is not to blame.
+std::string_view why_out_of_date(const raft::Core& core, const ClusterConfig& cluster, MonoTime now) {
+  const std::int64_t election_us = cluster.election_ms * 1000;
+  // The longer wait began first. For example, a leader with a stalled disk steps down, and then also has no leader.
+  const std::int64_t silence_us = elapsed_us(core.contact(), now);
+  if (silence_us >= election_us && silence_us >= core.flush_wait_us()) {
+    return "no contact with a leader";
+  }
+  const bool waits_for_disk = core.durable_index() < core.commit_index() || core.flush_wait_us() >= election_us;
+  return waits_for_disk ? "the log's disk is too slow" : "this server lags behind the leader";
+}
+
+}  // namespace
 
 static_assert(admin::DegradationStatus::read_only == std::to_underlying(replica::Degradation::read_only));
 
@@ -34,7 +49,8 @@ DegradationControl::Cause DegradationControl::automatic(MonoTime now) const {
   }
   if (!config_.cluster.is_alone() && !has_service(replica_, config_.cluster, now)) {
     // A server with a full disk may still hear the leader but cannot keep up, so the disk is reported as the cause.
-    return {drained, log_.space() == node::DiskSpace::none ? "the log's disk is full" : "no contact with a leader"};
+    return {drained, log_.space() == node::DiskSpace::none ? "the log's disk is full"
+                                                           : why_out_of_date(replica_.core(), config_.cluster, now)};
   }
   if (is_disk_full) {
     return {read_only, "the log's disk is full"};
