@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t disk_samples_max = 10;
 constexpr std::int64_t disk_sample_life_ms = 300'000;
-// A disk is slow if this many of its samples are, but it tells the others that it is fast only if all samples but one
-// are. So disks that turn slow at about the same time do not name each other.
+// A server judges its own disk by its fourth slowest sample, but announces its second slowest to the others. If all
+// disks turn slow at about the same time, the announcements therefore rise first, and no disk is named.
 constexpr std::size_t slow_samples_min = 4;
 constexpr std::size_t announced_samples = 2;
 // A flush of this length stands for its whole second, because the median would hide it among many quick ones.

@@ -103,7 +103,8 @@ bool DiskHandover::is_responsive(const raft::Progress& peer, MonoTime now) const
   return elapsed_us(peer.heard, now) < core_.config().timing.election_us;
 }
 
-// Otherwise every write, and the election itself, would wait for this server's disk under any leader.
+// If the other voters have no quorum by themselves, a handover gains nothing: the election and every write would still
+// wait for this server's disk.
 bool DiskHandover::have_others_a_quorum(MonoTime now) const {
   return core_.electorate().has_quorum([&](NodeId voter) {
     const auto peer = std::ranges::find(core_.peers(), voter, &raft::Progress::id);

@@ -335,7 +335,7 @@ std::future<void> HistoryService::flush() {
 void HistoryService::erase(const wire::Erasure& erasure, std::move_only_function<void(const Result<void>&)> done) {
   erasure_ = erasure_.joined_with(erasure).joined_with(replica_.erasure());
   if (files_) {
-    // What is in the files already must not wait for the log, whose disk may be stalled until the next start.
+    // The full erasure below waits for a log flush that may never end. So first erase what the files hold already.
     if (replica_.zxid_of(replica_.applied()) > replica_.durable_zxid()) {
       erase_files(erasure_, 0, [](const Result<void>& /*outcome*/) {});
     }
@@ -348,7 +348,7 @@ void HistoryService::erase(const wire::Erasure& erasure, std::move_only_function
   }
 }
 
-// `logged_until` is the zxid of the newest erasure in the log that is complete afterwards, or 0.
+// If this call succeeds, the log's erasures up to the zxid `logged_until` count as done. With 0, none does.
 void HistoryService::erase_files(const wire::Erasure& erasure, std::int64_t logged_until,
                                  std::move_only_function<void(const Result<void>&)> done) {
   constexpr std::int64_t retry_ms = 10'000;
