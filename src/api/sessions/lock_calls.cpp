@@ -223,12 +223,28 @@ void AcquireCall::refuse(const zk::Error& error) {
 }
 
 void ReleaseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
-  ticket_ = lasting_ticket(session, tree::parent_of(subject().path), "");
-  ticket_->adopt([this](const zk::Result<bool>& has_place) {
+  scope_ = std::make_unique<client::Scope>(session);
+  look(/*is_current=*/false);
+}
+
+// The session may have taken its place at another server, and this one may not have applied that yet. So a key counts
+// as gone only after a sync (W-302).
+void ReleaseCall::look(bool is_current) {
+  ticket_ = lasting_ticket(scope_->session(), tree::parent_of(subject().path), "");
+  ticket_->adopt([this, is_current](const zk::Result<bool>& has_place) {
+    const bool is_missing = has_place && (!*has_place || ticket_->paths().front() != subject().path);
     if (!has_place) {
       fail_for(has_place.error());
-    } else if (!*has_place || ticket_->paths().front() != subject().path) {
+    } else if (is_missing && is_current) {
       answer();
+    } else if (is_missing) {
+      scope_->sync("/", [this](const zk::Result<client::Synced>& synced) {
+        if (synced) {
+          look(/*is_current=*/true);
+        } else {
+          fail_for(synced.error());
+        }
+      });
     } else {
       has_found_ = true;
       withdraw_ticket(ticket_, [this](const zk::Result<void>& withdrawn) {
@@ -244,6 +260,7 @@ void ReleaseCall::start(client::Session& session, const std::function<void()>& /
 
 void ReleaseCall::stop() {
   ticket_.reset();
+  scope_.reset();
 }
 
 void ReleaseCall::answer() {

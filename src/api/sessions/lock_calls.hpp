@@ -67,8 +67,10 @@ class ReleaseCall final : public GatewayCall {
   void stop() override;
 
  private:
+  void look(bool is_current);
   void answer();
 
+  std::unique_ptr<client::Scope> scope_;
   std::shared_ptr<client::recipes::Ticket> ticket_;
   bool has_found_ = false;
 };
