@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <utility>
 
 #include "base/text.hpp"
 #include "host/common/split_risk.hpp"
@@ -479,8 +480,11 @@ void Adviser::explain_unused_data() {
 // Only the doctor on a server's host can read its changes of rules, unless that server serves an operator.
 void Adviser::offer_rules() {
   for (const GivenUp& lost : given_up_by(rows_, step_)) {
-    const auto longest =
-        std::ranges::max(lost.servers, {}, [this](NodeId id) { return host::history_of(row_at(rows_, id)).zxid; });
+    // Restored data is only a snapshot, which does not show how the rules have changed.
+    const auto longest = std::ranges::max(lost.servers, {}, [this](NodeId id) {
+      const ServerRow& row = row_at(rows_, id);
+      return std::pair(!row.is_restored(), host::history_of(row).zxid);
+    });
     if (const ServerRow& row = row_at(rows_, longest); lost.is_certain && !row.rules && !row.is_restored()) {
       advice_.instructions.push_back(
           {.server = longest,

@@ -155,6 +155,13 @@ TEST_F(Fork, rules_that_the_doctor_cannot_read_are_fetched_first) {
   EXPECT_EQ(ask().instructions.at(2).command, "quorate rescue /data /data --set-aside --yes");
 }
 
+TEST_F(Fork, rules_are_fetched_from_a_log_and_not_from_data_that_was_restored_from_it) {
+  said.kept = NodeId{3};
+  const Step step = next_step(rows, said);
+  rows[0].origin = rows[0].end;
+  EXPECT_TRUE(advise(rows, step, {.said = said}).instructions.front().command.ends_with("--json > server-2.json"));
+}
+
 TEST_F(Fork, a_side_with_a_quorum_is_started_and_keeps_its_sessions) {
   rows[0].state = rows[1].state = ServerRow::State::stopped;
   said.kept = NodeId{1};
