@@ -17,6 +17,7 @@
 #include "history/disclosure.hpp"
 #include "history/recorder.hpp"
 #include "replica/testing/harness.hpp"
+#include "tree/access/access_table.hpp"
 #include "wire/zookeeper/client/changes.hpp"
 
 namespace quorate::api::testing {
