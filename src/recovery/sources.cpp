@@ -46,8 +46,9 @@ std::vector<Side> group_by_history(const ServerRows& rows) {
       ranked.push_back(&row);
     }
   }
-  std::ranges::stable_sort(ranked, std::greater(), [](const ServerRow* row) {
-    return std::tuple(row->state == ServerRow::State::serving, row->end.term, row->end.index);
+  // Equal servers keep the order of their rows.
+  std::ranges::sort(ranked, std::greater(), [&rows](const ServerRow* row) {
+    return std::tuple(row->state == ServerRow::State::serving, row->end.term, row->end.index, rows.data() - row);
   });
   std::vector<Side> sides;
   for (const ServerRow* const row : ranked) {

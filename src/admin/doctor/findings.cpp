@@ -252,8 +252,10 @@ JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerRows& row
   }
   Diagnoses findings = diagnose_rows(rows);
   if (lacks_creation_times) {
-    findings.push_back(missing_creation_times(self, rows.size() > 1));
-    std::ranges::stable_sort(findings, {}, &Diagnosis::severity);
+    Diagnosis finding = missing_creation_times(self, rows.size() > 1);
+    const auto later =
+        std::ranges::find_if(findings, [&finding](const Diagnosis& each) { return each.severity > finding.severity; });
+    findings.insert(later, std::move(finding));
   }
   return doctor_json(survey, findings);
 }
