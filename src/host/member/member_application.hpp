@@ -6,6 +6,7 @@
 
 #include "base/ids.hpp"
 #include "node/common/node_types.hpp"
+#include "node/common/pump.hpp"
 
 namespace quorate::host {
 
