@@ -138,7 +138,7 @@ class Core {
   void set_promise(std::int64_t promise_us) { state_.promise_us = promise_us; }
   // Clients of `peer` are waiting for the entries that have been proposed so far. See EarlyCommit.
   void await_commit(NodeId peer) { early_commit_.await_commit(peer); }
-  // Says whether entries may be applied ahead of the disk for now, within Limits::ahead_bytes_max.
+  // Allows or forbids applying entries ahead of the disk, within Limits::ahead_bytes_max.
   void allow_applying_ahead(bool is_allowed) { apply_queue_.allow_ahead(is_allowed); }
   // Says whether the file system is copy-on-write, and so full that not even a vote can be written.
   void set_overwrites_fail(bool do_fail) { health_.set_overwrites_fail(do_fail); }
