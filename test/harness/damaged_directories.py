@@ -17,7 +17,7 @@ from .segments import BLOCK, flip_a_bit, newest_segment, overwrite, records
 
 SMALL = {"electionTimeout": "300", "heartbeatInterval": "30", "preAllocSize": "1024", "history.enabled": "false"}
 TESTDATA = servers.ROOT / "test/testdata"
-INCARNATION_AT, BIRTH_AT = 40, 88  # Offsets in a slot of the identity file.
+INCARNATION_AT, BIRTH_AT, BIRTH_CHECKSUM_AT = 40, 88, 296  # Offsets in a slot of the identity file.
 
 
 def _write(server, count):
@@ -172,7 +172,8 @@ def make_directory(seed, samples, place):
         notes.append("a detectable copy")
     else:
         for slot in (0, BLOCK):
-            overwrite(place / "data/identity", slot + BIRTH_AT, bytes(8))
+            for field in (BIRTH_AT, BIRTH_CHECKSUM_AT):
+                overwrite(place / "data/identity", slot + field, bytes(8))
     notes += [_add_fault(draw, place, samples) for _ in range(draw.choice([1, 1, 1, 2, 2, 3]))]
     usual = "standalone" if sample.name.startswith("alone") else "member"
     role = draw.choice([usual] * 12 + ["standalone", "member"] * 3 + ["observer", "renumbered"])

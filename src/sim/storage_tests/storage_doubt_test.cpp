@@ -11,6 +11,8 @@ namespace quorate::sim {
 namespace {
 
 constexpr storage::WalConfig doubtful_segments{.segment_bytes = 16 * 4096, .recycled_segments_max = 1};
+constexpr std::uint64_t birth_at = 88;  // Offsets in a slot of the identity file.
+constexpr std::uint64_t birth_checksum_at = 296;
 
 // `promises` are those that the disk still keeps.
 struct Forgetful {
@@ -78,6 +80,35 @@ TEST(StorageIdentity, two_interrupted_starts_never_tear_both_slots) {  // R-107
   }
 }
 
+TEST(StorageIdentity, no_flipped_bit_makes_a_directory_pass_for_a_copy) {
+  const Forgetful forgetful;
+  for (const std::uint64_t slot : {std::uint64_t{0}, std::uint64_t{4096}}) {
+    for (std::uint64_t offset = slot; offset < slot + Disk::sector_bytes; ++offset) {
+      Disk disk = forgetful.disk;
+      disk.corrupt("data/identity", offset, 1);
+      const auto directory = storage::DataDirectory::inspect(wire::content_format, disk, test_paths);
+      ASSERT_TRUE(directory) << directory.error().message;
+      EXPECT_FALSE(directory->is_copy()) << "offset " << offset;
+    }
+  }
+}
+
+TEST(StorageIdentity, a_copy_is_recognized_by_the_slots_of_an_earlier_release) {  // F-706
+  Forgetful earlier;
+  for (const std::uint64_t slot : {std::uint64_t{0}, std::uint64_t{4096}}) {
+    earlier.disk.overwrite("data/identity", slot + birth_checksum_at, std::string(8, '\0'));
+  }
+  for (const bool is_copy : {false, true}) {
+    if (is_copy) {
+      earlier.disk.copy_files();
+    }
+    const auto directory = storage::DataDirectory::inspect(wire::content_format, earlier.disk, test_paths);
+    ASSERT_TRUE(directory) << directory.error().message;
+    EXPECT_FALSE(directory->has_lost_slot());
+    EXPECT_EQ(directory->is_copy(), is_copy);
+  }
+}
+
 // Whoever is started with a backup of its own has forgotten all that it promised since.
 TEST(StorageDoubt, begins_with_a_copy_that_was_put_back) {  // F-706
   Disk disk;
@@ -90,7 +121,8 @@ TEST(StorageDoubt, begins_with_a_copy_that_was_put_back) {  // F-706
   EXPECT_FALSE(begins_in_doubt(disk));
   Disk unmarked = disk;
   for (const std::uint64_t slot : {std::uint64_t{0}, std::uint64_t{4096}}) {
-    unmarked.overwrite("data/identity", slot + 88, std::string(8, '\0'));
+    unmarked.overwrite("data/identity", slot + birth_at, std::string(8, '\0'));
+    unmarked.overwrite("data/identity", slot + birth_checksum_at, std::string(8, '\0'));
   }
   unmarked.copy_files();
   EXPECT_FALSE(begins_in_doubt(unmarked)) << "an older program has written nothing of it";

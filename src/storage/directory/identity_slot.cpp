@@ -34,6 +34,15 @@ constexpr std::uint64_t flag_current = 8;
 constexpr std::uint64_t flag_unread = 16;
 constexpr std::size_t unread_at = mark_at + slot_mark_bytes;
 
+// The creation time has a checksum of its own, because older releases would reject a slot whose first checksum covered
+// it. Those releases write zeros here.
+constexpr std::size_t birth_at = 88;
+constexpr std::size_t birth_checksum_at = unread_at + 8 * sizeof(std::uint64_t);
+
+std::uint64_t birth_checksum(ByteView slot, std::uint64_t slot_checksum) {
+  return checksum(slot.substr(birth_at, sizeof(std::uint64_t)), slot_checksum);
+}
+
 void encode_unread(std::string& out, const UnreadEnd& unread, std::uint64_t slot_checksum) {
   formats::Packer packer{out};
   for (const std::uint64_t number : {unread.segment, unread.mark.end, unread.mark.generation}) {
@@ -141,6 +150,8 @@ std::string encode_slot(const IdentitySlot& slot) {
     out.resize(mark_at);
     encode_mark(out, slot, check);
   }
+  out.resize(birth_checksum_at);
+  packer.write_fixed64(birth_checksum(out, check));
   out.resize(slot_bytes);
   return out;
 }
@@ -164,11 +175,12 @@ Result<std::optional<IdentitySlot>> decode_slot(ByteView bytes, const std::strin
   const std::uint64_t stored = unpacker.read_fixed64();
   const std::uint64_t mark = unpacker.read_fixed64();
   slot.is_in_doubt = mark != 0;
-  // The checksum does not cover this field, because older releases would then reject the slot. Damage here only makes
-  // the directory look like a copy.
   slot.birth = unpacker.read_fixed64();
-  const bool is_whole =
-      stored == checksum(bytes.substr(0, slot_content_bytes)) && (mark == 0 || mark == doubt_mark(stored));
+  // A damaged creation time would make the directory pass for a copy, which waits for all other voters.
+  const std::uint64_t birth_check = formats::Unpacker(bytes.substr(birth_checksum_at)).read_fixed64();
+  const bool is_birth_whole = birth_check == 0 || birth_check == birth_checksum(bytes, stored);
+  const bool is_whole = stored == checksum(bytes.substr(0, slot_content_bytes)) &&
+                        (mark == 0 || mark == doubt_mark(stored)) && is_birth_whole;
   if (magic != slot_magic || !is_whole) {
     return std::optional<IdentitySlot>{};
   }
