@@ -393,7 +393,8 @@ def changing_ensemble(options):
         move.zookeeper.members.pop(removed.number).destroy()
         load = Load(move)
         move.prepare()
-        says(move.run("status"), "ready on 4 of 4 servers")
+        # The check passes without the observer, whose log may lag.
+        move.await_status(lambda status: "ready on 4 of 4 servers" in str(status["checks"]), "all sealers are ready")
 
         switch, others = held_switch(move, lost.number)
         tell(move, others[:1], signal.SIGTERM)
@@ -456,6 +457,20 @@ def emptied_ensemble(options):
         move.run("resync")
         same(move.await_checks("link")["znodes"], 4, "the znodes after a resync")
         move.verify()
+
+
+def would_be_leader(options):
+    """A server that wrongly believes that it leads accepts connections, and is silent for all of initLimit (M-101)."""
+    move = Takeover(options, 2, same_ports=False, quorate_servers=1)
+    with move, socket.create_server(("127.0.0.1", 0)) as silent:
+        move.start_zookeeper()
+        same(move.zookeeper.leader(60).number, 2, "ZooKeeper's leader")
+        line = f"127.0.0.1:{silent.getsockname()[1]}:{move.zookeeper.election_ports[1]}"
+        move.write_source(**{"server.1": line, "initLimit": "600"})
+        move.start_quorate()
+        silent.settimeout(120)
+        with silent.accept()[0]:
+            move.await_checks("link", seconds=60)
 
 
 class ProtectedZooKeeper(ZooKeeper38):
@@ -565,6 +580,7 @@ def main():
     report.run("Kerberos between ZooKeeper's servers", kerberos_quorum, options, ProtectedZooKeeper)
     if options.long:
         report.run("an observer, a reconfig, an abort and a lost voter", changing_ensemble, options)
+        report.run("a server that only believes that it leads", would_be_leader, options)
         report.run("a backlog closes the link", backlog, options)
         report.run("an ensemble that has lost its data", emptied_ensemble, options)
     releases = [("3.8", ZooKeeper38), ("3.9", java_systems.ZooKeeper39)]

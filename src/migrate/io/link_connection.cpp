@@ -19,6 +19,9 @@ namespace quorate::migrate {
 namespace {
 
 constexpr std::int64_t quorum_connect_ms = 3000;
+// A server that has wrongly concluded that it won an election listens for all of initLimit, and never answers. A leader
+// with a quorum answers at once, so the link soon goes on to the next server (M-101).
+constexpr std::int64_t leader_info_ms = 5000;
 constexpr std::int64_t quorum_sasl_magic = 0x5f2435013501edcc;
 constexpr std::size_t link_read_bytes = 256U << 10;
 
@@ -100,8 +103,7 @@ class QuorumConnection {
     Observer observer(request, access_.snapshot_bytes_max, out);
     std::string piece(link_read_bytes, '\0');
     while (!is_cancelled_()) {
-      const std::int64_t limit_ms = observer.is_synced() ? access_.sync_limit_ms : access_.init_limit_ms;
-      const Result<std::size_t> got = send_and_read(std::exchange(out, {}), piece, limit_ms);
+      const Result<std::size_t> got = send_and_read(std::exchange(out, {}), piece, silence_limit_ms(observer));
       if (!got) {
         return got.error();
       }
@@ -121,6 +123,13 @@ class QuorumConnection {
   }
 
  private:
+  [[nodiscard]] std::int64_t silence_limit_ms(const Observer& observer) const {
+    if (!observer.has_leader()) {
+      return std::min(leader_info_ms, access_.init_limit_ms);
+    }
+    return observer.is_synced() ? access_.sync_limit_ms : access_.init_limit_ms;
+  }
+
   Result<std::size_t> send_and_read(ByteView out, std::span<char> into, std::int64_t limit_ms) {
     const Result<void> sent = out.empty() ? Result<void>() : stream_.send(out, {.idle_ms = limit_ms});
     Result<std::size_t> got = sent ? stream_.read(into, {.idle_ms = limit_ms}) : std::unexpected(sent.error());
