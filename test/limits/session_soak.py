@@ -187,6 +187,7 @@ def main():
     parser.add_argument("--leader-seconds", type=int, default=20, help="time between leader changes")
     parser.add_argument("--snap-count", type=int, default=20_000, help="the servers' setting snapCount")
     options = parser.parse_args()
+    cases.STUCK_SECONDS += options.seconds
     report = cases.Report(options.only)
     report.run(f"{options.seconds} seconds of short sessions", soak, options)
     return report.finish()
