@@ -166,9 +166,9 @@ RestoreStep next_restore_step(const RestoreState& state, const RestoreView& view
   } else if (!vote && is_free && may_vote && preferred != nullptr) {
     vote = preferred->state.vote;
   }
-  step.creates_cluster = vote && vote->candidate == view.self && is_quorum_with([&vote](const RestorePeer& peer) {
-                           return can_vote(peer) && peer.state.vote == vote;
-                         });
+  // A candidacy outlives a restart. The candidate then has to hear the others again, or it would overlook their data.
+  const auto has_same_vote = [&vote](const RestorePeer& peer) { return can_vote(peer) && peer.state.vote == vote; };
+  step.creates_cluster = vote && vote->candidate == view.self && !view.waits_for_all && is_quorum_with(has_same_vote);
   if (!step.creates_cluster && is_free && state.backup && view.is_told_to_found) {
     obey_found(view, step);
   }

@@ -188,6 +188,21 @@ TEST_F(Restore, an_observer_with_the_only_backup_says_that_it_cannot_be_used) {
   EXPECT_EQ(world.report(NodeId{3}).objection, Objection::restored_non_voter);
 }
 
+TEST_F(Restore, a_restart_does_not_let_a_heavy_candidate_overrule_more_servers_with_data) {
+  const Seat self{.id = NodeId{1}, .incarnation = {.high = 1, .low = 1}};
+  const RestoreState candidate{.backup = monday, .candidacies = 1, .vote = RestoreVote{self, 1}};
+  RestoreView view{.self = self, .is_voter = true, .waits_for_all = true};
+  for (const unsigned id : {1U, 2U, 3U}) {
+    view.listed.voters.push_back(NodeId{id});
+    view.listed.groups.push_back({.server = NodeId{id}, .group = 1, .weight = id == 1 ? 3U : 1U});
+  }
+  EXPECT_FALSE(next_restore_step(candidate, view).creates_cluster) << "it has not heard the others yet";
+  view.waits_for_all = false;
+  EXPECT_TRUE(next_restore_step(candidate, view).creates_cluster) << "they have stayed silent";
+  view.peers = {{.seat = {.id = NodeId{2}, .incarnation = {}}, .is_recent = true, .cluster = monday.source}};
+  EXPECT_FALSE(next_restore_step(candidate, view).creates_cluster) << "one has data, and the other is silent";
+}
+
 TEST_F(Restore, each_restore_of_a_backup_has_its_own_cluster_id) {
   EXPECT_NE(restored_cluster_id(monday, 1), restored_cluster_id(monday, 2));
   EXPECT_TRUE(continues(restored_cluster_id(monday, 1), monday));
