@@ -12,6 +12,7 @@
 #include "lab/framework/simulation.hpp"
 #include "lab/migration/switch_cluster.hpp"
 #include "lab/migration/zab_link.hpp"
+#include "raft/describe.hpp"
 
 namespace quorate::lab::migration {
 namespace {
@@ -206,15 +207,17 @@ class SwitchRun {
     return number != 0 && cluster().server(number)->has_throttled_backlog();
   }
 
-  // Clients write to both systems all the time. After healing, ZooKeeper's clients pause while Quorate's leader is
-  // overloaded. Otherwise a lagging follower would never catch up, and the switch could not begin (M-604).
+  // Clients write to both systems all the time. After healing, they pause while Quorate's leader is overloaded.
+  // Otherwise its followers never catch up, which blocks the switch (M-604) and later delays every write (I-407).
   void write() {
-    const Id leader = cluster().leader();
-    if (!is_healed_ || !is_overloaded()) {
-      simulation_.request(leader != 0 && random_.chance(2, 3) ? leader : pick(stage().voters), false, "", false);
-    } else {
-      simulation_.count("writes that waited for a throttled leader", 1);
+    if (is_healed_ && is_overloaded()) {
+      simulation_.count(cluster().has_taken_over() ? "writes that waited for a throttled leader after the take-over"
+                                                   : "writes that waited for a throttled leader",
+                        1);
+      return;
     }
+    const Id leader = cluster().leader();
+    simulation_.request(leader != 0 && random_.chance(2, 3) ? leader : pick(stage().voters), false, "", false);
     QuorateNode* server = cluster().server(pick(stage().servers));
     const wire::MigrationPhase phase =
         server != nullptr ? server->replica().migration().phase : wire::MigrationPhase::none;
@@ -422,7 +425,13 @@ class SwitchRun {
     };
     run_until(simulation_.now() + seconds(15), is_applied);
     if (cluster().checks("I-407") && !is_applied()) {
-      simulation_.violate("I-407", fmt::format("a quorum is healthy, but its server {} takes no write", number));
+      std::string words = fmt::format("a quorum is healthy, but its server {} takes no write:", number);
+      for (Id each = 1; each <= stage().servers; ++each) {
+        const QuorateNode* const server = cluster().server(each);
+        words += "\n  " + (server != nullptr ? raft::describe(server->replica().core())
+                                             : fmt::format("server {} is down", each));
+      }
+      simulation_.violate("I-407", words);
     }
   }
 

@@ -22,5 +22,9 @@ TEST(Regressions, a_throttled_leader_has_no_capacity_left_for_a_lagging_follower
   sim::testing::seek_goal("writes that waited for a throttled leader", 511552861, run_migration);
 }
 
+TEST(Regressions, clients_write_faster_than_a_throttled_leader_commits) {  // I-407
+  sim::testing::seek_goal("writes that waited for a throttled leader after the take-over", 13, run_migration);
+}
+
 }  // namespace
 }  // namespace quorate::lab::migration

@@ -107,7 +107,7 @@ bool QuorateNode::has_throttled_backlog() const {
   return core.config().limits.inflight_messages_max == 1 &&
          std::ranges::any_of(core.peers(), [&core](const raft::Progress& peer) {
            return peer.state() == raft::ProgressState::replicate &&
-                  raw(peer.match()) + backlog_entries < raw(core.commit_index());
+                  raw(peer.match()) + backlog_entries < raw(core.log().last().index);
          });
 }
 
