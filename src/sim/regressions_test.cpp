@@ -95,7 +95,7 @@ TEST_F(Regressions, a_leader_finds_its_state_wrong_just_before_an_acknowledgemen
 TEST_F(Regressions, a_flush_stalls_far_beyond_the_healing) {  // R-313, I-402
   add(Strike::slow_disk, 7900, 100, s3, 9'000'000);
   options_.program = ProgramKind::replica;
-  seek("fault slow_disk", 1);
+  seek("servers still ahead of their disks long after the healing", 1);
 }
 
 TEST_F(Regressions, two_small_steps_of_the_clock_of_a_sole_voter_add_up) {

@@ -300,12 +300,16 @@ bool World::may_elect() const {
 
 // I-404: a healthy member that lags must make steady progress, so that its catch-up time depends only on its lag.
 void World::watch_catch_up() {
+  constexpr std::int64_t stalled_flush_us = 5'000'000;
   const Server* leading = nemesis_->leader();
   catch_ups_.resize(servers_.size());
   for (const auto& server : servers_) {
     const NodeId id = server->id();
     const bool is_well = leading != nullptr && is_sound(*leading) && is_sound(*server);
     const raft::Member* member = is_well ? raft::find_member(leading->core().configuration(), id) : nullptr;
+    judges_.reaches("servers still ahead of their disks long after the healing",
+                    server->is_serving() && server->core().applied_index() > server->core().durable_index() &&
+                        elapsed_us(healed_, scheduler_.now()) > stalled_flush_us);
     CatchUp& known = catch_ups_[raw(id) - 1];
     if (raw(known.moved) == 0 || judges_.excuses("I-404", unless("unsound-server", !is_well)) || member == nullptr ||
         !judges_.checks("I-404", unless("other-incarnation", member->incarnation_high != server->incarnation()),
