@@ -2,8 +2,8 @@
 """Runs the simulator's campaign for a release: 30,000 consecutive seeds, in blocks of 1,000 for one program each.
 
 The first seed comes from a hash of the simulated sources. So anybody can repeat the campaign, nobody can choose its
-seeds, and a change of those sources starts a new one. Each block that passes is added to the record, and a later call
-goes on where the record ends. Build the binary from the same sources first, as `./check --long sim` does.
+seeds, and a change of those sources starts a new one. The script builds the binary and runs a private copy of it, so
+the work tree may change meanwhile. Each block that passes is added to the record, and a later call goes on from there.
 
 Exits 0 if no block has failed, and 1 otherwise. The last line says how many seeds have passed.
 """
@@ -15,14 +15,17 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BLOCK_SEEDS = 1000
 ROUNDS = 3
-# Each program with the simulated seconds of a run. The cheap ones, and the Raft core, have a second block.
+# The blocks of one round: the program, and the simulated seconds of each run. `registers` tests the Raft core, and
+# `founding` and `recovery` are cheap, so these three appear twice.
 ROUND = (("registers", 60), ("replica", 20), ("founding", 60), ("recipes", 60), ("history", 20), ("migration", 10),
          ("recovery", 60), ("registers", 60), ("founding", 60), ("recovery", 60))
 FIRST_SEED_MIN = 1_000_000_000  # It is above the fixed seeds of the other checks.
@@ -30,6 +33,7 @@ FIRST_SEED_MIN = 1_000_000_000  # It is above the fixed seeds of the other check
 SIMULATED_BESIDES = ("src/lab/migration", "src/lab/framework", "src/lab/consensus", "src/lab/zab",
                      "src/migrate", "include")
 NOT_SIMULATED = re.compile(r"_(test|bench|fuzz)\.cpp$|/(testing|tests|storage_tests)/")
+INCLUDE = re.compile(r'^#include "(.+)"', re.MULTILINE)
 INCONCLUSIVE = 24  # The simulator's exit code if no rule was violated, but the evidence falls short.
 SHORTFALL = "not shown, "
 MISSED_GOAL = SHORTFALL + "I-505: no run reached: "
@@ -45,16 +49,39 @@ class Block:
         return f"--program {self.program} --seconds {self.seconds} --seeds {self.first}..{self.first + BLOCK_SEEDS - 1}"
 
 
-def sources_hash(root: pathlib.Path) -> str:
-    """Hashes the C++ sources of the module sim and of all that it uses, without their tests."""
+def simulated_sources(root: pathlib.Path) -> set[pathlib.Path]:
+    """The C++ files of the module sim and of the modules that it uses, without their tests, and all that they include.
+
+    The includes add the reference models, which are in the folders `testing`. A header brings the .cpp file beside it.
+    """
     declaration = (root / "src/sim/CMakeLists.txt").read_text().partition("USES")[2].partition(")")[0]
     folders = [*(f"src/{module}" for module in ("sim", *declaration.split())), *SIMULATED_BESIDES]
-    names = {path.relative_to(root).as_posix() for folder in folders for path in (root / folder).rglob("*.[ch]pp")}
+    waiting = [path for folder in folders for path in (root / folder).rglob("*.[ch]pp")
+               if not NOT_SIMULATED.search(path.relative_to(root).as_posix())]
+    found: set[pathlib.Path] = set()
+    while waiting:
+        path = waiting.pop()
+        if path not in found and path.is_file():
+            found.add(path)
+            waiting += [path.with_suffix(".cpp"), *(root / "src" / name for name in INCLUDE.findall(path.read_text()))]
+    return found
+
+
+def sources_hash(root: pathlib.Path) -> str:
     digest = hashlib.sha256()
-    for name in sorted(names):
-        if not NOT_SIMULATED.search(name):
-            digest.update(name.encode() + b"\0" + (root / name).read_bytes() + b"\0")
+    for name in sorted(path.relative_to(root).as_posix() for path in simulated_sources(root)):
+        digest.update(name.encode() + b"\0" + (root / name).read_bytes() + b"\0")
     return digest.hexdigest()[:16]
+
+
+def copy_of_binary(sources: str, folder: pathlib.Path) -> pathlib.Path:
+    """Builds the binary, and copies it into `folder`. Exits unless it was built from the sources with this hash."""
+    if subprocess.run([ROOT / "tools/build.sh", "release", "quorate"], check=False).returncode != 0:
+        sys.exit("campaign: the build has failed")
+    copy = pathlib.Path(shutil.copy(ROOT / "build/release/quorate", folder))
+    if sources_hash(ROOT) != sources:
+        sys.exit("campaign: the simulated sources have changed during the build; run this again")
+    return copy
 
 
 def blocks_of(sources: str) -> list[Block]:
@@ -67,9 +94,15 @@ class Record:
     """The blocks that have passed on these sources, each with the coverage goals that it has missed."""
 
     def __init__(self, file: pathlib.Path, sources: str):
+        """Raises OSError or ValueError if the file exists and is anything else, so that it is never overwritten."""
         self.file, self.sources = file, sources
-        stored = json.loads(file.read_text()) if file.is_file() else {}
-        self.passed: dict[str, list[str]] = stored["passed"] if stored.get("sources") == sources else {}
+        self.passed: dict[str, list[str]] = {}
+        if file.exists():
+            match json.loads(file.read_text()):
+                case {"sources": stored, "passed": dict(passed)} if stored == sources:
+                    self.passed = passed
+                case _:
+                    raise ValueError(file)
 
     def add(self, block: Block, missed_goals: list[str]) -> None:
         self.passed[block.arguments()] = missed_goals
@@ -93,13 +126,14 @@ def run_block(block: Block, quorate: pathlib.Path, jobs: int) -> list[str] | Non
                           stdout=subprocess.PIPE, text=True, check=False)
     shortfalls = [line for line in done.stdout.splitlines() if line.startswith(SHORTFALL)]
     lacks_only_goals = bool(shortfalls) and all(line.startswith(MISSED_GOAL) for line in shortfalls)
-    if done.returncode == 0 or (done.returncode == INCONCLUSIVE and lacks_only_goals):
+    has_run_all = any(line.startswith(f"{BLOCK_SEEDS} runs,") for line in done.stdout.splitlines())
+    if has_run_all and (done.returncode == 0 or (done.returncode == INCONCLUSIVE and lacks_only_goals)):
         return [line.removeprefix(MISSED_GOAL) for line in shortfalls]
     print(done.stdout, end="")
     return None
 
 
-def run(options: argparse.Namespace, record: Record) -> bool:
+def run(options: argparse.Namespace, record: Record, quorate: pathlib.Path) -> bool:
     blocks = blocks_of(record.sources)
     end = time.monotonic() + 60 * options.minutes
     for block in blocks:
@@ -108,7 +142,7 @@ def run(options: argparse.Namespace, record: Record) -> bool:
         if time.monotonic() >= end:
             return True
         print(f"quorate sim {block.arguments()}", flush=True)
-        missed_goals = run_block(block, options.quorate, options.jobs)
+        missed_goals = run_block(block, quorate, options.jobs)
         if missed_goals is None:
             return False
         record.add(block, missed_goals)
@@ -121,31 +155,30 @@ def run(options: argparse.Namespace, record: Record) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("--quorate", type=pathlib.Path, default=ROOT / "build/release/quorate", help="the binary")
-    add("--record", type=pathlib.Path, default=ROOT / "build/campaign.json", help="default: build/campaign.json")
+    add("--record", type=pathlib.Path, help="default: build/campaign-HASH.json")
     add("--minutes", type=float, default=float("inf"), help="begin no block after this time (default: no limit)")
     add("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="parallel runs (default: the processors)")
     add("--first-seed", action="store_true", help="only print the campaign's first seed")
     options = parser.parse_args()
+    sources = sources_hash(ROOT)
+    blocks = blocks_of(sources)
     if options.first_seed:
-        print(blocks_of(sources_hash(ROOT))[0].first)
+        print(blocks[0].first)
         return 0
-    if not options.quorate.is_file():
-        parser.error(f"{options.quorate} does not exist: build it with ./run --build, or use --quorate")
+    file = options.record or ROOT / f"build/campaign-{sources}.json"
     try:
-        record = Record(options.record, sources_hash(ROOT))
-    except (ValueError, KeyError, AttributeError):
-        parser.error(f"{options.record} is not the record of a campaign")
-    options.quorate = options.quorate.resolve()
+        record = Record(file, sources)
+    except (OSError, ValueError):
+        parser.error(f"{file} is not the record of a campaign on these sources; name another, or delete it")
     try:
-        has_held = run(options, record)
+        with tempfile.TemporaryDirectory(prefix="quorate-campaign-") as folder:
+            has_held = run(options, record, copy_of_binary(sources, pathlib.Path(folder)))
     except KeyboardInterrupt:
         print("stopped; the same command goes on with the interrupted block")
         has_held = False
-    blocks = blocks_of(record.sources)
     passed = sum(block.arguments() in record.passed for block in blocks)
-    print(f"sources {record.sources}: {passed * BLOCK_SEEDS:,} of {len(blocks) * BLOCK_SEEDS:,} seeds have passed, "
-          f"from {blocks[0].first} on")
+    print(f"sources {sources}: {passed * BLOCK_SEEDS:,} of {len(blocks) * BLOCK_SEEDS:,} seeds have passed, "
+          f"from {blocks[0].first} on{'' if passed == len(blocks) else '; the campaign is incomplete'}")
     return 0 if has_held else 1
 
 

@@ -13,16 +13,19 @@ import campaign
 
 # This fake simulator logs its arguments. If they match the pattern in the file `when`, it runs the file `then`.
 SIMULATOR = """#!/bin/sh
-cd "$(dirname "$0")"
 echo "$*" >>calls
+summary="1000 runs, 2.5 simulated hours"
+trap 'echo "$summary"' EXIT
 if echo "$*" | grep -qsf when; then . ./then; fi
 """
+BUILD = "#!/bin/sh\nmkdir -p build/release && cp simulator build/release/quorate\n"
 
 
 class Campaign(unittest.TestCase):
     def setUp(self):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.write("quorate", SIMULATOR).chmod(0o755)
+        self.write("simulator", SIMULATOR).chmod(0o755)
+        self.write("tools/build.sh", BUILD).chmod(0o755)
         self.write("src/sim/CMakeLists.txt", "quorate_module(sim\n  USES raft)\n")
         self.write("src/raft/core.cpp", "core")
         shutil.copy(campaign.__file__, self.write("tools/campaign.py", ""))
@@ -37,7 +40,7 @@ class Campaign(unittest.TestCase):
         self.write("when", when)
         self.write("then", then)
         calls = self.write("calls", "")
-        done = subprocess.run([sys.executable, "tools/campaign.py", "--quorate", "quorate", *options], cwd=self.home,
+        done = subprocess.run([sys.executable, "tools/campaign.py", *options], cwd=self.home,
                               capture_output=True, text=True, check=False)
         return done.returncode, done.stdout + done.stderr, calls.read_text().splitlines()
 
@@ -73,6 +76,32 @@ class Campaign(unittest.TestCase):
         self.assertEqual(len(later), len(calls))
         self.assertFalse(set(calls) & set(later))
 
+    def test_a_reference_model_is_a_simulated_source(self):
+        self.write("src/sim/checker.cpp", '#include "raft/testing/model.hpp"\n')
+        seeds = set()
+        for name in ("model.hpp", "model.cpp"):
+            for text in ("strict", "loose"):
+                self.write(f"src/raft/testing/{name}", text)
+                seeds.add(self.run_campaign("--first-seed")[1])
+        self.assertEqual(len(seeds), 4)
+
+    def test_keeps_the_record_of_other_sources(self):
+        self.run_campaign()
+        self.write("src/raft/core.cpp", "another commit")
+        self.run_campaign()
+        self.write("src/raft/core.cpp", "core")
+        self.assertEqual(self.run_campaign()[2], [])
+
+    def test_a_later_build_does_not_replace_its_binary(self):
+        code, output, calls = self.run_campaign(when="replica", then="rm -f build/release/quorate")
+        self.assertEqual((code, len(calls)), (0, 30), output)
+
+    def test_runs_nothing_unless_the_binary_is_built_from_the_hashed_sources(self):
+        for last_step in ("exit 1", "echo edited >>src/raft/core.cpp"):
+            self.write("tools/build.sh", BUILD + last_step)
+            code, _, calls = self.run_campaign()
+            self.assertEqual((code, calls), (1, []), last_step)
+
     def test_a_goal_counts_as_missed_only_if_every_block_of_a_program_misses_it(self):
         missed = f"echo '{campaign.MISSED_GOAL}a rare state'; exit 24"
         first = campaign.blocks_of(campaign.sources_hash(self.home))[0].first
@@ -82,7 +111,8 @@ class Campaign(unittest.TestCase):
         self.assertIn("replica: a rare state", output)
 
     def test_any_other_shortfall_fails(self):
-        for then in ("echo 'not shown, I-503: 1 histories were too hard to judge'; exit 24", "exit 24", "kill -9 $$"):
+        for then in ("echo 'not shown, I-503: 1 histories were too hard to judge'; exit 24", "exit 24", "kill -9 $$",
+                     "summary=", "summary='999 runs, 2.5 simulated hours'"):
             code, output, _ = self.run_campaign(when="registers", then=then)
             self.assertEqual(code, 1, then)
             self.assertIn(" 0 of 30,000", output)
@@ -90,12 +120,16 @@ class Campaign(unittest.TestCase):
     def test_stops_when_its_time_is_over(self):
         code, output, calls = self.run_campaign("--minutes", "0")
         self.assertEqual((code, calls), (0, []))
-        self.assertIn(" 0 of 30,000", output)
+        self.assertRegex(output, " 0 of 30,000.*incomplete")
 
     def test_leaves_another_file_alone(self):
-        code, output, _ = self.run_campaign("--record", "src/raft/core.cpp")
-        self.assertEqual((code, (self.home / "src/raft/core.cpp").read_text()), (2, "core"))
-        self.assertIn("is not the record of a campaign", output)
+        sources = campaign.sources_hash(self.home)
+        for text in ("text", "", "[]", '{"name": "console"}', '{"sources": "0", "passed": {}}',
+                     f'{{"sources": "{sources}", "passed": null}}'):
+            file = self.write("other", text)
+            code, output, _ = self.run_campaign("--record", "other")
+            self.assertEqual((code, file.read_text()), (2, text))
+            self.assertIn("is not the record of a campaign", output)
 
     def test_every_listed_folder_exists(self):
         for folder in campaign.SIMULATED_BESIDES:
