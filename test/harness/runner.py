@@ -19,12 +19,16 @@ def find(name):
     """The script of the test with this name or path. Raises LookupError."""
     if name.endswith(".py") and pathlib.Path(name).is_file():
         return pathlib.Path(name).resolve()
+    if name.startswith("-"):
+        raise LookupError(f"the test's name must come before {name}; without arguments, test/run lists the tests")
     by_name = {path.stem: path for path in scripts()}
-    if name not in by_name:
-        close = difflib.get_close_matches(pathlib.Path(name).stem, by_name)
+    stem = pathlib.Path(name).stem
+    if stem not in by_name:
+        in_folder = [path.stem for path in scripts() if path.parent == TESTS / stem]
+        close = in_folder or difflib.get_close_matches(stem, by_name)
         hint = f"did you mean {' or '.join(close)}?" if close else "without arguments, it lists them"
         raise LookupError(f"there is no test '{name}'; {hint}")
-    return by_name[name]
+    return by_name[stem]
 
 
 def catalog():

@@ -290,7 +290,7 @@ def tested(options, settings=None, directory=None):
         server = getattr(options, "oracle", ZooKeeper)(settings, directory, options.keep, durable=True)
     else:
         if not os.access(options.quorate, os.X_OK):
-            sys.exit(f"no such binary: {options.quorate} (give it with --quorate)")
+            sys.exit(f"no such binary: {options.quorate} (build it with ./run --build, or use --quorate)")
         server = Quorate(options.quorate, settings, directory, options.keep)
     if options.keep:
         print(f"{server.kind}: {server.home}", flush=True)
