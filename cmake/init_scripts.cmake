@@ -1,6 +1,6 @@
 # Embeds the scripts and units that `quorate init` writes, as src/cli/init/embedded_files.hpp declares them.
 
-file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cli/init/scripts/[a-z]*[a-z])  # Not the backups of editors.
+file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cli/init/scripts/[a-z]*[a-z])  # An editor's backup files are left out.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})
 set(definitions "")
 foreach(file IN LISTS files)

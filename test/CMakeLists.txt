@@ -7,7 +7,7 @@ set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
   admin_http console_subtrees logins certificate_rules peer_security peer_kerberos history_faults journal live_migration live_layouts client applications
   reconfig feed_waiters rotation access grants)
-set(race_sample session_soak gateway leader_dies)  # The part of the next list that the strict tier runs.
+set(race_sample session_soak gateway leader_dies)  # `./check races` runs these, and `./check threads` all of the next list.
 set(thread_sample ${race_sample} client golden_loops console_api console_cluster sasl history)
 set(thread_tests ${thread_sample}
   commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security peer_kerberos links

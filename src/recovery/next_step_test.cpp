@@ -51,7 +51,7 @@ class Rows : public ::testing::Test {
   Statements said{.mounts_checked = {NodeId{1}, NodeId{2}, NodeId{3}}};
 };
 
-// The intact quorum elects nobody, so the operator would wait in vain.
+// The intact voters elect no leader while they lack a commit of the damaged one. So the doctor must not advise waiting.
 TEST_F(Rows, an_intact_quorum_is_not_awaited_if_a_damaged_voter_is_ahead_of_it) {
   rows[0].damage = ServerRow::Damage::log;
   EXPECT_EQ(kind(), read_log);

@@ -20,7 +20,8 @@ from harness.cluster import Cluster, figures, running
 
 LOOK_SECONDS = 5
 SESSION_MS = 4000
-ABANDON_EVERY = 5  # One round in five leaves its sessions to expire. The number shares no factor with that of servers.
+# One round in five leaves its sessions to expire. Five is no multiple of three, so every server gets such rounds.
+ABANDON_EVERY = 5
 EPHEMERAL = 1
 USER, PASSWORD = "ann", sasl.PASSWORDS["ann"]
 KIB = 1 << 10
@@ -170,7 +171,7 @@ def soak(options):
                   f"too little of the load has run: {dict(done)}")
             for member in cluster:
                 check(member.logs("is on disk, after", 1_000_000), f"server {member.number} has taken no snapshot")
-            # A lock's path is a container, and one that never got a child stays.
+            # An interrupted round can leave two znodes, because a container that never had a child is not deleted.
             waiting.until(lambda: count_znodes(cluster) <= znodes + 2 * done["interrupted rounds"],
                           120, "the znodes of the sessions and the locks are gone", every=0.5)
     counts = ", ".join(f"{count} {what}" for what, count in done.items())

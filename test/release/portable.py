@@ -68,7 +68,7 @@ class Release:
         sysroot = [] if is_native else ["--built-with", BUILD / f"sysroot-{self.processor}/packages"]
         bill = bill_of("packages", "1.2.3", self.tarball, self.deb, self.rpm, "--processor", self.processor, *sysroot)
         same(schema_errors(bill), "", "the validator's objections to the bill of materials")
-        # The runtime exception of the C++ library asks for no copy of its license.
+        # libstdc++ has no license file here, because the GCC Runtime Library Exception does not require one.
         same(sorted(name for name in versions_in(bill, "deb") if not name.startswith("libstdc++")),
              sorted(os.listdir(self.unpacked / "share/doc/quorate/licenses")), "the packages in the bill")
 

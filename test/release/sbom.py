@@ -34,7 +34,7 @@ Status: deinstall ok config-files
 Architecture: amd64
 Version: 1
 """
-# It stands in for Docker. Its build stage has this machine's packages.
+# This script stands in for Docker. It reports this machine's packages as those of the image's build stage.
 ENGINE = """#!/bin/sh
 case "$*" in
   build*--iidfile*) until [ "$1" = --iidfile ]; do shift; done; printf sha256:stage >"$2" ;;

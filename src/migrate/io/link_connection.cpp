@@ -19,8 +19,8 @@ namespace quorate::migrate {
 namespace {
 
 constexpr std::int64_t quorum_connect_ms = 3000;
-// A server that has wrongly concluded that it won an election listens for all of initLimit, and never answers. A leader
-// with a quorum answers at once, so the link soon goes on to the next server (M-101).
+// How long to wait for LEADERINFO, which a real leader sends at once. A ZooKeeper server that only believes that it
+// leads is silent until its initLimit ends, so the link gives up early and tries the next server (M-101).
 constexpr std::int64_t leader_info_ms = 5000;
 constexpr std::int64_t quorum_sasl_magic = 0x5f2435013501edcc;
 constexpr std::size_t link_read_bytes = 256U << 10;

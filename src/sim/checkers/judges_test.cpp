@@ -163,7 +163,7 @@ TEST(Judges, forget_the_entries_of_a_term_that_was_lost_with_the_log) {  // I-10
     judges.led(core, MonoTime{time});
     raft::Recovered log;
     log.loss = raft::Loss{};
-    log.hard_state.vote = two;  // No pending write matches this, so the checker tries them all.
+    log.hard_state.vote = two;  // No unflushed write has this vote, so the checker compares every one.
     judges.recovered(one, log, true);
     EXPECT_EQ(broken(judges), "nothing");
   }

@@ -72,7 +72,7 @@ class Transport final : public host::Transport {
   std::array<std::uint64_t, Network::servers_max> speakers_{};
   std::array<MonoTime, Network::servers_max> timeouts_{};
   std::array<std::array<std::vector<TracedMessage>, 2>, Network::servers_max> unsent_;  // By peer, and by lane.
-  ClosedConnections closed_;  // Refused connections are not included.
+  ClosedConnections closed_;  // It omits the connections that this process has refused.
   std::deque<std::unique_ptr<host::Connection>> backlog_;
 };
 
