@@ -403,11 +403,30 @@ class SwitchRun {
       if (random_.chance(1, 2)) {
         std::swap(route.from, route.to);
       }
-      simulation_.network().cut(route);
     }
-    run_until(simulation_.now() + seconds(1), [] { return false; });  // The earlier faults end meanwhile.
+    const auto cut = [this](const Route& route) { simulation_.network().cut(route); };
+    std::ranges::for_each(cuts, cut);
+    run_until(simulation_.now() + seconds(1), [] { return false; });
+    // The earlier faults have ended meanwhile. The end of a partition heals all links of its server, also those that
+    // were cut here. A leader outside the quorum could then keep one follower, and shut out the other.
+    if (std::ranges::any_of(cuts, [this](const Route& route) { return has_healed_link(route); })) {
+      simulation_.count("cuts that the end of an earlier partition has undone", 1);
+    }
+    std::ranges::for_each(cuts, cut);
     std::ranges::for_each(core, [this](Id number) { await_write(number); });
     std::ranges::for_each(cuts, [this](const Route& route) { simulation_.network().heal(route); });
+  }
+
+  // Whether a link between two of Quorate's servers is on this route, and is not cut.
+  bool has_healed_link(const Route& route) {
+    for (Id from = stage().server(1); from <= stage().server(stage().servers); ++from) {
+      for (Id to = stage().server(1); to <= stage().server(stage().servers); ++to) {
+        if (from != to && route.joins(from, to) && !simulation_.network().is_cut(from, to)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   void await_write(Id number) {

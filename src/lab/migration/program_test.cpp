@@ -26,5 +26,9 @@ TEST(Regressions, clients_write_faster_than_a_throttled_leader_commits) {  // I-
   sim::testing::seek_goal("writes that waited for a throttled leader after the take-over", 13, run_migration);
 }
 
+TEST(Regressions, an_earlier_partition_ends_while_only_a_quorum_should_be_connected) {  // I-407
+  sim::testing::seek_goal("cuts that the end of an earlier partition has undone", 270, run_migration);
+}
+
 }  // namespace
 }  // namespace quorate::lab::migration
