@@ -114,6 +114,9 @@ PeerList MembershipManager::update_peers() {
     return !std::ranges::binary_search(committed().removed,
                                        raft::RemovedMember{seat.id, seat.incarnation.high, seat.incarnation.low});
   });
+  if (core.repair().is_active()) {
+    add_salvaged_members(list, core.repair().salvage(), core.configuration_id(), settings_.listed, settings_.self.id);
+  }
   std::vector<formats::ServerLine> wanted = node_.changes().wanted_members();
   for (const auto& [id, address] : departed_) {
     if (auto line = parse_line(id, address)) {

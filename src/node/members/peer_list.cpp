@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "formats/entry/configuration.hpp"
+
 namespace quorate::node {
 
 namespace {
@@ -25,6 +27,21 @@ void add_peer(std::vector<Peer>& peers, Peer peer) {
   if (std::ranges::find(peers, peer.id, &Peer::id) == peers.end()) {
     peers.push_back(std::move(peer));
   }
+}
+
+// Returns a configuration without members if there is none after `logged`.
+raft::Configuration newest_configuration(std::span<const raft::SalvagedRun> salvage, raft::LogId logged) {
+  raft::Configuration newest;
+  for (const raft::SalvagedRun& run : salvage) {
+    for (const raft::Entry& entry : run.entries) {
+      const raft::LogId id{.term = entry.term, .index = entry.index};
+      if (entry.kind == raft::EntryKind::configuration && id > logged) {
+        newest = formats::decode_configuration(entry.command.view()).value_or(newest);
+        logged = id;
+      }
+    }
+  }
+  return newest;
 }
 
 // Whether this removed incarnation must stay connected for now.
@@ -78,6 +95,23 @@ PeerList peers_of(const raft::Configuration& configuration, const Served& served
   }
   std::ranges::sort(list.peers, {}, &Peer::id);
   return list;
+}
+
+void add_salvaged_members(PeerList& list, std::span<const raft::SalvagedRun> salvage, raft::LogId logged,
+                          ServerLines listed, NodeId self) {
+  const raft::Configuration salvaged = newest_configuration(salvage, logged);
+  for (const raft::Member& member : salvaged.members) {
+    const paxos::Seat seat{.id = member.id, .incarnation = {member.incarnation_high, member.incarnation_low}};
+    if (member.id == self || std::ranges::count(list.removed, seat) > 0) {
+      continue;
+    }
+    std::erase_if(list.peers,
+                  [&](const Peer& peer) { return peer.id == member.id && peer.incarnation == paxos::Incarnation{}; });
+    Peer peer{.id = member.id, .incarnation = seat.incarnation, .host = {}};
+    locate(peer, member.address, find_line(listed, member.id));
+    add_peer(list.peers, std::move(peer));
+  }
+  std::ranges::sort(list.peers, {}, &Peer::id);
 }
 
 void add_wanted(std::vector<Peer>& peers, const std::vector<formats::ServerLine>& wanted, NodeId self) {

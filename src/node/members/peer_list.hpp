@@ -51,6 +51,12 @@ struct Served {
 [[nodiscard]] PeerList peers_of(const raft::Configuration& configuration, const Served& served, ServerLines listed,
                                 NodeId self);
 
+// Adds the members of the newest configuration in `salvage` that `list` does not know as members or as removed. Only a
+// configuration after `logged` counts. A damaged server needs them to fetch the entries before its salvaged ones, and
+// they may have lost the entry that names this server.
+void add_salvaged_members(PeerList& list, std::span<const raft::SalvagedRun> salvage, raft::LogId logged,
+                          ServerLines listed, NodeId self);
+
 // Adds the servers in `wanted` that are not in `peers` yet, as non-members. Skips `self`.
 void add_wanted(std::vector<Peer>& peers, const std::vector<formats::ServerLine>& wanted, NodeId self);
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "formats/entry/configuration.hpp"
 #include "replica/testing/cluster.hpp"
 #include "replica/writes/migration_proposer.hpp"
 
@@ -65,6 +66,42 @@ class StatedLinks final : public node::PeerLinks {
 
   std::map<NodeId, State> up;
 };
+
+// Server 1 has lost its snapshot, so its log knows only the bootstrap. Its salvaged entries name later members.
+TEST(DamagedServer, connects_to_the_members_that_only_its_salvaged_entries_name) {
+  const auto member = [](std::uint32_t id) -> raft::Member {
+    return {.id = NodeId{id}, .incarnation_high = 10 + id, .address = "s" + std::to_string(id) + ":2888:3888"};
+  };
+  const auto change = [](std::uint64_t index, const raft::Configuration& configuration) -> raft::Entry {
+    std::string bytes;
+    formats::encode_configuration(bytes, configuration);
+    return {.term = Term{2},
+            .index = Index{index},
+            .kind = raft::EntryKind::configuration,
+            .command = Blob::adopt(std::move(bytes))};
+  };
+  const raft::Configuration first{.members = {member(1), member(2)}};
+  Restored restored{.log = {.hard_state = {.term = Term{2}}, .snapshot = {}, .configuration = first, .entries = {}},
+                    .tree = tree::Tree(0)};
+  restored.log.loss = raft::Loss{.ceiling = raft::unbounded, .configuration = raft::unbounded};
+  restored.log.loss->salvage.push_back({.previous_term = {},
+                                        .entries = {change(20, {.members = {member(1), member(5)}}),
+                                                    change(21, {.members = {member(1), member(3), member(4)}})}});
+  ReplicaConfig config;
+  config.raft.self = config.stream.server = config.term_start.leader = NodeId{1};
+  config.stream.incarnation = member(1).incarnation_high;
+  config.stream.start = 1;
+  Replica replica(config, std::move(restored), Prng(1));
+  const std::vector<formats::ServerLine> listed{{.id = 1, .addresses = {{"s1", 2888, 3888}}},
+                                                {.id = 4, .addresses = {{"moved", 2888, 3888}}}};
+  const StatedLinks links;
+  node::MembershipManager manager({.self = {.id = NodeId{1}, .incarnation = {.high = 11}}, .listed = listed}, first,
+                                  replica.node(), links);
+  const std::vector<node::Peer> expected{{.id = NodeId{2}, .incarnation = {.high = 12}, .host = "s2", .port = 2888},
+                                         {.id = NodeId{3}, .incarnation = {.high = 13}, .host = "s3", .port = 2888},
+                                         {.id = NodeId{4}, .incarnation = {.high = 14}, .host = "moved", .port = 2888}};
+  EXPECT_EQ(manager.tick(MonoTime{1}).peers, expected);
+}
 
 // The MembershipManager of the leader of three servers, whose addresses in the log are the hosts s1 to s3.
 class LeadersManager : public ::testing::Test {
