@@ -91,6 +91,13 @@ TEST_F(Regressions, a_leader_finds_its_state_wrong_just_before_an_acknowledgemen
   seek("acknowledgements that a diverged leader dropped", 16);
 }
 
+TEST_F(Regressions, the_header_of_a_running_sole_voters_segment_is_damaged) {  // R-126, F-004
+  add(Strike::zeros, 500, 100, s1, 0, 3);
+  options_.servers = 1;
+  options_.seconds = 2;
+  seek("damage that would void the next entries of a needed server", 24, [](Knobs& knobs) { knobs.learners = 1; });
+}
+
 // The server has applied everything, but serves nobody until its flush ends.
 TEST_F(Regressions, a_flush_stalls_far_beyond_the_healing) {  // R-313, I-402
   add(Strike::slow_disk, 7900, 100, s3, 9'000'000);

@@ -70,6 +70,14 @@ bool shows_end(Disk& disk, const std::string& folder, std::uint64_t sequence, co
 
 }  // namespace
 
+bool has_bad_open_segment(Disk& disk, const storage::Paths& paths) {
+  const std::string folder = paths.log + "/log";
+  const std::uint64_t newest = storage::newest_segment_in(disk.list(folder).value_or(std::vector<std::string>{}));
+  const std::string bytes = read_around_bad_sectors(disk, fmt::format("{}/{}", folder, storage::segment_name(newest)));
+  const auto header = formats::decode_segment_header(ByteView(bytes).substr(0, formats::log_block_bytes));
+  return !header || header->sequence != newest;
+}
+
 raft::LogId find_reach(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths) {
   constexpr raft::LogId unknown{.term = Term{UINT64_MAX}, .index = raft::unknown_index};
   const auto peeked = storage::DataDirectory::peek(format, disk, paths, NodeId{});

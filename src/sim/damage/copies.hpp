@@ -21,6 +21,9 @@ struct Copies {
 void add_copies(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths, bool with_salvage,
                 Copies& copies);
 
+// Returns whether the newest segment's header is damaged, so that entries which are appended to it cannot be read back.
+[[nodiscard]] bool has_bad_open_segment(Disk& disk, const storage::Paths& paths);
+
 // Returns an upper bound for the log's last entry before the damage. If the disk gives no bound, returns the maximum
 // id.
 [[nodiscard]] raft::LogId find_reach(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths);

@@ -127,8 +127,14 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
   Disk durable = server.disk().durable_copy();
   const Forecast start = forecast(server, durable);
   judge_forecast(server, start);
-  const bool is_borne = start.keeps_identity && servers_.size() > 1 ? has_copies() && has_sure_majority(nullptr)
-                                                                    : !start.has_loss && start.keeps_identity;
+  const bool keeps_past_entries = start.keeps_identity && servers_.size() > 1
+                                      ? has_copies() && has_sure_majority(nullptr)
+                                      : !start.has_loss && start.keeps_identity;
+  // A running server goes on appending behind a damaged header until it notices. Other voters must hold those entries.
+  const bool is_borne =
+      keeps_past_entries &&
+      !around_.judges.reaches("damage that would void the next entries of a needed server",
+                              server.is_serving() && has_bad_open_segment(durable, machine_paths) && !may_lose(server));
   const bool is_undetectable =
       is_in_window(server, start) ||
       around_.judges.reaches("damage that would shorten an unread log",
