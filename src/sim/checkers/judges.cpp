@@ -50,20 +50,6 @@ std::string Judges::name(NodeId id) const {
 
 // ---- The disk: I-106, I-107.
 
-// Moves the oldest pending write into the model of the disk.
-void Judges::land(Server& server) {
-  const Write& write = server.writes.front();
-  if (write.hard_state) {
-    server.hard_state = *write.hard_state;
-  }
-  Index index = write.first;
-  for (const Position& position : write.entries) {
-    server.durable.put(index, position);
-    index = next(index);
-  }
-  server.writes.pop_front();
-}
-
 bool Judges::matches(const Server& server, const raft::Recovered& log, const LogModel& recovered) {
   const bool is_same = server.durable.last() == recovered.last() && server.durable.back() == recovered.back();
   // The log also matches if the previous process crashed while replacing its log with a received snapshot. That
@@ -81,7 +67,7 @@ void Judges::forget_unsaid(NodeId id, Term durable_term) {
     return reign.second.leader == id && reign.second.incarnation == server.incarnation && reign.first == server.led &&
            excuses("I-101", unless("unsaid-term", reign.first > std::max(durable_term, server.hard_state.term)));
   });
-  for (const Write& write : server.writes) {
+  for (const PendingWrite& write : server.writes) {
     Index index = write.first;
     for (const Position& position : write.entries) {
       if (excuses("I-104", unless("unsaid-term", position.term > durable_term))) {
@@ -118,9 +104,12 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
     judge_loss(id, server, log);
   }
   forget_unsaid(id, log.hard_state.term);
+  if (take_early_vote(server.writes, id, log.hard_state)) {
+    server.hard_state = log.hard_state;
+  }
   bool is_promised = matches(server, log, model);
   while (!is_promised && !server.writes.empty()) {
-    land(server);
+    land_oldest(server.writes, server.hard_state, server.durable);
     is_promised = matches(server, log, model);
   }
   if (!is_promised && is_older) {
@@ -177,7 +166,7 @@ void Judges::staged(const raft::Core& core, raft::PersistToken token, const std:
     return;
   }
   Server& server = server_of(core.self());
-  Write write{.token = token, .hard_state = hard_state, .first = {}, .entries = {}};
+  PendingWrite write{.token = token, .hard_state = hard_state, .first = {}, .entries = {}};
   if (hard_state) {
     judge_hard_state(core.self(), server, *hard_state);
   }
@@ -227,7 +216,7 @@ void Judges::persisted(NodeId id, raft::PersistToken token) {
   }
   Server& server = server_of(id);
   while (!server.writes.empty() && server.writes.front().token <= token) {
-    land(server);
+    land_oldest(server.writes, server.hard_state, server.durable);
   }
 }
 
@@ -554,7 +543,7 @@ void Judges::snapshot_installed(NodeId id, raft::LogId point, std::optional<std:
   const Position held = position_of_snapshot(server, point);
   server.memory.reset(point.index, held);
   server.durable.reset(point.index, held);
-  for (Write& write : server.writes) {
+  for (PendingWrite& write : server.writes) {
     write.entries.clear();  // The snapshot supersedes pending entries, but not pending terms and votes.
   }
   server.applied = std::max(server.applied, point.index);

@@ -3,11 +3,9 @@
 // The invariant checkers, which are outside the core and do not trust it. They see what every server writes, sends,
 // commits and applies, and check the specification's invariants at every step (I-101 to I-112, I-204, I-301).
 
-#include <boost/container/small_vector.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <initializer_list>
 #include <map>
@@ -26,6 +24,7 @@
 #include "raft/core.hpp"
 #include "sim/checkers/check_counter.hpp"
 #include "sim/checkers/log_model.hpp"
+#include "sim/checkers/pending_writes.hpp"
 #include "sim/checkers/shortcut_checker.hpp"
 
 namespace quorate::sim {
@@ -152,12 +151,6 @@ class Judges : public CheckCounter {
   [[nodiscard]] std::uint64_t digest() const { return canon_.back().hash; }
 
  private:
-  struct Write {
-    raft::PersistToken token{};
-    std::optional<raft::HardState> hard_state;
-    Index first{};
-    boost::container::small_vector<Position, 1> entries;
-  };
   // Tracks a leader's search, within one term, for the index at which a follower's log diverges from its own (I-404).
   struct Search {
     Term term{};
@@ -180,7 +173,7 @@ class Judges : public CheckCounter {
     bool is_older = false;        // The disk was replaced with an older copy.
     raft::Configuration counted;  // The configuration that the server used for quorums at its previous output.
     std::optional<raft::LogId> counted_id = {};
-    std::deque<Write> writes = {};
+    PendingWrites writes = {};
     Index commit{};
     Index applied{};
     Index configuration{};  // The index of the newest configuration entry in memory.
@@ -204,7 +197,6 @@ class Judges : public CheckCounter {
   // Returns whether events are ignored because retire() was called. If so, each of `rules` is counted as excused.
   [[nodiscard]] bool ignores(std::initializer_list<RuleId> rules);
   [[nodiscard]] Position position_of_snapshot(const Server& server, raft::LogId point) const;
-  static void land(Server& server);
   void forget_unsaid(NodeId id, Term durable_term);
   static bool matches(const Server& server, const raft::Recovered& log, const LogModel& recovered);
   void judge_loss(NodeId id, Server& server, const raft::Recovered& log);

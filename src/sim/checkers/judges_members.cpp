@@ -119,7 +119,7 @@ Position Judges::position_of_snapshot(const Server& server, raft::LogId point) c
 // after damage, a server must still have its term and vote. It must also know an upper bound (`ceiling`) for the
 // last entry that it had before.
 void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
-  const auto is_written = [&log](const Write& write) { return write.hard_state == log.hard_state; };
+  const auto is_written = [&log](const PendingWrite& write) { return write.hard_state == log.hard_state; };
   // A newer term or vote than expected is allowed. It may have been written just before a crash, to a file that then
   // stayed unreadable for several restarts (F-313).
   const bool is_later = log.hard_state.term > server.hard_state.term ||

@@ -169,6 +169,26 @@ TEST(Judges, forget_the_entries_of_a_term_that_was_lost_with_the_log) {  // I-10
   }
 }
 
+// A slow disk still lacks an entry of term 1 when the server votes in term 2. The vote survives a crash, but no entry.
+TEST(Judges, let_only_an_own_vote_with_entries_of_its_term_overtake_earlier_entries) {  // I-107, R-124
+  const auto verdict = [](NodeId vote, bool has_entry_of_term) {
+    Judges judges;
+    const raft::Core core = Watched::make(one, {1, 2, 3});
+    const raft::Entry old{.term = Term{1}, .index = Index{1}, .command = {}};
+    const raft::Entry later{.term = Term{2}, .index = Index{2}, .command = {}};
+    raft::Recovered log;
+    log.hard_state = {.term = Term{2}, .vote = vote};
+    judges.staged(core, raft::PersistToken{1}, raft::HardState{.term = Term{1}}, {&old, 1});
+    judges.staged(core, raft::PersistToken{2}, log.hard_state, {});
+    judges.staged(core, raft::PersistToken{3}, std::nullopt, {&later, has_entry_of_term ? 1U : 0U});
+    judges.recovered(one, log, false);
+    return broken(judges);
+  };
+  EXPECT_EQ(verdict(one, true), "nothing");
+  EXPECT_EQ(verdict(one, false), "I-107");
+  EXPECT_EQ(verdict(two, true), "I-107");
+}
+
 TEST(Judges, take_a_snapshot_from_its_own_log_once_a_majority_was_set_back) {  // I-107, I-112
   Judges judges;
   judges.expect_loss({});
