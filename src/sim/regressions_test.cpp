@@ -98,6 +98,20 @@ TEST_F(Regressions, the_header_of_a_running_sole_voters_segment_is_damaged) {  /
   seek("damage that would void the next entries of a needed server", 24, [](Knobs& knobs) { knobs.learners = 1; });
 }
 
+// The first edit gives all files groups, and the leader is paused before it acts on that. The second takes them back.
+TEST_F(Regressions, a_paused_leader_resumes_with_old_reports_of_the_files) {
+  add(Strike::edit_files, 13'073, 1183, leader, 805'513);
+  add(Strike::pause, 15'718, 8259, s2);
+  add(Strike::edit_files, 21'098, 1144, leader, 506'877);
+  options_ = {.profile = "clocks", .program = ProgramKind::recipes, .seconds = 22};
+  seek("changes beside an unread report of a file", 1'357'258'806, [](Knobs& knobs) {
+    knobs.scenario = Scenario::files;
+    knobs.has_groups = true;
+    knobs.groups = {};
+    knobs.spares = 2;
+  });
+}
+
 // The server has applied everything, but serves nobody until its flush ends.
 TEST_F(Regressions, a_flush_stalls_far_beyond_the_healing) {  // R-313, I-402
   add(Strike::slow_disk, 7900, 100, s3, 9'000'000);

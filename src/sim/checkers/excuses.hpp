@@ -85,6 +85,7 @@ inline constexpr auto excuse_table = std::to_array<Excuse>({
     {"restored-majority", "R-430"},
     {"outdated-majority", "R-430, R-432"},
     {"most-voters", "R-425"},
+    {"unread-report", "R-420, R-425"},
     {"replaced-member", "R-422"},
     {"hidden-cluster", "F-704"},
     {"silent-original", "F-706"},

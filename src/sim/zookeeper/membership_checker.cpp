@@ -41,6 +41,18 @@ bool MembershipChecker::is_linked(NodeId id) const {
          (self_.peers().port().is_connected(id) && self_.transport().last_heard(id) && server(id).is_serving());
 }
 
+// Returns whether a member has reloaded its file, and this server has not read its report of that yet.
+bool MembershipChecker::has_unread_report() const {
+  return std::ranges::any_of(members_before_round_, [this](const raft::Member& member) {
+    if (member.id == self_.id() || !is_linked(member.id)) {
+      return false;
+    }
+    const formats::ListedServers* const read = self_.peers().port().listed_by(member.id);
+    const auto& peers = server(member.id).peers();
+    return read != nullptr && read->observers && *read != node::report_of_lines(peers.listed(), peers.listed_groups());
+  });
+}
+
 bool MembershipChecker::misdials(NodeId id) const {
   const auto peer = std::ranges::find(peers_, id, &node::Peer::id);
   return peer != peers_.end() && server(id).is_serving() && peer->host != server(id).host();
@@ -61,9 +73,15 @@ void MembershipChecker::before_round() {
 
 void MembershipChecker::after_round(const node::MembershipManager::Round& round) {
   for (const MembershipChange& change : round.changes) {
-    check_change(change);
-    check_role_change(change);
-    check_demotion(change);
+    const bool is_outdated = around_.judges.reaches("changes beside an unread report of a file", has_unread_report());
+    if (change.kind != MembershipChange::Kind::retirement ||
+        !around_.judges.excuses("R-420", unless("unread-report", is_outdated))) {
+      check_change(change);
+    }
+    if (!around_.judges.excuses("R-425", unless("unread-report", is_outdated))) {
+      check_role_change(change);
+      check_demotion(change);
+    }
     if (change.is_accepted) {
       constexpr std::array events{"admits", "retires", "members", "members", "members", "members", "members"};
       ++counters_.membership_changes[std::to_underlying(change.kind)];

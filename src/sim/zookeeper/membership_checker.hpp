@@ -38,6 +38,7 @@ class MembershipChecker {
   [[nodiscard]] std::uint32_t level_due(std::uint32_t supported) const;
   [[nodiscard]] const ReplicaServer& server(NodeId id) const;
   [[nodiscard]] bool is_linked(NodeId id) const;
+  [[nodiscard]] bool has_unread_report() const;
   [[nodiscard]] bool misdials(NodeId id) const;
   [[nodiscard]] const raft::Configuration& current() const;
   [[nodiscard]] const std::vector<formats::ServerLine>& listed() const;
