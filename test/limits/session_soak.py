@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """An hour of short sessions, logins, TLS, HTTP locks and leader changes: each server's memory levels off (I-406).
 
-Every round uses a new session, user name and path, so a server that keeps anything about them keeps growing.
+Every round uses a new session and path, so a server that keeps anything about them keeps growing. Three lists grow
+for hours before they reach their limits, so the load is shaped to fill them in the first half of the run: the user names
+that PasswordLimiter remembers, the records of Disconnects, and the index of the history.
 A short run only checks the load itself. It keeps all of a server's threads busy, which suits ThreadSanitizer.
 """
 
@@ -20,14 +22,15 @@ from harness.cluster import Cluster, figures, running
 
 LOOK_SECONDS = 5
 SESSION_MS = 4000
-# One round in five leaves its sessions to expire. Five is no multiple of three, so every server gets such rounds.
-ABANDON_EVERY = 5
+# One round in five closes its client session, and leaves its HTTP session to expire. The others do the opposite. Five
+# is no multiple of three, so every server gets both kinds.
+RARE_ROUND = 5
+USER_NAMES = 1000
 EPHEMERAL = 1
 USER, PASSWORD = "ann", sasl.PASSWORDS["ann"]
 KIB = 1 << 10
 VERDICT_SECONDS_MIN = 3600  # The bounded caches and lists take a part of this to fill.
-# From the third quarter of the run to the fourth. The last lists still fill then, which takes about 650 KiB.
-GROWTH_BYTES_MAX = 1024 * KIB
+GROWTH_BYTES_MAX = 256 * KIB  # From the third quarter of the run to the fourth.
 
 
 class Interrupted(Exception):
@@ -48,18 +51,18 @@ class Site:
             "sslQuorum": "true", "secureClientPortAddress": "127.0.0.1", "admin.forceHttps": "true",
             "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider", sasl.JAAS: jaas,
             "clientLoops": "2", "audit.enable": "true", "snapCount": options.snap_count,
-            "znode.container.checkIntervalMs": "5000"})
+            "znode.container.checkIntervalMs": "5000", "history.maxAge": "10m"})
         for member in self.cluster:
             web.with_admin(member).settings["secureClientPort"] = servers.free_port()
 
-    def client_session(self, member, name, closes):
+    def client_session(self, member, name, user, closes):
         """Logs in with a certificate, with SASL and with a digest, and writes to a watched ephemeral znode."""
         with contextlib.closing(protocol.Connection(member.settings["secureClientPort"])) as client:
             client.socket = self.tls.wrap_socket(client.socket, server_hostname="127.0.0.1")
             client.connect(SESSION_MS)
             log_in_with_sasl(client)
             path = f"/{name}"
-            replies = [client.auth("digest", f"{name}:{PASSWORD}"),
+            replies = [client.auth("digest", f"{user}:{PASSWORD}"),
                        client.exists(path + "-never-created", watch=True),
                        client.create(path, b"new", EPHEMERAL, acl=((protocol.ALL, "auth", ""),)),
                        client.get(path, watch=True),
@@ -135,9 +138,9 @@ def run_load(site, options):
                 site.change_leader()
                 done["leader changes"] += 1
             rounds += 1
-            member, closes = members[rounds % len(members)], rounds % ABANDON_EVERY != 0
-            site.client_session(member, f"client-{rounds}", closes)
-            site.http_session(member, f"program-{rounds}", closes)
+            member, is_rare = members[rounds % len(members)], rounds % RARE_ROUND == 0
+            site.client_session(member, f"client-{rounds}", f"user-{rounds % USER_NAMES}", closes=is_rare)
+            site.http_session(member, f"program-{rounds}", closes=not is_rare)
             done["rounds"] += 1
         except (Interrupted, protocol.Closed, OSError):
             done["interrupted rounds"] += 1
@@ -184,7 +187,7 @@ def soak(options):
 def main():
     parser = servers.arguments(__doc__.splitlines()[0])
     parser.add_argument("--seconds", type=int, default=VERDICT_SECONDS_MIN)
-    parser.add_argument("--rate", type=int, default=6, help="rounds a second; each round has two sessions")
+    parser.add_argument("--rate", type=int, default=8, help="rounds a second; each round has two sessions")
     parser.add_argument("--leader-seconds", type=int, default=20, help="time between leader changes")
     parser.add_argument("--snap-count", type=int, default=20_000, help="the servers' setting snapCount")
     options = parser.parse_args()
