@@ -118,11 +118,11 @@ describe("the site", () => {
   });
 
   visit("a lesson leads to a challenge, which is graded and remembered", "course/primary-backup.html", async (page) => {
-    const answer = await page.locator("pre", { hasText: "promote 2" }).innerText();
+    const answer = await page.locator("pre", { hasText: "promote S2" }).innerText();
     await link(page, "Lose a write in a failover").click();
     for (const [text, verdict] of [
       [answer, ".verdict.bad"],
-      [`cut 1 2\n${answer}`, ".verdict.good"],
+      [`cut S1 S2\n${answer}`, ".verdict.good"],
     ]) {
       await idle(page);
       await page.getByLabel("Your solution").fill(text);
@@ -163,7 +163,9 @@ describe("the site", () => {
   );
 
   visit("every link from a lesson opens in the playground", "play/", async (page) => {
-    const lessons = readdirSync(join(site, "course")).map((name) => readFileSync(join(site, "course", name), "utf8"));
+    const lessons = readdirSync(join(site, "course"))
+      .filter((name) => name.endsWith(".html"))
+      .map((name) => readFileSync(join(site, "course", name), "utf8"));
     const fragments = new Set(lessons.join("").match(/(?<=play\/index\.html#)[^"]+/g));
     assert.ok(fragments.size > 20);
     await idle(page);
