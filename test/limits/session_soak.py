@@ -2,8 +2,8 @@
 """An hour of short sessions, logins, TLS, HTTP locks and leader changes: each server's memory levels off (I-406).
 
 Every round uses a new session and path, so a server that keeps anything about them keeps growing. Three lists grow
-for hours before they reach their limits, so the load is shaped to fill them in the first half of the run: the user names
-that PasswordLimiter remembers, the records of Disconnects, and the index of the history.
+for hours before they reach their limits, so the load is shaped to fill them in the first half of the run: the user
+names that PasswordLimiter remembers, the records of Disconnects, and the index of the history.
 A short run only checks the load itself. It keeps all of a server's threads busy, which suits ThreadSanitizer.
 """
 
