@@ -195,7 +195,9 @@ std::optional<Step> Diagnosis::remove_obstacle() const {
 // A member with its own directory keeps Raft's guarantees. Any other server could help to elect older data. So could
 // voters that lack an observer's commits, if that observer answers too late.
 std::optional<Step> Diagnosis::start_members() const {
-  if (!observer_choice_.empty()) {
+  // After an abort, the unseen servers may be stuck at the same entry. The next step would then undo the start.
+  const bool has_aborted = std::ranges::any_of(rows_, [](const ServerRow& row) { return row.abort.count > 0; });
+  if (!observer_choice_.empty() || (has_aborted && look())) {
     return std::nullopt;
   }
   const bool is_replacing = !is_serving() && source_ && source_->kind == Source::Kind::directory &&

@@ -211,6 +211,13 @@ TEST_F(Aborts, during_a_change_of_the_members_cost_no_entry) {  // R-436
   rows[2].state = ServerRow::State::stopped;
   EXPECT_EQ(kind(), go_on);
   EXPECT_EQ(next_step(rows, said).source.value_or(Source{}).end, rows[2].end);
+
+  // The operator has stopped server 3 as told, and asks there again without the other rows.
+  rows[2].abort = rows[0].abort;
+  rows[2].abort.count = 1;
+  rows[0] = {.server = NodeId{1}};
+  rows[1] = {.server = NodeId{2}};
+  EXPECT_EQ(kind(), look) << "a start would lead back to the step stop";
 }
 
 TEST_F(Rows, a_backup_that_is_not_used_is_explained) {
