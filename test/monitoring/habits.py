@@ -12,6 +12,7 @@ from harness.admin_servers import alone
 from harness.cases import check, same
 from harness.cluster import Cluster, running
 from harness.command_line import run_at
+from harness.machine import Machine
 
 
 def logs_of(server, *phrases):
@@ -29,8 +30,11 @@ def knock(server, **handshake):
 def standalone_events(options):
     settings = {"maxClientCnxns": "8", "fsync.warningthresholdms": "0", "snapCount": "20", "tickTime": "200",
                 "maxSessionTimeout": "60000"}
-    with alone(options, settings) as server:
-        client = protocol.opened(server.port, 60000)
+    server = web.with_admin(servers.tested(options, settings))
+    Machine(server).set_sync_delay(0.002)  # A fast disk never exceeds the smallest threshold, which is 1 ms.
+    with contextlib.ExitStack() as cleanup:
+        cleanup.callback(server.destroy)
+        client = protocol.opened(server.start().port, 60000)
         client.create("/q")
         run_at(options, server, "shell", text="setquota -n 1 /q\n")
         for number in range(50):
