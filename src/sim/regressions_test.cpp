@@ -119,6 +119,13 @@ TEST_F(Regressions, a_flush_stalls_far_beyond_the_healing) {  // R-313, I-402
   seek("servers still ahead of their disks long after the healing", 1);
 }
 
+// Two of four voters leave after an accepted loss. The third returns with more entries, and repairs the fourth.
+TEST_F(Regressions, a_returning_member_leaves_no_loss_to_accept_and_no_quorum) {
+  add(Strike::kill, 500, 100, s1);  // The trial of a loss follows only runs with a fault.
+  options_ = {.profile = "calm", .program = ProgramKind::replica, .servers = 4, .seconds = 1};
+  seek("rescues after an overtaken acceptance", 1342);
+}
+
 TEST_F(Regressions, two_small_steps_of_the_clock_of_a_sole_voter_add_up) {
   options_ = {.profile = "calm", .program = ProgramKind::replica, .servers = 1};
   testing::seek_goal("small steps of a sole voter's clock that added up", 440482312,

@@ -11,6 +11,8 @@ from harness.cases import check, same
 from harness.cluster import Cluster, figures, role, running, synced
 from harness.command_line import try_run
 from harness.damage import QUICK, has_all, incomplete, serves_nobody, start, stop
+from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
+from harness.obedient import Operator
 from harness.parallel import run_together
 from harness.passing_faults import STAGES, attempt_with_errors, filled, unmounted, volume
 from harness.segments import BLOCK, newest_segment
@@ -53,6 +55,39 @@ def the_absent_member_returns_in_time(options):
         damaged.wait_until_serving(60)
         same(synced(damaged).get("/lost").error, 0, "the write that only one member had")
         same(figures(damaged)["loss_accepted"], "0", "loss_accepted")
+
+
+def the_absent_member_returns_too_late(options):
+    """Two of four voters have left by then, and it repairs the fourth. So neither side has a quorum."""
+    cluster = Cluster(options, 4, QUICK)
+    machines = {member: Machine(member) for member in cluster}
+    with running(cluster):
+        absent = cluster.leader()
+        first, second, slow = cluster.followers(absent)
+        same(synced(absent).create("/lost", HOLDER).error, 0, "a create")
+        for server in cluster:
+            synced(server).close()
+        stop(list(cluster))
+        for server in (first, second, slow):
+            flip_at(server, HOLDER)
+            launch_waiting(server)
+        waiting.until(lambda: f"for server {absent.number}," in incomplete(slow), 30, "it hears from the other two")
+        machines[slow].set_disk(SYNC_HANGS)  # So it cannot record that it follows the others.
+        accept(options, first)
+        waiting.until(lambda: (second.data / "damaged").exists(), 60, "the second server follows the first")
+        slow.kill()
+        first.stop()
+        machines[slow].set_disk(SYNC_WORKS)
+        absent.launch()
+        slow.launch()
+        waiting.until(lambda: slow.four_letter_word("ruok", quiet=True) and not incomplete(slow), 60, "the repair")
+        first.launch()
+        operator = Operator(options, cluster.members, absent.home, None)
+        operator.work(first)
+        for server in cluster:
+            server.wait_until_serving(60)
+            same(synced(server).get("/lost").error, 0, f"the write that had survived, after\n{operator.transcript}")
+        return " ".join(operator.steps)
 
 
 def the_followers_volumes_arrive_in_time(options):
@@ -144,6 +179,7 @@ def main():
     options.make_samples = False
     todo = [("locks and fences", locks_and_fences),
             ("the absent member returns in time", the_absent_member_returns_in_time),
+            ("the absent member returns too late", the_absent_member_returns_too_late),
             ("the followers' volumes arrive in time", the_followers_volumes_arrive_in_time),
             ("rescue takes what was set aside", rescue_takes_what_was_set_aside),
             ("everything is lost twice", everything_is_lost_twice),

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "host/disk/loss_files.hpp"
 #include "host/startup/founding_desk.hpp"
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
@@ -244,6 +245,16 @@ Result<void> Server::transfer(NodeId target) {
 void Server::accept_loss() {
   tell("report", "the operator accepts the loss");
   (void)storage::write_acceptance(process_->storage->directory(), *process_->storage->directory().loss(), wall_time());
+}
+
+void Server::stop_for_rescue() {
+  tell("report", "the operator rescues its data");
+  const host::Departure departure{.cluster = cluster().id,
+                                  .incarnation = process_->storage->directory().identity().incarnation_high,
+                                  .last = core().log().last(),
+                                  .time = wall_time()};
+  stop();
+  (void)host::write_departure(disk_, machine_paths.data, departure);
 }
 
 void Server::ask_for_rows() {

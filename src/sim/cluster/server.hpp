@@ -102,6 +102,8 @@ class Server : private host::DiskEnvironment,
   Result<void> transfer(NodeId target);
   void take_snapshot();
   void accept_loss();
+  // Stops the server, and makes its next start run the code of `quorate rescue` on its data. Requires is_serving().
+  void stop_for_rescue();
   // Makes the server collect what `quorate doctor` needs, which rows() returns a moment later. Both require
   // is_serving() and Knobs::is_routine.
   void ask_for_rows();

@@ -219,7 +219,9 @@ void LossTrial::await_successor() {
   crashes_left_ = prng_.below(8);
   const bool has_early_return = away_.size() > 0 && prng_.chance(1, 3);
   if (has_early_return) {
-    pass(0, prng_.between(0, 4), is_over);
+    // The hardest moment for a return is when only some of the others have left.
+    const std::size_t leavers = 1 + prng_.below(voters_.size());
+    pass(0, prng_.between(0, 12), [&] { return is_over() || early_leavers_.size() >= leavers; });
     away_ = {};
   }
   bool has_gone_on = pass(100, 60, is_over);
@@ -228,10 +230,10 @@ void LossTrial::await_successor() {
     server->disk().fail_no_more();
   }
   // A member that returns with a longer log can block the new cluster. That is not a violation, and the operator has to
-  // accept the loss again.
+  // decide again.
   if (!has_gone_on && around_.judges.excuses("R-424", unless("early-return", has_early_return))) {
     empty_overtaken();
-    has_gone_on = accept() && pass(100, 60, is_over);
+    has_gone_on = (accept() || rescue_longest_log()) && pass(100, 60, is_over);
   }
   if (around_.judges.checks("R-424") && !has_gone_on) {
     fail("the operator has accepted the loss, but no server serves clients");
@@ -245,6 +247,26 @@ void LossTrial::empty_overtaken() {
       server->wipe();
     }
   }
+}
+
+// If the member that has returned has repaired all others that stayed, no loss is left to accept. If they are no quorum
+// either, the doctor advises a rescue of the longest log. Returns false if they are a quorum.
+bool LossTrial::rescue_longest_log() {
+  std::vector<Server*> stayed = voters_;
+  std::erase_if(stayed, [](const Server* each) { return !each->is_serving(); });
+  if (stayed.empty() || quorums_.is_quorum([this](NodeId id) { return servers_[raw(id) - 1]->is_serving(); })) {
+    return false;
+  }
+  Server& source = *std::ranges::max(stayed, {}, [](const Server* each) { return each->core().log().last(); });
+  promised_ = source.core().log().last();
+  for (Server* server : listed_) {
+    if (server != &source) {
+      server->stop();
+      server->wipe();
+    }
+  }
+  source.stop_for_rescue();
+  return around_.judges.reaches("rescues after an overtaken acceptance", true);
 }
 
 bool LossTrial::pass(std::int64_t timeouts, std::int64_t seconds, const std::function<bool()>& is_done) {

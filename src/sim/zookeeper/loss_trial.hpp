@@ -40,6 +40,7 @@ class LossTrial {
   [[nodiscard]] bool accept();
   void await_successor();
   void empty_overtaken();
+  [[nodiscard]] bool rescue_longest_log();
   // Runs until `is_done` is true, for at most `timeouts` election timeouts plus `seconds`. Returns is_done().
   bool pass(std::int64_t timeouts, std::int64_t seconds, const std::function<bool()>& is_done);
   void supervise(Server& server);
