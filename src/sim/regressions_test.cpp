@@ -126,6 +126,18 @@ TEST_F(Regressions, a_returning_member_leaves_no_loss_to_accept_and_no_quorum) {
   seek("rescues after an overtaken acceptance", 1342);
 }
 
+TEST_F(Regressions, a_restarted_leader_takes_back_a_reconfig_just_as_a_server_moves) {  // R-426, I-401
+  add(Strike::relocate, 2800, 0, s1);
+  add(Strike::relocate, 2850, 0, s2);
+  add(Strike::relocate, 2900, 0, s3);
+  for (const NodeId server : {s1, s2, s3}) {
+    add(Strike::power, 2990, 100, server);  // This is just before the first move, and before the healing.
+  }
+  options_.program = ProgramKind::replica;
+  options_.seconds = 3;
+  seek("reconfigs of all addresses that were taken back during a move", 51);
+}
+
 TEST_F(Regressions, two_small_steps_of_the_clock_of_a_sole_voter_add_up) {
   options_ = {.profile = "calm", .program = ProgramKind::replica, .servers = 1};
   testing::seek_goal("small steps of a sole voter's clock that added up", 440482312,

@@ -86,6 +86,7 @@ class Nemesis {
   bool edit_files(const Fault& fault);
   bool roll_empty(std::uint32_t id, std::int64_t pace_us);
   void relocate(Server& server);
+  void keep_relocated();
   bool lose_joiner(const Fault& fault);
   bool exchange_directories(const Fault& fault, Server& server);
   bool put_back(const Fault& fault, Server& server);

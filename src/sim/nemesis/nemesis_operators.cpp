@@ -102,13 +102,33 @@ void Nemesis::relocate(Server& server) {
     const raft::Configuration& committed = leading->core().configuration();
     const raft::Member* member = raft::find_member(committed, server.id());
     if (member != nullptr && member->address == place_of(member->id, member->role, true)) {
-      return supervisor_.move(server);
+      supervisor_.move(server);
+      return keep_relocated();
     }
     if (!is_healed_ && !leading->node().is_forming()) {  // A cluster that is still forming accepts no reconfig.
       (void)leading->change_members(committed.members, relocated_);
     }
   }
   around_.scheduler.after(supervision_us, [this, &server] { relocate(server); });
+}
+
+// A leader that has restarted takes back a reconfig of all addresses if no member has moved yet. It may do so
+// just as the first member stops for its move. The operator then repeats the reconfig.
+void Nemesis::keep_relocated() {
+  if (around_.judges.is_retired()) {
+    return;
+  }
+  if (Server* leading = leader(); leading != nullptr && is_settled(leading->core())) {
+    const std::vector<raft::Member>& members = leading->core().configuration().members;
+    const auto is_taken_back = [this](const raft::Member& member) {
+      return relocated_.contains(member.id) && member.address == place_of(member.id, member.role, false);
+    };
+    if (around_.judges.reaches("reconfigs of all addresses that were taken back during a move",
+                               std::ranges::all_of(members, is_taken_back))) {
+      (void)leading->change_members(members, relocated_);
+    }
+  }
+  around_.scheduler.after(supervision_us, [this] { keep_relocated(); });
 }
 
 // Returns whether the new voters would keep a healthy quorum after losing one more server. That is needed because the
