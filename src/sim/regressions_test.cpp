@@ -138,6 +138,12 @@ TEST_F(Regressions, a_restarted_leader_takes_back_a_reconfig_just_as_a_server_mo
   seek("reconfigs of all addresses that were taken back during a move", 51);
 }
 
+TEST_F(Regressions, a_leader_removes_itself_before_two_clocks_have_agreed) {
+  add(Strike::insist, 500, 2500, s1, 750'461);
+  options_ = {.profile = "calm", .program = ProgramKind::replica, .servers = 2, .seconds = 3};
+  seek("leaders that took the time of a sole voter whose clock was ahead", 46, [](Knobs& knobs) { knobs.spares = 2; });
+}
+
 TEST_F(Regressions, two_small_steps_of_the_clock_of_a_sole_voter_add_up) {
   options_ = {.profile = "calm", .program = ProgramKind::replica, .servers = 1};
   testing::seek_goal("small steps of a sole voter's clock that added up", 440482312,

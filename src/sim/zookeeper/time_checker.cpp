@@ -14,6 +14,7 @@ constexpr std::int64_t hour_ms = 3'600'000;
 // A leader trusts its own clock if a majority of the clocks differ from it by no more than this.
 constexpr std::int64_t believed_error_ms = node::clock_tolerance_ms / 2;
 constexpr std::int64_t rounding_ms = 50;
+constexpr std::int64_t reading_age_ms_max = 3 * node::ClockKeeper::reading_interval_ms;
 
 bool has_one_voter(const replica::Replica& replica) {
   return std::ranges::count(replica.core().configuration().members, raft::MemberRole::voter, &raft::Member::role) == 1;
@@ -71,22 +72,32 @@ bool TimeChecker::is_checking(RuleId rule) const {
   return around_.judges.checks(rule, unless("sole-voter-clock", is_excused_), unless("clock-fault", is_struck));
 }
 
-// A sole voter has no other clock to compare with at startup, so it must trust its own. If that clock was wrong at the
-// time, this turns the checks off. A sole voter that is waiting for more voters gets no such excuse.
+// A sole voter has no other clock to compare with at startup, so it must trust its own. So must a leader that is
+// leaving the cluster to that voter. If the clock was wrong at the time, this turns the checks off. A sole voter that
+// is waiting for more voters gets no such excuse.
 void TimeChecker::excuse_sole_voter(const replica::Replica& replica, MonoTime ticked) {
+  const raft::Core& core = replica.core();
   if (!replica.node().clock().knows_time()) {
-    bad_unknowing_since_ = ticked;
-  } else if (const std::optional<MonoTime> since = std::exchange(bad_unknowing_since_, std::nullopt)) {
-    const bool is_alone = has_one_voter(replica) && !replica.node().is_forming();
-    is_excused_ = is_excused_ || (is_alone && (bad_error_ms_ != 0 || bad_stepped_ >= *since));
+    unknowing_since_[core.self()] = ticked;
+    return;
+  }
+  const auto unknowing = unknowing_since_.extract(core.self());
+  if (!unknowing || !has_one_voter(replica) || !raft::is_voter(core.configuration(), bad_) ||
+      replica.node().is_forming()) {
+    return;
+  }
+  if (core.self() == bad_) {
+    is_excused_ = is_excused_ || bad_error_ms_ != 0 || bad_stepped_ >= unknowing.mapped();
+  } else if (core.role() == raft::Role::leader) {
+    around_.judges.reaches("leaders that took the time of a sole voter whose clock was ahead",
+                           !is_excused_ && bad_error_ms_ > 2 * node::clock_tolerance_ms);
+    is_excused_ = is_excused_ || bad_error_ms_ != 0 || after_ms(bad_stepped_, reading_age_ms_max) >= ticked;
   }
 }
 
 void TimeChecker::after_turn(const replica::Replica& replica, MonoTime ticked) {
   const raft::Core& core = replica.core();
-  if (core.self() == bad_) {
-    excuse_sole_voter(replica, ticked);
-  }
+  excuse_sole_voter(replica, ticked);
   if (core.role() != raft::Role::leader) {
     return;
   }

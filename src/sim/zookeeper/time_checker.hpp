@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -62,8 +61,8 @@ class TimeChecker {
   bool is_over_ = false;
   std::int64_t bad_error_ms_ = 0;
   MonoTime bad_stepped_{};
-  // The latest tick at which server `bad_` had not yet decided, after its start, what time it is.
-  std::optional<MonoTime> bad_unknowing_since_;
+  // The latest tick of each server that has not yet decided, after its start, what time it is.
+  std::map<NodeId, MonoTime> unknowing_since_;
   bool is_excused_ = false;
   // The true time at which a leader appended each batch of entries, keyed by the batch's last entry.
   std::map<std::pair<Term, Index>, WallTime> appended_;
