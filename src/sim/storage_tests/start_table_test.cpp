@@ -196,6 +196,15 @@ TEST_F(StartTable, an_entry_that_a_start_has_copied_names_the_term_before_it) { 
   EXPECT_EQ(run.previous_term, Term{1});
 }
 
+TEST_F(StartTable, damage_to_an_entry_that_a_start_has_copied_does_not_hide_the_end_of_the_log) {
+  live(3);
+  ASSERT_TRUE(start());
+  disk.corrupt("datalog/log/00000000000000000002.log", formats::log_block_bytes + 80, 1);
+  const auto data = start();
+  ASSERT_TRUE(data && data->stored.log.loss);
+  EXPECT_EQ(data->stored.log.loss->ceiling, (raft::LogId{.term = Term{1}, .index = Index{3}}));
+}
+
 TEST_F(StartTable, a_diverged_server_stays_out) {
   live(3);
   disk.plant("data/diverged", "a reason\n");

@@ -46,7 +46,9 @@ Result<void> LogAppender::open(const LogPosition& position) {
     return std::unexpected(file.error());
   }
   const std::uint64_t sequence = position.replace_newest ? position.sequence : position.sequence + 1;
+  const raft::LogId last{.term = position.last_term, .index = position.last_index};
   std::vector<std::optional<raft::LogId>> links = map_tail(position, sequence);
+  links.emplace_back(last);  // It shows where the log ends even if the copied records are damaged.
   if (directory_.loss() && !directory_.loss()->unread) {
     links.clear();  // Release 0.3.0 recorded this loss. Its review recognizes copied records by their missing link.
   }
@@ -67,7 +69,7 @@ Result<void> LogAppender::open(const LogPosition& position) {
            .configuration = position.configuration,
            .end = log_position(writer_.sequence, writer_.offset - marker_bytes),
            .generation = writer_.generation,
-           .last = {.term = position.last_term, .index = position.last_index},
+           .last = last,
            .is_current = config_.force_sync && directory_.needs_current_mark()};
   // Both slots are written, so that neither still records the previous clean stop.
   return directory_.record_mark(mark_, /*to_both_slots=*/true);

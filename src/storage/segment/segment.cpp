@@ -245,14 +245,15 @@ Result<SegmentWriter> begin_segment(DataDirectory& directory, const Spare& spare
                                              .starts = directory.identity().starts,
                                          });
   ensure(buffer.size() == formats::log_block_bytes, "a segment header fills one block");
+  const auto link = [&segment](std::size_t at) { return at < segment.links.size() ? segment.links[at] : std::nullopt; };
   for (std::size_t at = 0; at < segment.payloads.size(); ++at) {
-    writer.lay(buffer, segment.payloads[at], at < segment.links.size() ? segment.links[at] : std::nullopt);
+    writer.lay(buffer, segment.payloads[at], link(at));
   }
   if (!segment.payloads.empty()) {
     // An empty record marks the copied records as durable, so damage to them is never taken for a torn write.
     // It can be written before the sync, because the file becomes a segment only afterwards.
     writer.mark_synced();
-    writer.lay(buffer, {});
+    writer.lay(buffer, {}, link(segment.payloads.size()));
   } else {
     // Clears the first record's block. An interrupted start may have left a record there that seems to continue the
     // log.

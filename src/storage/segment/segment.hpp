@@ -104,7 +104,8 @@ struct NewSegment {
   std::uint64_t generation = 0;
   Index first_index{};
   std::span<const std::string> payloads;  // The payloads of records that are written before the file is renamed.
-  std::span<const std::optional<raft::LogId>> links = {};  // For each payload, the entry before its first one.
+  // For each payload the entry before its first one, and then the log's last entry. It may be empty.
+  std::span<const std::optional<raft::LogId>> links = {};
   // Whether the log is already running. If so, a lack of space for updating the identity file is tolerated, and the
   // next flush repeats the update.
   bool is_in_service = false;
