@@ -30,11 +30,14 @@ bool SessionRenewals::is_confirmed(SessionId session, Round round) const {
          found->second.number >= round.number;
 }
 
-// A forgotten confirmation only costs its caller a resume.
+// Confirmations that are older than a second are dropped whenever the table has doubled. Its size thus follows the rate
+// of renewals, and not the number of past sessions. A forgotten confirmation only costs its caller a resume.
 void SessionRenewals::confirm(SessionId session, Round round) {
+  constexpr std::size_t kept_min = 256;
   constexpr std::size_t confirmed_max = 16'384;
-  if (confirmed_.size() >= confirmed_max) {
+  if (confirmed_.size() >= std::clamp(2 * kept_by_last_sweep_, kept_min, confirmed_max)) {
     std::erase_if(confirmed_, [round](const auto& each) { return each.second.number < round.number - 1'000'000; });
+    kept_by_last_sweep_ = confirmed_.size();
   }
   if (confirmed_.size() < confirmed_max && !is_confirmed(session, round)) {
     confirmed_[session] = round;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -46,6 +47,7 @@ class SessionRenewals {
   std::int64_t round_ = 0;
   std::set<SessionId> asked_;  // The sessions of `round_`, until it is sent.
   std::map<SessionId, Round> confirmed_;
+  std::size_t kept_by_last_sweep_ = 0;
   std::vector<formats::PeerEnvelope> answers_;
 };
 

@@ -52,6 +52,24 @@ TEST_F(Renewals, are_not_confirmed_by_an_earlier_answer) {
   EXPECT_FALSE(is_confirmed(follower, lost));
 }
 
+TEST_F(Renewals, of_many_short_sessions_are_forgotten_long_before_the_limit) {
+  const SessionRenewals::Round old = ask(follower);
+  cluster.run_ms(1500);
+  ASSERT_TRUE(is_confirmed(follower, old));
+  SessionRenewals& renewals = cluster.replica(follower).renewals();
+  wire::SessionRenewal answer{
+      .asker = NodeId{follower}, .term = old.term, .round = raw(cluster.server(follower).now), .sessions = {}};
+  for (std::int64_t id = 1; id <= 3000; ++id) {
+    answer.sessions.push_back(SessionId{id});
+  }
+  const Blob bytes = wire::encode_renewal(answer);
+  ASSERT_TRUE(renewals.receive(wire::decode_session_touches(bytes.view()).value(), MonoTime{}));
+  EXPECT_FALSE(is_confirmed(follower, old));
+  for (const SessionId recent : answer.sessions) {
+    ASSERT_TRUE(renewals.is_confirmed(recent, {.term = answer.term, .number = answer.round}));
+  }
+}
+
 TEST_F(Renewals, are_refused_once_the_expiry_is_in_the_log) {
   const Index before = last_index();
   cluster.run_until([&] { return last_index() > before; });
