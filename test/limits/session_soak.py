@@ -3,7 +3,9 @@
 
 Every round uses a new session and path, so a server that keeps anything about them keeps growing. Three lists grow
 for hours before they reach their limits, so the load is shaped to fill them in the first half of the run: the user
-names that PasswordLimiter remembers, the records of Disconnects, and the index of the history.
+names that PasswordLimiter remembers, the records of Disconnects, and the index of the history. The log's segments are
+small, so that they are recycled early and often. The first recycled segment adds its table of old sectors to the
+memory, and with the default size those 512 KiB would come in the last quarter.
 A short run only checks the load itself. It keeps all of a server's threads busy, which suits ThreadSanitizer.
 """
 
@@ -51,7 +53,7 @@ class Site:
             "sslQuorum": "true", "secureClientPortAddress": "127.0.0.1", "admin.forceHttps": "true",
             "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider", sasl.JAAS: jaas,
             "clientLoops": "2", "audit.enable": "true", "snapCount": options.snap_count,
-            "znode.container.checkIntervalMs": "5000", "history.maxAge": "10m"})
+            "znode.container.checkIntervalMs": "5000", "history.maxAge": "10m", "preAllocSize": "4096"})
         for member in self.cluster:
             web.with_admin(member).settings["secureClientPort"] = servers.free_port()
 
