@@ -24,6 +24,11 @@ formats::Verdict RestartCheck::judge(std::uint64_t start, const formats::Origin&
   if (origin.birth != 0 && origin.birth < incumbent.birth && !origin.is_copy && !origin.has_had_leader) {
     return incumbent.is_dispensable ? formats::Verdict::copy : formats::Verdict::superseded;
   }
+  // A start counter is durable before it is sent, so a directory with a lower one is outdated. It is never admitted
+  // (judge_identity), and would wait for ever unless it is told to resync.
+  if (start < incumbent.start && !origin.has_had_leader && incumbent.is_dispensable) {
+    return formats::Verdict::copy;
+  }
   if (start <= incumbent.start) {
     return formats::Verdict::welcome;  // Another connection of a process that was admitted.
   }

@@ -106,6 +106,21 @@ TEST(RestartCheck, never_admits_the_original_of_a_moved_directory) {  // R-146
   EXPECT_EQ(member.greeted(original), Verdict::welcome) << "a further move, to a machine whose clock is behind";
 }
 
+// The member has started while its clock was far ahead, and its directory is then replaced with an older copy.
+TEST(RestartCheck, tells_a_directory_with_a_lower_start_counter_to_resync) {
+  formats::Origin file_copy = at_home;
+  file_copy.is_copy = true;
+  for (formats::Origin origin : {at_home, file_copy, elsewhere}) {
+    Member member;
+    EXPECT_EQ(member.greeted(origin, 0, 6), Verdict::copy);
+    EXPECT_EQ(member.greeted(origin, 0, 7), Verdict::welcome) << "the member's own next connection";
+    member.known.is_dispensable = false;
+    EXPECT_NE(member.greeted(origin, 0, 6), Verdict::copy) << "its data may be all that is left";
+    member.known.is_dispensable = origin.has_had_leader = true;
+    EXPECT_NE(member.greeted(origin, 0, 6), Verdict::copy) << "a late connection, or an original beside its copy";
+  }
+}
+
 TEST(RestartCheck, lets_a_crash_explain_a_shorter_log_at_the_same_address) {
   formats::Origin torn = at_home;
   torn.last_index = Index{39};
