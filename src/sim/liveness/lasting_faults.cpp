@@ -8,12 +8,13 @@
 namespace quorate::sim {
 namespace {
 
-// Some runs send entries or snapshots in tiny pieces. A slow leader would then need hours to bring a follower up to
-// date, in plain Raft too.
-bool has_usual_message_sizes(const Knobs& knobs) {
+// Some runs move only a few entries or bytes in each round trip. With a slow server in the quorum, the cluster could
+// then neither keep up with its clients nor bring a follower up to date, in plain Raft too.
+bool has_usual_batch_sizes(const Knobs& knobs) {
   const auto sizes = [](const Knobs& of) {
     return std::tuple(of.snapshot_part_bytes, of.limits.message_entries_max, of.limits.message_bytes_max,
-                      of.limits.inflight_messages_max, of.limits.inflight_bytes_max);
+                      of.limits.inflight_messages_max, of.limits.inflight_bytes_max, of.limits.uncommitted_entries_max,
+                      of.limits.uncommitted_bytes_max);
   };
   return sizes(knobs) == sizes(Knobs{});
 }
@@ -27,7 +28,7 @@ void LastingFaults::begin(const MachineSet& core) {
   for (const auto& server : servers_) {
     if (!core.contains(server->id()) && nemesis_.is_in_service(*server)) {
       Fate fate = are_all_dead ? Fate::dead : static_cast<Fate>(prng_.below(fates));
-      if ((fate == Fate::slow || fate == Fate::far) && !has_usual_message_sizes(around_.knobs)) {
+      if ((fate == Fate::slow || fate == Fate::far) && !has_usual_batch_sizes(around_.knobs)) {
         fate = Fate::half_connected;
       }
       impose(fate, *server);
