@@ -195,7 +195,9 @@ def mixed_cluster(site):
     fill(site.old)
     with running(cluster):
         for member in cluster:
-            site.run(member, "load", ROOT, KEEP, text=dump_of({"path": "/"}), refusal="0.4.0")
+            # The older release cannot say which server holds the level back.
+            refusal = "0.4.0" if member is older else "needs feature level 9, but server 1"
+            site.run(member, "load", ROOT, KEEP, text=dump_of({"path": "/"}), refusal=refusal)
         older.stop()
         older.binary = site.options.quorate
         site.move(older.start())
