@@ -10,6 +10,7 @@ from harness.cluster import running, synced
 from harness.command_line import try_run
 from harness.damage import serves_nobody
 from harness.incidents import SETTINGS, SUPER, backup_command, guarded_cluster, put
+from harness.machine import Machine
 from harness.obedient import Operator
 from harness.parallel import run_together
 
@@ -281,6 +282,30 @@ def back_to_the_originals_beside_the_leader(options):
     back_to_the_originals(options, True)
 
 
+def a_lower_start_counter(options):
+    """F-706. A start with the clock years ahead raises the counter. Only a return to an older copy needs a resync."""
+    with guarded_cluster(options) as cluster:
+        leader = cluster.leader()
+        member, third = cluster.followers(leader)
+        save(member)
+        same(synced(leader).create("/owner", b"first").error, 0, "the write")
+        machine = Machine(member)
+        for wrong_by in (5 * 365 * 86400, 0):
+            member.stop()
+            machine.set_clock(wrong_by)
+            member.launch()
+            all_have_the_write(cluster)
+        third.stop()
+        member.stop()
+        check(not (member.data / "damaged").exists(), "the member has set its own directory aside")
+        put(member, member.home / "old")
+        member.launch()
+        check(member.logs("a newer start or connection of this server has been seen", 60), member.log_tail())
+        check(not (member.data / "damaged").exists(), "the copy was set aside although the others lack a majority")
+        third.launch()
+        all_have_the_write(cluster)
+
+
 def a_host_without_its_lines(options):
     with guarded_cluster(options) as cluster:
         first, _, third = cluster
@@ -299,5 +324,5 @@ if __name__ == "__main__":
     CASES = (a_survivor_that_answers, a_survivor_without_weight, an_observer_that_knows_better,
              an_observer_that_is_overruled_for_a_sole_voter, an_observer_that_is_silent, a_late_survivor,
              a_moved_directory, moved_directories, back_to_the_originals, back_to_the_originals_beside_the_leader,
-             a_host_without_its_lines, both_sides_of_a_fork)
+             a_lower_start_counter, a_host_without_its_lines, both_sides_of_a_fork)
     run_together(servers.arguments(__doc__).parse_args(), [(each.__name__.replace("_", " "), each) for each in CASES])
