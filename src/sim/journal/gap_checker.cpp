@@ -13,7 +13,8 @@ void GapChecker::prepared(std::uint64_t incarnation, bool is_off) {
 
 void GapChecker::started(std::int64_t snapshot, std::int64_t log_end) {
   log_end_ = log_end;
-  if (snapshot > own_snapshot_) {
+  // A later snapshot that an earlier process has begun is lost, and must not hide one that the leader sends.
+  if (snapshot > std::exchange(own_snapshot_, snapshot)) {
     explain(snapshot);  // The last process ended while it installed the leader's snapshot.
   }
 }
