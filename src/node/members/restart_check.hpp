@@ -1,7 +1,7 @@
 #pragma once
 
 // Distinguishes a restarted member from a server that runs on a copy of its data directory (F-706). Both present the
-// member's incarnation and a higher start counter.
+// member's incarnation and, as a rule, a higher start counter. A directory with a lower counter is outdated.
 
 #include <cstdint>
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace quorate::node {
 
-// Decides, for one member, whether a process with a higher start counter may replace the known process.
+// Decides, for one member, whether a process with another start counter may replace the known process.
 //
 // Invariant: a process that answers on its links is never displaced. A copy lacks the votes and acknowledgements that
 // the member has given since the copy was made. So a directory that is evidently not the member's current one is
