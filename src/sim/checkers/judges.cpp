@@ -419,12 +419,22 @@ void Judges::judge_commit(const raft::Core& core, Server& server) {
 bool Judges::is_held(const raft::Configuration& configuration, Index index) {
   const auto holds = [this, index](NodeId id) {
     const Server* server = find_server(id);
-    // An acknowledgement still counts after the disk that held the entry is lost.
-    return server != nullptr &&
-           (server->durable.at(index) == canon_.at(index) ||
-            excuses("I-105", unless("lost-promise", server->former.at(index) == canon_.at(index))));
+    return server != nullptr && server->durable.at(index) == canon_.at(index);
   };
-  return holds_for_quorum(configuration, holds);
+  if (holds_for_quorum(configuration, holds)) {
+    return true;
+  }
+  // An acknowledgement still counts after the disk that held the entry is lost. A repair must then restore it.
+  for (const raft::Member& member : configuration.members) {
+    if (find_server(member.id) != nullptr) {
+      server_of(member.id).relied_on = index;
+    }
+  }
+  return holds_for_quorum(configuration, [&](NodeId id) {
+    const Server* server = find_server(id);
+    return holds(id) || (server != nullptr &&
+                         excuses("I-105", unless("lost-promise", server->former.at(index) == canon_.at(index))));
+  });
 }
 
 // Checks the first server that commits an entry. That server must be the leader of the entry's term, or a

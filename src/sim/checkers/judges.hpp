@@ -168,7 +168,8 @@ class Judges : public CheckCounter {
     raft::HardState hard_state = {};
     raft::HardState newest = {};  // The latest term and vote, which may not be durable yet.
     raft::LogId owed = {};
-    Term led{};  // The newest term that the server has led since its last start.
+    Index relied_on{};  // A commit up to this index may rest on an acknowledgement from before the damage.
+    Term led{};         // The newest term that the server has led since its last start.
     bool is_candidate = false;
     bool is_older = false;        // The disk was replaced with an older copy.
     raft::Configuration counted;  // The configuration that the server used for quorums at its previous output.

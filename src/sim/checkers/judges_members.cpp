@@ -134,6 +134,7 @@ void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
     server.owed = had;
     server.former = server.durable;
   }
+  server.relied_on = canon_.last();
   const raft::LogId last =
       log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
   if (checks("R-125", unless_rolled_back()) && std::max(last, log.loss->ceiling) < server.owed) {
@@ -142,10 +143,12 @@ void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
   }
 }
 
-// when a repair ends, the server must hold all committed entries that it held before the damage.
+// when a repair ends, the server must hold all committed entries that it held before the damage. It does not owe
+// those that a quorum of intact disks has committed since, because no acknowledgement of its own counts for them.
 void Judges::judge_repair(NodeId id, Server& server) {
   server.owed = {};
-  for (Index index = std::min(server.former.last(), canon_.last()); server.former.at(index); index = previous(index)) {
+  for (Index index = std::min(server.former.last(), server.relied_on); server.former.at(index);
+       index = previous(index)) {
     if (is_committed(server.former, index)) {
       if (checks("R-125", unless_rolled_back()) &&
           (index > server.durable.last() || server.durable.at(index).value_or(*canon_.at(index)) != canon_.at(index))) {

@@ -269,6 +269,42 @@ TEST(Judges, see_a_leader_that_believes_too_much) {  // I-111
   EXPECT_EQ(broken(judges), "I-111");
 }
 
+// Server 4 flushes an entry, loses it to damage, and ends its repair without it.
+TEST(Judges, ask_a_repair_for_every_entry_whose_commit_may_rest_on_the_damaged_log) {
+  constexpr NodeId four{4};
+  const auto verdict = [&](const std::vector<NodeId>& acknowledging, bool is_committed_first) {
+    Judges judges;
+    Watched leader(judges, one, {1, 2, 3, 4, 5});
+    leader.lead();
+    const raft::Entry entry = leader.core().log().at(Index{1});
+    raft::Recovered log;
+    log.hard_state = {.term = entry.term};
+    log.loss = raft::Loss{.ceiling = {.term = entry.term, .index = entry.index}, .configuration = {}};
+    for (const NodeId id : acknowledging) {
+      judges.staged(Watched::make(id, {1, 2, 3, 4, 5}), raft::PersistToken{9},
+                    id == four ? std::optional(log.hard_state) : std::nullopt, {&entry, 1});
+      judges.persisted(id, raft::PersistToken{9});
+    }
+    const auto commit = [&] {
+      for (const NodeId id : acknowledging) {
+        leader.step(id, raft::AppendReply{.term = entry.term, .is_accepted = true, .match = entry.index, .hint = {}});
+      }
+    };
+    if (is_committed_first) {
+      commit();
+    }
+    judges.recovered(four, log, true);
+    commit();
+    EXPECT_EQ(judges.committed(), entry.index);
+    EXPECT_EQ(broken(judges), "nothing");
+    judges.turned(Watched::make(four, {1, 2, 3, 4, 5}));
+    return broken(judges);
+  };
+  EXPECT_EQ(verdict({two, three, four}, true), "R-125");
+  EXPECT_EQ(verdict({two, four}, false), "R-125");
+  EXPECT_EQ(verdict({two, three, four}, false), "nothing");
+}
+
 TEST(Judges, see_a_snapshot_of_what_was_never_committed) {  // I-112
   Judges judges;
   Watched alone(judges, one, {1});
