@@ -2,6 +2,7 @@
 
 #include <future>
 #include <gtest/gtest.h>
+#include <thread>
 
 namespace quorate::net {
 namespace {
@@ -25,6 +26,10 @@ TEST(name_lookup, a_lookup_that_hangs_delays_no_other_and_may_be_abandoned) {  /
   }
   release.set_value();
   waker->wait();  // The abandoned lookup still finishes.
+  // A thread that outlives this test would close the waker's descriptor during a test of the descriptor limit.
+  while (waker.use_count() > 1) {
+    std::this_thread::yield();
+  }
 }
 
 }  // namespace
