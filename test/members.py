@@ -175,33 +175,42 @@ class Members:
         cases.same(self.shown(), ["1", "2", "3", "4"], "members")
         self.cluster.members[3].wait_until_serving()
 
+    def lose_disk(self, member, leader):
+        """Restarts the member with an empty disk, and returns once the removal of its old incarnation is committed.
+
+        The leader's log announces the removal earlier, while the lost disk still counts as one of the four voters. The other two
+        could not elect a leader then.
+        """
+        watcher = synced(leader)
+        cases.same(watcher.get("/zookeeper/config", watch=True).error, 0, "the watch on the members")
+        member.kill()
+        self.cluster.wipe(member)
+        member.launch()
+        # The return follows the removal within milliseconds, so ask often. Events are collected on the way to a reply.
+        waiting.until(lambda: watcher.ping() and watcher.events, 60, "the leader removes what was there before", every=0.001)
+        watcher.close()
+        check(leader.logs("removing its old incarnation", 50), "it does not say why")
+
     def taken_back_by_another(self):
         """Who is listed nowhere loses its disk, and the leader dies between its removal and its return: the next one knows."""
         member = self.cluster.members[4]
         if self.cluster.leader() is member:
             self.run("transfer", "1")
         leader = self.cluster.leader()
-        member.kill()
-        self.cluster.wipe(member)
-        member.launch()
-        waiting.until(lambda: "removing its old incarnation" in leader.log_tail(50), 60, "the leader removes what was there before")
+        self.lose_disk(member, leader)
         leader.kill()
         member.wait_until_serving(60)
         leader.start()
-        cases.same(self.shown(), ["1", "2", "3", "4"], "members")
+        waiting.until(lambda: self.shown() == ["1", "2", "3", "4"], 30, "it has its vote again")
 
     def taken_back_by_who_is_unknown(self):
         """It asks those in its own file, and the leader by now is not among them."""
         member = self.cluster.members[1]
         self.run("transfer", "2")
-        leader = self.cluster.members[2]
-        member.kill()
-        self.cluster.wipe(member)
-        member.launch()
-        waiting.until(lambda: "removing its old incarnation" in leader.log_tail(20), 60, "the leader removes what was there before")
+        self.lose_disk(member, self.cluster.members[2])
         self.run("transfer", "4")
         member.wait_until_serving(60)
-        cases.same(self.shown(), ["1", "2", "3", "4"], "members")
+        waiting.until(lambda: self.shown() == ["1", "2", "3", "4"], 30, "it has its vote again")
 
     def doubled(self):
         """F-702: a new machine with a member's number changes nothing, and somebody says what is wrong."""
