@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import zipfile
 
 from harness import servers, waiting
@@ -128,7 +129,8 @@ class Live:
         cluster.apply(*objects, namespace=self.release.namespace)
         self.release.kubectl("rollout", "status", "statefulset", OLD, "--timeout=10m")
         self.service = self.release.kubectl("get", "service", OLD, "-o", "jsonpath={.spec.clusterIP}")
-        self.curator = Curator(self.programs, CURATOR_JARS, f"{self.service}:2181", self.connect)
+        self.writer = Writer(self.connect)
+        self.writer.await_write()
 
     def install(self):
         (self.home / "policy.yaml").write_text(manual_blocks("yaml")[0])
@@ -139,9 +141,19 @@ class Live:
         _, patch = manual_blocks("yaml")
         (self.home / "sealer.yaml").write_text(re.sub(r"image: \S+", f"image: {image.IMAGE}", patch))
         self.shell(self.add_sealers)
-        self.curator.await_write()
+        self.writer.await_write()
+        # As the manual warns, Curator 5.4 keeps the pods' IP addresses and may not survive that restart.
+        waiting.until(self.are_names_current, 120, "the pods' names have their new addresses", every=1)
+        self.curator = Curator(self.programs, CURATOR_JARS, f"{self.service}:2181", self.connect)
         self.await_text("OK: all znodes", "verify")
         self.await_text("add --yes", "switch")
+
+    def are_names_current(self):
+        domain = f"{OLD}-headless.{self.release.namespace}.svc.cluster.local"
+        with contextlib.suppress(socket.gaierror):
+            return all(socket.gethostbyname(f"{name}.{domain}") == pod["status"]["podIP"]
+                       for name, pod in self.release.pods().items() if name.startswith(OLD))
+        return False
 
     def sealed(self):
         return sum("Sealed" in (self.home / f"data-{n}/data/version-2/acceptedEpoch").read_text() for n in range(3))
@@ -187,7 +199,7 @@ class Live:
         self.curator.await_write()
 
     def take_over(self):
-        self.writer = Writer(self.connect, rest_seconds=0.005)
+        self.writer.rest_seconds = 0.005
         self.writer.await_write()
         self.await_text("add --yes", "switch")
         self.writer.summary()

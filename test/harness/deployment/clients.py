@@ -112,7 +112,10 @@ class Curator:
 
     def await_write(self):
         before = len(self.acknowledged())
-        waiting.until(lambda: len(self.acknowledged()) > before + 10, 240, "Curator writes", every=0.5)
+        try:
+            waiting.until(lambda: len(self.acknowledged()) > before + 10, 240, "Curator writes", every=0.5)
+        except waiting.Deadline as late:
+            raise waiting.Deadline(f"{late}: {self.program.said()}") from None
 
     def check_server(self, connection):
         """The server of this connection has every acknowledged write, and the lock. Returns the number of writes."""
