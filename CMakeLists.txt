@@ -1,4 +1,4 @@
-# Each module in src/ declares its components, and cmake/products.cmake lists the components of each product.
+# Each module in src/GROUP/ declares its components, and cmake/products.cmake lists the components of each product.
 # docs/internals/build.md explains the build.
 
 cmake_minimum_required(VERSION 3.25)
@@ -21,11 +21,16 @@ else()
   include(cmake/subproject.cmake)
 endif()
 
-# The modules, from the bottom up (docs/internals/architecture.md, chapter 2).
-set(modules base raft paxos formats node tree wire replica history storage journal net host auth client migrate
-  subtree subtree_api recovery dump api sim rsm)
+# The modules of each group, from the bottom up (docs/internals/architecture.md, chapter 2).
+set(modules
+  support/base support/net support/auth
+  replicated_log/raft replicated_log/paxos replicated_log/formats replicated_log/node replicated_log/storage replicated_log/host
+  zookeeper/tree zookeeper/wire zookeeper/replica zookeeper/history zookeeper/journal zookeeper/client zookeeper/migrate
+  zookeeper/subtree zookeeper/subtree_blocking zookeeper/recovery zookeeper/dump zookeeper/http_api
+  simulation/sim
+  programs/rsm)
 if(PROJECT_IS_TOP_LEVEL)  # No library needs these.
-  list(APPEND modules admin web server lab cli)
+  list(APPEND modules support/web zookeeper/admin simulation/lab programs/server programs/cli)
 endif()
 foreach(module IN LISTS modules)
   add_subdirectory(src/${module})

@@ -1,4 +1,4 @@
-# The functions with which src/MODULE/CMakeLists.txt declares a module and its components.
+# The functions with which src/GROUP/MODULE/CMakeLists.txt declares a module and its components.
 
 set(QUORATE_TOGETHER 100 CACHE STRING "The largest number of files in a unity batch; 1 turns unity builds off")
 
@@ -11,6 +11,7 @@ set(QUORATE_TOGETHER 100 CACHE STRING "The largest number of files in a unity ba
 #   TESTS_USE  Further modules, for its tests only.
 macro(quorate_module name)
   set(module ${name})
+  file(RELATIVE_PATH module_folder ${PROJECT_SOURCE_DIR}/src ${CMAKE_CURRENT_SOURCE_DIR})
   cmake_parse_arguments(module "PURE;UNFUZZED" "" "USES;TESTS_USE" ${ARGN})
   list(TRANSFORM module_USES PREPEND quorate_)
   list(TRANSFORM module_TESTS_USE PREPEND quorate_)
@@ -90,7 +91,7 @@ function(quorate_take result pool)
     set(taken ${${pool}})
   endif()
   foreach(name IN LISTS ARGN)
-    cmake_path(SET path NORMALIZE ${module}/${name})
+    cmake_path(SET path NORMALIZE ${module_folder}/${name})
     set(found ${${pool}})
     list(FILTER found INCLUDE REGEX "^${path}/")
     if(name MATCHES "[.]cpp$" AND EXISTS ${PROJECT_SOURCE_DIR}/src/${path})

@@ -1,4 +1,4 @@
-# The target quorate_assets: the web console, the playground (console/) and the course, bundled and embedded as src/web/assets.hpp describes.
+# The target quorate_assets: the web console, the playground (console/) and the course, bundled and embedded as src/support/web/assets.hpp describes.
 
 option(QUORATE_CONSOLE "Embed the web console and the playground, which needs Node.js 18 and npm" ON)
 
@@ -27,7 +27,7 @@ if(QUORATE_CONSOLE)
   add_library(quorate_assets STATIC ${folder}/assets.cpp)
 else()
   file(CONFIGURE OUTPUT ${folder}/no_assets.cpp CONTENT
-    "#include \"web/assets.hpp\"\nstd::span<const quorate::web::Asset> quorate::web::assets() { return {}; }\n")
+    "#include \"support/web/assets.hpp\"\nstd::span<const quorate::web::Asset> quorate::web::assets() { return {}; }\n")
   add_library(quorate_assets STATIC ${folder}/no_assets.cpp)
 endif()
 target_include_directories(quorate_assets PUBLIC ${CMAKE_SOURCE_DIR}/src)

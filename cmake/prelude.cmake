@@ -3,10 +3,10 @@
 set(QUORATE_STANDARD_HEADERS
   <algorithm> <array> <atomic> <bit> <charconv> <chrono> <cstddef> <cstdint> <cstring> <deque> <expected> <filesystem> <functional>
   <future> <iterator> <limits> <map> <memory> <mutex> <optional> <ranges> <set> <span> <string> <string_view> <thread> <utility>
-  <variant> <vector> <fmt/format.h> <fmt/ranges.h> <base/bytes.hpp> <base/ids.hpp> <base/result.hpp>)
+  <variant> <vector> <fmt/format.h> <fmt/ranges.h> <support/base/bytes.hpp> <support/base/ids.hpp> <support/base/result.hpp>)
 
 # PRELUDE member: the layers that make up a cluster member, for the components above them.
-set(QUORATE_member_HEADERS <host/member/member.hpp> <host/startup/open_data.hpp> <replica/front/front.hpp> <replica/replica.hpp>)
+set(QUORATE_member_HEADERS <replicated_log/host/member/member.hpp> <replicated_log/host/startup/open_data.hpp> <zookeeper/replica/front/front.hpp> <zookeeper/replica/replica.hpp>)
 
 # quorate_prelude(RESULT LAYER trait...): the target that precompiles these headers with the flags of these traits
 # (options.cmake). A compiler accepts a precompiled header only with the flags that it was made with.

@@ -5,7 +5,7 @@ set(common_components base_core formats_client net_sockets)
 
 # Quorate::client. It may use no third-party library but OpenSSL, Cyrus SASL and MIT Kerberos.
 set(client_components
-  tree_client wire_client history_client auth_client client_names client_core client_recipes subtree_client subtree_api_calls)
+  tree_client wire_client history_client auth_client client_names client_core client_recipes subtree_client subtree_blocking_calls)
 
 # Quorate::rsm is the replicated log and rsm_member.
 set(log_components base_checksum base_long_checksum
@@ -18,7 +18,7 @@ set(rsm_simulate_components sim_kernel sim_cluster rsm_simulation)
 # The server and every command but sim, lab and play. ./run starts with it.
 set(service_components ${common_components} ${log_components} ${client_components}
   tree_core wire_server replica_core replica_front history_server history_undo journal_core net_http auth_server client_load
-  migrate_core subtree_operations recovery_core dump_core api_core admin_core web_site
+  migrate_core subtree_operations recovery_core dump_core http_api_core admin_core web_site
   server_core server_setup server_admin server_version cli_common cli_definitions cli_znodes cli_cluster)
 
 # The commands lab and play, for ./run --lab.

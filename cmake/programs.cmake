@@ -12,7 +12,7 @@ function(quorate_program target path)
 endfunction()
 
 foreach(entry main service_main lab_main)
-  add_library(quorate_${entry} OBJECT EXCLUDE_FROM_ALL src/cli/programs/${entry}.cpp)
+  add_library(quorate_${entry} OBJECT EXCLUDE_FROM_ALL src/programs/cli/entry_points/${entry}.cpp)
   quorate_use_prelude(quorate_${entry} "" cold)
   set_property(TARGET quorate_${entry} PROPERTY QUORATE_COLD ON)
 endforeach()
@@ -26,5 +26,5 @@ if(QUORATE_PORTABLE)
 endif()
 
 # The exhaustive search of the Raft core (docs/internals/raft.md).
-add_executable(explore EXCLUDE_FROM_ALL src/sim/search/main.cpp)
+add_executable(explore EXCLUDE_FROM_ALL src/simulation/sim/search/main.cpp)
 target_link_libraries(explore PRIVATE quorate_sim)

@@ -38,7 +38,7 @@ quorate_variant(quorate_next test/quorate_next WITHOUT formats_level SOURCES tes
 
 # The canary forgets its votes and its bootstrap promises in a restart. A simulator campaign counts only if the canary fails it (I-504).
 set(mutants durable_vote_not_stored founding_restart_forgets)
-set(originals src/raft/basic/election.cpp src/paxos/founding.cpp)
+set(originals src/replicated_log/raft/basic/election.cpp src/replicated_log/paxos/founding.cpp)
 list(TRANSFORM mutants REPLACE ".+" "test/mutants/\\0.patch" OUTPUT_VARIABLE patches)
 list(TRANSFORM originals PREPEND ${PROJECT_BINARY_DIR}/canary/ OUTPUT_VARIABLE broken)
 add_custom_command(OUTPUT ${broken}
@@ -48,11 +48,11 @@ add_custom_command(OUTPUT ${broken}
 quorate_variant(quorate_canary quorate_canary WITHOUT raft_election paxos_founding SOURCES ${broken})
 
 # quorate_faulty is a server with two aborts that a client can provoke, for the doctor's way out of them (R-436).
-set(faulty ${PROJECT_BINARY_DIR}/faulty/src/node/members/change_driver.cpp)
+set(faulty ${PROJECT_BINARY_DIR}/faulty/src/replicated_log/node/members/change_driver.cpp)
 add_custom_command(OUTPUT ${faulty}
   COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/mutants.py --write ${PROJECT_BINARY_DIR}/faulty ../faulty/aborts
   COMMAND ${CMAKE_COMMAND} -E touch ${faulty}
-  DEPENDS test/faulty/aborts.patch src/node/members/change_driver.cpp tools/mutants.py)
+  DEPENDS test/faulty/aborts.patch src/replicated_log/node/members/change_driver.cpp tools/mutants.py)
 set(sound_components ${service_components})
 list(REMOVE_ITEM sound_components node_changes)
 quorate_program(quorate_faulty test/quorate_faulty ${sound_components} service_main)

@@ -1,4 +1,4 @@
-# The functions with which src/MODULE/CMakeLists.txt declares its tests. The build finds their files by name:
+# The functions with which src/GROUP/MODULE/CMakeLists.txt declares its tests. The build finds their files by name:
 #   x_test.cpp   is part of the GoogleTest program MODULE_test,
 #   x_bench.cpp  is part of the Google Benchmark program MODULE_bench,
 #   x_fuzz.cpp   is the libFuzzer program MODULE_x_fuzz,

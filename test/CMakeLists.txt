@@ -199,7 +199,7 @@ quorate_process_test(upgrade upgrade --next $<TARGET_FILE:quorate_next> ${loops}
 quorate_process_test(aborts aborts --faulty $<TARGET_FILE:quorate_faulty>)
 quorate_process_test(simulate simulate --canary $<TARGET_FILE:quorate_canary>)
 
-# The calls of subtree_api block on a real server, so `./check unit subtree_api` runs the commands that use them.
+# The calls of subtree_blocking block on a real server, so `./check unit subtree_blocking` runs the commands that use them.
 add_dependencies(subtree_api_tests quorate)
 set_property(TEST process_subtrees process_undo APPEND PROPERTY LABELS module_subtree_api)
 

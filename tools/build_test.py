@@ -15,7 +15,7 @@ GIB = 1 << 30
 MINIATURE = """cmake_minimum_required(VERSION 3.25)
 project(miniature LANGUAGES CXX)
 include(cmake/components.cmake)
-file(GLOB watched CONFIGURE_DEPENDS src/cli/*)
+file(GLOB watched CONFIGURE_DEPENDS src/programs/cli/*)
 function(quorate_use_prelude)
 endfunction()
 add_library(quorate_flags INTERFACE)
@@ -115,12 +115,12 @@ class Run(Scratch):
         self.write("tools/setup.sh", "#!/bin/sh")
         self.write("CMakeLists.txt", MINIATURE)
         self.write("gate", "")
-        self.write("src/sim/search/main.cpp", "")
+        self.write("src/simulation/sim/search/main.cpp", "")
         for file, name in {"main": "whole", "service_main": "service", "lab_main": "lab"}.items():
             self.edit(file, name)
 
     def edit(self, file, name):
-        self.write(f"src/cli/programs/{file}.cpp", PROGRAM.replace("NAME", name))
+        self.write(f"src/programs/cli/entry_points/{file}.cpp", PROGRAM.replace("NAME", name))
 
     def quorate(self, *words):
         return self.call("build/release/quorate", *words).stdout.strip()
@@ -157,8 +157,8 @@ class Run(Scratch):
         self.edit("service_main", "edited")
         self.call("./run", "--lab")
         self.assertEqual(self.quorate("get"), "> edited get")
-        shutil.copy(self.home / "build/release/quorate", self.home / "src/sim/search")
-        self.assertIn("./run --build", self.call("src/sim/search/quorate").stderr)
+        shutil.copy(self.home / "build/release/quorate", self.home / "src/simulation/sim/search")
+        self.assertIn("./run --build", self.call("src/simulation/sim/search/quorate").stderr)
 
     def test_the_whole_binary_is_used_only_while_it_is_current(self):
         self.call("./run", "--build")

@@ -30,8 +30,8 @@ ROUND = (("registers", 60), ("replica", 20), ("founding", 60), ("recipes", 60), 
          ("recovery", 60), ("registers", 60), ("founding", 60), ("recovery", 60))
 FIRST_SEED_MIN = 1_000_000_000  # It is above the fixed seeds of the other checks.
 # The program `migration` is in the module lab, and runs on the lab's framework and Zab. It uses the module migrate.
-SIMULATED_BESIDES = ("src/lab/migration", "src/lab/framework", "src/lab/consensus", "src/lab/zab",
-                     "src/migrate", "include")
+SIMULATED_BESIDES = ("src/simulation/lab/migration", "src/simulation/lab/framework", "src/simulation/lab/consensus",
+                     "src/simulation/lab/zab", "src/zookeeper/migrate", "include")
 NOT_SIMULATED = re.compile(r"_(test|bench|fuzz)\.cpp$|/(testing|tests|storage_tests)/")
 INCLUDE = re.compile(r'^#include "(.+)"', re.MULTILINE)
 INCONCLUSIVE = 24  # The simulator's exit code if no rule was violated, but the evidence falls short.
@@ -54,9 +54,9 @@ def simulated_sources(root: pathlib.Path) -> set[pathlib.Path]:
 
     The includes add the reference models, which are in the folders `testing`. A header brings the .cpp file beside it.
     """
-    declaration = (root / "src/sim/CMakeLists.txt").read_text().partition("USES")[2].partition(")")[0]
-    folders = [*(f"src/{module}" for module in ("sim", *declaration.split())), *SIMULATED_BESIDES]
-    waiting = [path for folder in folders for path in (root / folder).rglob("*.[ch]pp")
+    declaration = (root / "src/simulation/sim/CMakeLists.txt").read_text().partition("USES")[2].partition(")")[0]
+    folders = [*(f"src/*/{module}" for module in ("sim", *declaration.split())), *SIMULATED_BESIDES]
+    waiting = [path for folder in folders for path in root.glob(f"{folder}/**/*.[ch]pp")
                if not NOT_SIMULATED.search(path.relative_to(root).as_posix())]
     found: set[pathlib.Path] = set()
     while waiting:

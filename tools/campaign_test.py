@@ -26,8 +26,8 @@ class Campaign(unittest.TestCase):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("simulator", SIMULATOR).chmod(0o755)
         self.write("tools/build.sh", BUILD).chmod(0o755)
-        self.write("src/sim/CMakeLists.txt", "quorate_module(sim\n  USES raft)\n")
-        self.write("src/raft/core.cpp", "core")
+        self.write("src/simulation/sim/CMakeLists.txt", "quorate_module(sim\n  USES raft)\n")
+        self.write("src/replicated_log/raft/core.cpp", "core")
         shutil.copy(campaign.__file__, self.write("tools/campaign.py", ""))
 
     def write(self, name, text):
@@ -68,28 +68,28 @@ class Campaign(unittest.TestCase):
 
     def test_starts_again_only_if_a_simulated_source_has_changed(self):
         calls = self.run_campaign()[2]
-        for name in ("src/raft/core_test.cpp", "src/raft/testing/cluster.cpp", "src/cli/main.cpp"):
+        for name in ("src/replicated_log/raft/core_test.cpp", "src/replicated_log/raft/testing/cluster.cpp", "src/programs/cli/main.cpp"):
             self.write(name, "new")
         self.assertEqual(self.run_campaign()[2], [])
-        self.write("src/raft/core.cpp", "fixed")
+        self.write("src/replicated_log/raft/core.cpp", "fixed")
         later = self.run_campaign()[2]
         self.assertEqual(len(later), len(calls))
         self.assertFalse(set(calls) & set(later))
 
     def test_a_reference_model_is_a_simulated_source(self):
-        self.write("src/sim/checker.cpp", '#include "raft/testing/model.hpp"\n')
+        self.write("src/simulation/sim/checker.cpp", '#include "replicated_log/raft/testing/model.hpp"\n')
         seeds = set()
         for name in ("model.hpp", "model.cpp"):
             for text in ("strict", "loose"):
-                self.write(f"src/raft/testing/{name}", text)
+                self.write(f"src/replicated_log/raft/testing/{name}", text)
                 seeds.add(self.run_campaign("--first-seed")[1])
         self.assertEqual(len(seeds), 4)
 
     def test_keeps_the_record_of_other_sources(self):
         self.run_campaign()
-        self.write("src/raft/core.cpp", "another commit")
+        self.write("src/replicated_log/raft/core.cpp", "another commit")
         self.run_campaign()
-        self.write("src/raft/core.cpp", "core")
+        self.write("src/replicated_log/raft/core.cpp", "core")
         self.assertEqual(self.run_campaign()[2], [])
 
     def test_a_later_build_does_not_replace_its_binary(self):
@@ -97,7 +97,7 @@ class Campaign(unittest.TestCase):
         self.assertEqual((code, len(calls)), (0, 30), output)
 
     def test_runs_nothing_unless_the_binary_is_built_from_the_hashed_sources(self):
-        for last_step in ("exit 1", "echo edited >>src/raft/core.cpp"):
+        for last_step in ("exit 1", "echo edited >>src/replicated_log/raft/core.cpp"):
             self.write("tools/build.sh", BUILD + last_step)
             code, _, calls = self.run_campaign()
             self.assertEqual((code, calls), (1, []), last_step)

@@ -24,8 +24,8 @@ from jobs import compilers_max
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 RELEASE = ROOT / "build/release"
 SCRATCH = ROOT / "build/coverage"
-OBJECT = re.compile(r"src/(raft|node|storage|host)/CMakeFiles/quorate_\1_\w+\.dir/")
-LISTED = re.compile(r"src/(raft|node|storage|host)/(?!posix/).*\.cpp$")
+OBJECT = re.compile(r"src/replicated_log/(raft|node|storage|host)/CMakeFiles/quorate_\1_\w+\.dir/")
+LISTED = re.compile(r"src/replicated_log/(raft|node|storage|host)/(?!posix/).*\.cpp$")
 CAMPAIGNS = (["--program", "registers", "--seconds", "30"], ["--program", "replica", "--seconds", "20"])
 # The simulator's workers end with _Exit, which would not write the counters.
 DUMP_AT_EXIT = """void __gcov_dump(void);
@@ -85,7 +85,7 @@ def print_unreached(files: dict[str, dict[int, bool]]) -> None:
                 span = str(numbers[0]) if len(numbers) == 1 else f"{numbers[0]}-{numbers[-1]}"
                 print(f"{name}:{span}: {text[numbers[0] - 1].strip()}")
     for module in ("raft", "node", "storage", "host"):
-        own = [lines for name, lines in files.items() if name.startswith(f"src/{module}/")]
+        own = [lines for name, lines in files.items() if name.startswith(f"src/replicated_log/{module}/")]
         reached = [value for lines in own for value in lines.values()]
         print(f"{module}: {sum(reached)} of {len(reached)} lines were reached")
 

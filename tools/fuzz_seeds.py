@@ -70,7 +70,7 @@ def replies() -> Iterator[bytes]:
                 yield frame[20:]
 
 
-# What the first byte of a step asks of src/replica/front/front_fuzz.cpp, in its upper half.
+# What the first byte of a step asks of src/zookeeper/replica/front/front_fuzz.cpp, in its upper half.
 HEAL_DISK, LATER, HANG_UP, RUN, SEND = 1, 2, 3, 5, 7
 RAW, FRAMED = 0, 1
 KEEPER = 6  # As a script's first byte: keeperExtensions=true, at feature level 4.
@@ -115,7 +115,7 @@ def keeper_scripts() -> Iterator[bytes]:
 
 def made_scripts():
     """Every operation over a znode that is there, watched by another client, and a disk that is slow or full."""
-    table = re.findall(r"\{Opcode::(\w+),", (ROOT / "src/wire/zookeeper/opcodes.cpp").read_text())
+    table = re.findall(r"\{Opcode::(\w+),", (ROOT / "src/zookeeper/wire/zookeeper/opcodes.cpp").read_text())
     create, exists, well_formed = table.index("create"), table.index("exists"), 4
 
     def sends(actor, operation, *rest):
@@ -185,7 +185,7 @@ def commands():
 
 
 def peers():
-    """The first byte says what src/formats/peer/peer_fuzz.cpp makes of the rest: a greeting, frames, or the payload of a type."""
+    """The first byte says what src/replicated_log/formats/peer/peer_fuzz.cpp makes of the rest: a greeting, frames, or the payload of a type."""
     identity = struct.pack("<HHIQQIQQQ", 1, 1, 1, 5, 6, 1, 7, 8, 9)
     for mark, rest in ((b"QUORPEER", struct.pack("<IBQ", 2, 3, 4)), (b"QUORHERE", b"\0")):
         yield b"\0" + mark + bytes(12) + identity + rest
@@ -232,7 +232,7 @@ def snapshots():
 
 
 def directories():
-    """The first byte says what src/sim/storage_tests/recovery_fuzz.cpp makes of the rest."""
+    """The first byte says what src/simulation/sim/storage_tests/recovery_fuzz.cpp makes of the rest."""
     from_chunks, snapshot_alone, log_alone, from_items, both = 0, 1, 2, 3, 7
     for log, files in landings():
         yield bytes([log_alone]) + log[: BLOCK * 9]  # The header and some records: short inputs are quick ones.
@@ -265,7 +265,7 @@ def http_requests() -> list[bytes]:
 
 
 def words():
-    names = re.findall(r'"(\w{4})"', (ROOT / "src/admin/four_letter_words.cpp").read_text())
+    names = re.findall(r'"(\w{4})"', (ROOT / "src/zookeeper/admin/four_letter_words.cpp").read_text())
     for name in names:
         yield name.encode()
         yield name.encode() + b"\1\2\3\4\5\6\7\10" + b"/a/b\0" * 20
@@ -277,16 +277,16 @@ def jaas_files() -> list[bytes]:
 
 
 def java_stores() -> list[bytes]:
-    return [path.read_bytes() for path in sorted((ROOT / "src/auth/testdata").glob("*.jks"))]
+    return [path.read_bytes() for path in sorted((ROOT / "src/support/auth/testdata").glob("*.jks"))]
 
 
 def pkcs12_stores() -> list[bytes]:
-    return [path.read_bytes() for path in sorted((ROOT / "src/auth/testdata").glob("*.p12"))]
+    return [path.read_bytes() for path in sorted((ROOT / "src/support/auth/testdata").glob("*.p12"))]
 
 
 def certificate_paths() -> Iterator[bytes]:
-    """Flags, the number of trusted certificates, and the items of each sample (src/net/tls/path_fuzz.cpp)."""
-    for path in sorted((ROOT / "src/net/tls/testdata").glob("*.pem")):
+    """Flags, the number of trusted certificates, and the items of each sample (src/support/net/tls/path_fuzz.cpp)."""
+    for path in sorted((ROOT / "src/support/net/tls/testdata").glob("*.pem")):
         items = b"".join(map(base64.b64decode, re.findall(r"-----BEGIN [^-]+-----([^-]+)", path.read_text())))
         yield from (bytes([flags, trusted]) + items for flags in (0, 1, 3, 4, 5, 25, 33) for trusted in (1, 2))
 
@@ -408,7 +408,7 @@ def main():
     if len(sys.argv) != 2:
         sys.exit(__doc__)
     source = ROOT / "src"
-    missing = {f"{path.relative_to(source).parts[0]}_{path.stem}" for path in source.rglob("*_fuzz.cpp")} ^ set(SEEDS)
+    missing = {f"{path.relative_to(source).parts[1]}_{path.stem}" for path in source.rglob("*_fuzz.cpp")} ^ set(SEEDS)
     if missing:
         sys.exit(f"fuzz_seeds: targets and seeds differ: {', '.join(sorted(missing))}")
     for target, make in SEEDS.items():

@@ -107,7 +107,7 @@ def lint_cpp(files: list[str], new_files: list[str], tree: pathlib.Path, checks:
     wanted = {name for name in files if CPP.match(name) and (name in new or not CPP_TEST.match(name))}
     units = translation_units(tree)
     # The sanitizer trees do not build benchmarks. The flags of the top module's tests fit them.
-    default: list[str] = next((flags for names, flags in units if re.match(r"src/cli/.*_test", names[0])), [])
+    default: list[str] = next((flags for names, flags in units if re.match(r"src/programs/cli/.*_test", names[0])), [])
     units = [([name for name in names if name in wanted], flags) for names, flags in units]
     unbuilt = wanted.difference(*(names for names, _ in units))
     units = [unit for unit in units if unit[0]] + [([name], default) for name in sorted(unbuilt)]

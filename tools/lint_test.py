@@ -16,7 +16,7 @@ CASES = [
     ("tools/planted.py", UNTYPED, "missing a type annotation"),
     ("test/planted.py", UNTYPED, None),
     ("packaging/planted", "#!/bin/sh\nrm $1\n", "SC2086"),
-    ("src/base/planted_test.cpp", "double half(int a) { return 1.0 * (a / 2); }\n", "bugprone-integer-division"),
+    ("src/support/base/planted_test.cpp", "double half(int a) { return 1.0 * (a / 2); }\n", "bugprone-integer-division"),
 ]
 
 
@@ -46,10 +46,10 @@ def problems(scratch):
 
 def problems_with_includes(scratch):
     """The file is exempt from the linters, and its prelude has the header that it lacks."""
-    planted = scratch / "src/base/planted.cpp"
+    planted = scratch / "src/support/base/planted.cpp"
     entry = {"file": str(planted), "command": f"clang++-19 -Xclang -include -Xclang cstddef -o planted.o -c {planted}"}
     (scratch / "tree/compile_commands.json").write_text(json.dumps([entry]))
-    (scratch / "tools/lint_exempt.txt").write_text("src/base/planted.cpp\n")
+    (scratch / "tools/lint_exempt.txt").write_text("src/support/base/planted.cpp\n")
     for include, code in [("", 1), ("#include <cstddef>\n", 0)]:
         planted.write_text(f"{include}std::size_t size;\n")
         done = subprocess.run([sys.executable, "tools/lint.py", "--alone", "tree"], cwd=scratch, capture_output=True)

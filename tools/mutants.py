@@ -52,7 +52,7 @@ TESTS = {
     "paxos": ("paxos_test", {"tables": "*"}),
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
-    "api": ("api_test", {"tables": "*"}),
+    "http_api": ("http_api_test", {"tables": "*"}),
     "migrate": ("migrate_test", {"tables": "*"}),
     "rsm": ("rsm_test", {"tasks": "SimulateTasks.*", "simulate": "SimulateFiles.*",
                          "tables": "Loads.*:Stalls.*:SlowCode.no_snapshot*:Attachments.*:DiskGroup.a_damaged_attachment*"}),
@@ -63,11 +63,11 @@ JUDGED_BY = {"node": {"node", "replica"}, "wire": {"replica"}, "host": {"host", 
              "migrate": {"migrate", "switches"}}
 # Which program of the simulator meets a mutant: the first of these whose files are all that it breaks, else the whole replica.
 PROGRAMS = [
-    (re.compile(r"src/(raft/|node/common/pump\.|host/peers/|host/member/member\.)"), []),  # The registers need no more.
-    (re.compile(r"src/paxos/"), ["--program", "founding"]),
-    (re.compile(r"src/(history/|subtree/|journal/|client/recipes/cache/change_feed)"), ["--program", "history", "--seconds", "20"]),
-    (re.compile(r"src/(migrate/|replica/state/zookeeper_copy)"), ["--program", "migration", "--seconds", "10"]),
-    (re.compile(r"src/(client|api)/"), ["--program", "recipes"]),
+    (re.compile(r"src/replicated_log/(raft/|node/common/pump\.|host/peers/|host/member/member\.)"), []),  # The registers need no more.
+    (re.compile(r"src/replicated_log/paxos/"), ["--program", "founding"]),
+    (re.compile(r"src/zookeeper/(history/|subtree/|journal/|client/recipes/cache/change_feed)"), ["--program", "history", "--seconds", "20"]),
+    (re.compile(r"src/zookeeper/(migrate/|replica/state/zookeeper_copy)"), ["--program", "migration", "--seconds", "10"]),
+    (re.compile(r"src/zookeeper/(client|http_api)/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
 LIBRARY_RULES = re.compile(r"R-(322|508|614|615)")
@@ -124,7 +124,7 @@ class Mutant:
             return {"diagnosis", "host_starts", "incidents"}
         if LIBRARY_RULES.search(self.rule):
             return {"rsm"}
-        modules = {pathlib.Path(file).parts[1] for file in self.files()}
+        modules = {pathlib.Path(file).parts[2] for file in self.files()}
         if "replica" in modules:  # Its objects cannot be linked into the node's tests.
             modules.discard("node")
         return {room for module in modules for room in JUDGED_BY.get(module, {module})}
@@ -217,7 +217,7 @@ class Build:
             if path.suffix == ".cpp":
                 sources[path] = scratch / file
             else:
-                for user in sorted((ROOT / "src" / pathlib.Path(file).parts[1]).rglob("*.cpp")):
+                for user in sorted(ROOT.joinpath(*pathlib.Path(file).parts[:3]).rglob("*.cpp")):
                     if not re.search(r"_(test|bench|fuzz)\.cpp$|/testing/", str(user.relative_to(ROOT))):
                         sources.setdefault(user, user)
         return sources

@@ -20,7 +20,7 @@ TEST_LINES_MAX = 1000
 FUNCTION_LINES_MAX = 70
 FOLDER_FILES_MAX = 45
 LARGE_CLASSES = "tools/large_classes.txt"
-SMALL_CLASSES_ONLY = ("raft/", "node/", "host/", "replica/", "server/")  # The list of large classes may not name these modules.
+SMALL_CLASSES_ONLY = ("raft", "node", "host", "replica", "server")  # The list of large classes may not name these modules.
 
 # Spelled in halves, so that this file does not find itself.
 BANNED = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|XX" + r"X|HA" + r"CK)\b")
@@ -39,16 +39,17 @@ SERVER_ID_MISUSE = re.compile(
     r"|raw\([\w.>()-]*(?:leader_?|leader\(\)|vote|self_?|node|server|peer|successor|[.>]id)\) [=!]= 0\b"
 )
 THREADS = re.compile(r"\bstd::j?thread\b")
-THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp", "src/host/posix",
-                "src/rsm/member")
+THREAD_HOMES = ("src/programs/server/", "src/programs/cli/", "src/zookeeper/client/io/", "src/zookeeper/client/public/",
+                "src/support/net/name_lookup.cpp", "src/replicated_log/host/posix",
+                "src/programs/rsm/member")
 # A member's turn is written once, in host::Member. The lab shows nodes step by step, and has a turn of its own.
 DRIVES_NODE = re.compile(r"\bmutable_core\(|\bnode(_|\(\))?(\.|->)(step|tick|take_output|persisted)\(")
 NODE_DRIVERS = {"node", "host", "lab"}
 # What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
-IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address|transfer)\w+\.hpp"|<unordered_)')
+IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/runtime\.hpp"|"support/net/(?!address|transfer)\w+\.hpp"|<unordered_)')
 # The HTTP API is pure, but uses two modules that are not. These are their parts that it may include.
-IMPURE_OF_API = re.compile(r'#include (<quorate/client\.hpp>|"client/(runtime|io/|api/|load/)|"net/(?!(transfer|http/message)\.hpp))')
-SHELLS = ("src/client/runtime.hpp",)
+IMPURE_OF_API = re.compile(r'#include (<quorate/client\.hpp>|"zookeeper/client/(runtime|io/|public/|load/)|"support/net/(?!(transfer|http/message)\.hpp))')
+SHELLS = ("src/zookeeper/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/[\w/]+\.hpp)>")
 MACRO = re.compile(r"^\s*#define\s+(\w+)")
@@ -76,13 +77,15 @@ def read_layers():
         if not line:
             continue
         room, _, rooms = line.partition(":")
-        if room == "pure":
+        if room == "groups":
+            subfolders[""] = rooms.split()
+        elif room == "pure":
             pure |= set(rooms.split())
         elif room == "pure folders":
             pure |= {f"src/{folder}" for folder in rooms.split()}
         elif room.endswith("/"):
             subfolders[room[:-1]] = rooms.split()
-    for path in ROOT.glob("src/*/CMakeLists.txt"):
+    for path in ROOT.glob("src/*/*/CMakeLists.txt"):
         module = path.parent.name
         own, _, of_tests = re.search(r"^quorate_module\((.*?)\)", path.read_text(), re.M | re.S)[1].partition("TESTS_USE")
         allowed[module] = {module, *own.partition("USES")[2].split()}
@@ -90,6 +93,25 @@ def read_layers():
         if "PURE" in own.split():
             pure.add(module)
     return allowed, pure, subfolders
+
+
+def module_of(path):
+    """The module of a path below src/, or None for a file that is in none."""
+    parts = path.split("/")
+    return parts[1] if len(parts) > 2 else None
+
+
+def check_groups(allowed, groups, report):
+    """A module uses no module of a higher group."""
+    declarations = {path.parent.name: path.relative_to(ROOT) for path in ROOT.glob("src/*/*/CMakeLists.txt")}
+    group_of = {module: path.parts[1] for module, path in declarations.items()}
+    for module, group in group_of.items():
+        if group not in groups:
+            report(declarations[module], 1, f"the group {group} is not listed in tools/layers.txt")
+            continue
+        for used in allowed[module]:
+            if group_of.get(used) not in groups[: groups.index(group) + 1]:
+                report(declarations[module], 1, f"{group} may not use {used}, which is in a higher group (tools/layers.txt)")
 
 
 def subfolder_of(path, folder):
@@ -104,7 +126,7 @@ def check_subfolders(graph, subfolders, report):
         if is_test(pathlib.Path("src", file)):
             continue
         parts = file.split("/")
-        for folder in ("/".join(parts[:depth]) for depth in range(1, len(parts))):
+        for folder in ("/".join(parts[:depth]) for depth in range(2, len(parts))):
             order, own = subfolders.get(folder, ["."]), subfolder_of(file, folder)
             if own not in order:
                 report(f"src/{file}", 1, f"the subfolder {folder}/{own} is not listed in tools/layers.txt")
@@ -145,8 +167,8 @@ def check_classes(outlines, report):
         file, name, size = line.split()
         listed[file, name] = int(size)
         actual = sizes.get((file, name), (0, 0))[0]
-        if file.startswith(SMALL_CLASSES_ONLY):
-            report(LARGE_CLASSES, number, f"no class of {file.split('/')[0]} may be listed")
+        if module_of(file) in SMALL_CLASSES_ONLY:
+            report(LARGE_CLASSES, number, f"no class of {module_of(file)} may be listed")
         elif actual < int(size):
             report(LARGE_CLASSES, number, f"{name} has shrunk: " + (f"write {actual}" if actual > 1 else "remove this line"))
     for (file, name), (size, line) in sizes.items():
@@ -228,20 +250,20 @@ def check_source(path, relative, outline, allowed, pure, report):
     for line in sorted(set(unordered_draws(text))):
         report(relative, line, "two draws of a Prng in an order that is the compiler's to choose: name them, or use braces")
 
-    room = relative.parts[1] if relative.parts[0] == "src" and len(relative.parts) > 2 else None
+    room = module_of(str(relative)[4:]) if relative.parts[0] == "src" else None
     code_lines = strip_comments_and_strings(text).splitlines()
     for number, (line, code) in enumerate(zip(lines, code_lines), 1):
         include = INCLUDE.match(line)
         if include and room:
-            target = include.group(1).split("/")[0]
+            target = module_of(include.group(1))
             if not (ROOT / "src" / include.group(1)).is_file():
                 report(relative, number, f'includes "{include.group(1)}", which is not rooted at src/')
             elif target not in allowed.get(room, set()) | allowed.get(f"{room} tests" if test else room, set()):
-                report(relative, number, f"{room} may not include {target} (src/{room}/CMakeLists.txt)")
+                report(relative, number, f"{room} may not include {target} (src/{relative.parts[1]}/{room}/CMakeLists.txt)")
         if room in pure and not test and IMPURE.search(line if line.startswith("#") else code):
             report(relative, number, f"clock, chance, thread, file or socket in the pure room {room}")
-        if room == "api" and not test and IMPURE_OF_API.match(line):
-            report(relative, number, "api takes its clock, sockets and threads from api/host.hpp")
+        if room == "http_api" and not test and IMPURE_OF_API.match(line):
+            report(relative, number, "http_api takes its clock, sockets and threads from zookeeper/http_api/host.hpp")
         if str(relative.parent) in pure and not test and not str(relative).startswith(SHELLS):
             if IMPURE.search(line if line.startswith("#") else code) or IMPURE_OF_CLIENT.match(line):
                 report(relative, number, f"clock, chance, thread, file, socket or hash order in {relative.parent}")
@@ -367,6 +389,7 @@ def main():
             elif relative.parts[0] == "include":
                 headers[f"../{relative}"] = text
                 outlines[f"../{relative}"] = outline
+    check_groups(allowed, subfolders[""], report)
     check_subfolders(graph, subfolders, report)
     check_folder_sizes(report)
     check_classes(outlines, report)

@@ -18,36 +18,37 @@ A_TEST = 'if __name__ == "__main__":\n    pass\n'
 
 # path of the planted file, its text, a piece of the finding
 CASES = [
-    ("src/client/recipes/a.cpp", "#include <thread>\n", "hash order in src/client/recipes"),
-    ("src/client/a.cpp", "#include <quorate/client.hpp>\n", "hash order in src/client"),
-    ("include/quorate/a.hpp", '#pragma once\n#include "base/ids.hpp"\n', "a public header includes only"),
+    ("src/zookeeper/client/recipes/a.cpp", "#include <thread>\n", "hash order in src/zookeeper/client/recipes"),
+    ("src/zookeeper/client/a.cpp", "#include <quorate/client.hpp>\n", "hash order in src/zookeeper/client"),
+    ("include/quorate/a.hpp", '#pragma once\n#include "support/base/ids.hpp"\n', "a public header includes only"),
     ("include/quorate/a.hpp", "#pragma once\nstd::vector<int> a();\n", "std::vector without <vector>"),
-    ("src/tree/planted.cpp", "#include <chrono>\n", "in the pure room tree"),
-    ("src/raft/planted.cpp", "long f() { return std::chrono::steady_clock::now(); }\n", "in the pure room raft"),
-    ("src/api/reads/planted.cpp", "#include <mutex>\n", "in the pure room api"),
-    ("src/api/reads/planted.cpp", '#include "net/clock.hpp"\n', "from api/host.hpp"),
-    ("src/tree/planted.cpp", '#include "raft/common/types.hpp"\n', "tree may not include raft"),
-    ("src/base/planted.cpp", '#include "nowhere.hpp"\n', "not rooted at src/"),
-    ("src/sim/kernel/planted.cpp", '#include "sim/world.hpp"\n', "may not include sim/world.hpp, which is in a higher subfolder"),
-    ("src/sim/nowhere/planted.cpp", "int f();\n", "sim/nowhere is not listed"),
-    ("src/paxos/planted.cpp", "int f();\n", "46 files in one folder"),
-    ("src/base/planted.hpp", "int f();\n", "#pragma once"),
-    ("src/base/planted.hpp", "#pragma once\nstd::vector<int> f();\n", "std::vector without <vector>"),
-    ("src/base/planted.hpp", "#pragma once\n#include <vector>\nstd::nowhere f();\n", "std::nowhere is not known"),
-    ("src/base/planted.cpp", "// a line\n" * 601, "601 lines, at most 600"),
-    ("src/base/planted.cpp", "int f() {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
-    ("src/base/planted.cpp", "void A::f() const {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
-    ("src/base/planted.cpp", "A::A(int b) : b_(b) {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
-    ("src/base/planted.cpp", "A::A()\n    : a_{1},\n" + "      b_(B{1}),\n" * 40 + "      c_{} {\n" + "  ;\n" * 30 + "}\n", "a function of 73 lines"),
-    ("src/base/planted.cpp", "namespace a {\nC<int> Large::g(int) const {}\n}\n", "Large has methods in 3 .cpp files, at most 2"),
-    ("src/base/large.cpp", "int f();\n", "Large has shrunk: remove this line"),
-    ("tools/large_classes.txt", "base/large.hpp Large 3\n", "Large has shrunk: write 2"),
+    ("src/zookeeper/tree/planted.cpp", "#include <chrono>\n", "in the pure room tree"),
+    ("src/replicated_log/raft/planted.cpp", "long f() { return std::chrono::steady_clock::now(); }\n", "in the pure room raft"),
+    ("src/zookeeper/http_api/reads/planted.cpp", "#include <mutex>\n", "in the pure room http_api"),
+    ("src/zookeeper/http_api/reads/planted.cpp", '#include "support/net/clock.hpp"\n', "from zookeeper/http_api/host.hpp"),
+    ("src/zookeeper/tree/planted.cpp", '#include "replicated_log/raft/common/types.hpp"\n', "tree may not include raft"),
+    ("src/support/web/CMakeLists.txt", "quorate_module(web USES base tree)\n", "support may not use tree"),
+    ("src/support/base/planted.cpp", '#include "nowhere.hpp"\n', "not rooted at src/"),
+    ("src/simulation/sim/kernel/planted.cpp", '#include "simulation/sim/world.hpp"\n', "may not include simulation/sim/world.hpp, which is in a higher subfolder"),
+    ("src/simulation/sim/nowhere/planted.cpp", "int f();\n", "sim/nowhere is not listed"),
+    ("src/replicated_log/paxos/planted.cpp", "int f();\n", "46 files in one folder"),
+    ("src/support/base/planted.hpp", "int f();\n", "#pragma once"),
+    ("src/support/base/planted.hpp", "#pragma once\nstd::vector<int> f();\n", "std::vector without <vector>"),
+    ("src/support/base/planted.hpp", "#pragma once\n#include <vector>\nstd::nowhere f();\n", "std::nowhere is not known"),
+    ("src/support/base/planted.cpp", "// a line\n" * 601, "601 lines, at most 600"),
+    ("src/support/base/planted.cpp", "int f() {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
+    ("src/support/base/planted.cpp", "void A::f() const {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
+    ("src/support/base/planted.cpp", "A::A(int b) : b_(b) {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
+    ("src/support/base/planted.cpp", "A::A()\n    : a_{1},\n" + "      b_(B{1}),\n" * 40 + "      c_{} {\n" + "  ;\n" * 30 + "}\n", "a function of 73 lines"),
+    ("src/support/base/planted.cpp", "namespace a {\nC<int> Large::g(int) const {}\n}\n", "Large has methods in 3 .cpp files, at most 2"),
+    ("src/support/base/large.cpp", "int f();\n", "Large has shrunk: remove this line"),
+    ("tools/large_classes.txt", "support/base/large.hpp Large 3\n", "Large has shrunk: write 2"),
     ("tools/large_classes.txt", "", "Large has methods in 2 .cpp files, at most 1"),
-    ("tools/large_classes.txt", "server/loop.hpp Loop 2\n", "no class of server may be listed"),
-    ("src/client/recipes/common/a.cpp", '#include "client/recipes/locks/lock.hpp"\n', "which is in a higher subfolder"),
-    ("src/client/recipes/nowhere/a.cpp", "int f();\n", "client/recipes/nowhere is not listed"),
-    ("src/base/planted.cpp", "// TO" + "DO later\n", "unfinished work"),
-    ("src/base/planted_test.cpp", "void f() { usleep(1); }\n", "a sleep in a test"),
+    ("tools/large_classes.txt", "programs/server/loop.hpp Loop 2\n", "no class of server may be listed"),
+    ("src/zookeeper/client/recipes/common/a.cpp", '#include "zookeeper/client/recipes/locks/lock.hpp"\n', "which is in a higher subfolder"),
+    ("src/zookeeper/client/recipes/nowhere/a.cpp", "int f();\n", "client/recipes/nowhere is not listed"),
+    ("src/support/base/planted.cpp", "// TO" + "DO later\n", "unfinished work"),
+    ("src/support/base/planted_test.cpp", "void f() { usleep(1); }\n", "a sleep in a test"),
     ("test/planted.py", "def f():\n    time.sleep(1)\n", "py:2: a sleep in a test"),
     ("test/harness/planted.py", "from time import monotonic, sleep\n", "a sleep in a test"),
     ("test/planted.py", A_TEST, "in the folder of its subject"),
@@ -61,21 +62,21 @@ CASES = [
     ("test/harness/planted.py", A_TEST, "a program in a package"),
     ("tools/check_long.sh", "# test/run old\n", "old.py:1: nothing runs this test"),
     ("check", "test/run gone --quorate x\n", "starts the test gone, which does not exist"),
-    ("src/lab/planted.cpp", "#include <boost/container/small_vector.hpp>\n", "the static playground cannot include <boost/"),
-    ("src/lab/planted.cpp", '#include "sim/uses_boost.hpp"\n', "as src/sim/uses_boost.hpp does"),
+    ("src/simulation/lab/planted.cpp", "#include <boost/container/small_vector.hpp>\n", "the static playground cannot include <boost/"),
+    ("src/simulation/lab/planted.cpp", '#include "simulation/sim/uses_boost.hpp"\n', "as src/simulation/sim/uses_boost.hpp does"),
     ("docs/internals/spec/raft-and-faults.md", "The table has moved.\n", "the table of known bugs is missing"),
-    ("src/host/member/planted.cpp", '#include "net/poller.hpp"\n', "hash order in src/host/member"),
-    ("src/host/peers/planted.cpp", "#include <sys/socket.h>\n", "hash order in src/host/peers"),
-    ("src/server/planted.cpp", "void f() { replica.node().take_output(output); }\n", "only host::Member drives a node"),
-    ("src/sim/planted.cpp", "void f() { node.mutable_core().connected(peer); }\n", "only host::Member drives a node"),
-    ("src/net/planted.cpp", "std::thread t;\n", "threads start only in"),
-    ("src/base/planted.cpp", "#define LOUD 1\n", "a macro of our own"),
-    ("src/sim/planted.cpp", "int f(Prng& prng) { return g(prng.below(6), prng.chance(1, 2)); }\n", "two draws of a Prng"),
-    ("src/sim/planted.cpp", "void f(Scene& s) { s.add(s.draw(1, 30), s.draw_server()); }\n", "two draws of a Prng"),
-    ("src/sim/planted.cpp", "int f() {\n  return g(\n      1 + h(prng_.below(6)),\n      A{prng_.next_u64()});\n}\n", "cpp:2: two draws"),
-    ("src/sim/planted_test.cpp", "A a(prng.next_u64(), random->between(1, 2));\n", "two draws of a Prng"),
-    ("src/sim/planted.cpp", "auto f = [&] { return g(prng.below(6), draw_trip()); };\n", "two draws of a Prng"),
-    ("src/sim/planted.cpp", "int a = static_cast<int>(prng.below(2)) * static_cast<int>(prng.below(9));\n", "two draws of a Prng"),
+    ("src/replicated_log/host/member/planted.cpp", '#include "support/net/poller.hpp"\n', "hash order in src/replicated_log/host/member"),
+    ("src/replicated_log/host/peers/planted.cpp", "#include <sys/socket.h>\n", "hash order in src/replicated_log/host/peers"),
+    ("src/programs/server/planted.cpp", "void f() { replica.node().take_output(output); }\n", "only host::Member drives a node"),
+    ("src/simulation/sim/planted.cpp", "void f() { node.mutable_core().connected(peer); }\n", "only host::Member drives a node"),
+    ("src/support/net/planted.cpp", "std::thread t;\n", "threads start only in"),
+    ("src/support/base/planted.cpp", "#define LOUD 1\n", "a macro of our own"),
+    ("src/simulation/sim/planted.cpp", "int f(Prng& prng) { return g(prng.below(6), prng.chance(1, 2)); }\n", "two draws of a Prng"),
+    ("src/simulation/sim/planted.cpp", "void f(Scene& s) { s.add(s.draw(1, 30), s.draw_server()); }\n", "two draws of a Prng"),
+    ("src/simulation/sim/planted.cpp", "int f() {\n  return g(\n      1 + h(prng_.below(6)),\n      A{prng_.next_u64()});\n}\n", "cpp:2: two draws"),
+    ("src/simulation/sim/planted_test.cpp", "A a(prng.next_u64(), random->between(1, 2));\n", "two draws of a Prng"),
+    ("src/simulation/sim/planted.cpp", "auto f = [&] { return g(prng.below(6), draw_trip()); };\n", "two draws of a Prng"),
+    ("src/simulation/sim/planted.cpp", "int a = static_cast<int>(prng.below(2)) * static_cast<int>(prng.below(9));\n", "two draws of a Prng"),
     ("docs/internals/spec/raft-and-faults.md", "| K-07, 08 | where | what | R-703 |\n", "no test cites K-08"),
     ("docs/internals/spec/raft-and-faults.md", "| K-17..19 | where | what | F-101, R-703 |\n", "no test cites K-18"),
 ]
@@ -84,16 +85,16 @@ CLEAN = [
     ("test/harness/planted.py", "# time.sleep(1)\n"),
     ("test/harness/first.py", "from harness import old\nfrom . import first\nfrom subject.cases import more\n"),
     ("bench/planted.py", "time.sleep(1)\n"),
-    ("src/lab/migration/planted.cpp", '#include "sim/uses_boost.hpp"\n'),
-    ("src/base/planted.cpp", "namespace b {\nvoid Large::f() {}\n}\n"),
-    ("src/sim/planted.cpp", '#include "sim/kernel/clock.hpp"\n'),
-    ("src/sim/kernel/planted_test.cpp", '#include "sim/world.hpp"\n'),
-    ("src/base/planted.cpp", "int f() {\n" + "  ;\n" * 60 + "}\nint g() {\n" + "  ;\n" * 60 + "}\n"),
-    ("src/tree/planted.cpp", '// #include <chrono>\n#include "base/ids.hpp"\n'),
-    ("src/net/planted.cpp", "#include <chrono>\n"),
-    ("src/raft/planted.hpp", '#pragma once\n#include "base/text.hpp"\nstd::string f(std::string_view a);  // std::vector\n'),
+    ("src/simulation/lab/migration/planted.cpp", '#include "simulation/sim/uses_boost.hpp"\n'),
+    ("src/support/base/planted.cpp", "namespace b {\nvoid Large::f() {}\n}\n"),
+    ("src/simulation/sim/planted.cpp", '#include "simulation/sim/kernel/clock.hpp"\n'),
+    ("src/simulation/sim/kernel/planted_test.cpp", '#include "simulation/sim/world.hpp"\n'),
+    ("src/support/base/planted.cpp", "int f() {\n" + "  ;\n" * 60 + "}\nint g() {\n" + "  ;\n" * 60 + "}\n"),
+    ("src/zookeeper/tree/planted.cpp", '// #include <chrono>\n#include "support/base/ids.hpp"\n'),
+    ("src/support/net/planted.cpp", "#include <chrono>\n"),
+    ("src/replicated_log/raft/planted.hpp", '#pragma once\n#include "support/base/text.hpp"\nstd::string f(std::string_view a);  // std::vector\n'),
     (
-        "src/sim/planted.cpp",
+        "src/simulation/sim/planted.cpp",
         "int f(Prng& prng) {\n  const A a{prng.below(6), B{prng.chance(1, 2), prng.below(3)}};\n"
         "  g(A{prng.next_u64(), prng.next_u64()}, 3);\n"
         "  if (prng.chance(1, 2)) g(prng.below(prng.chance(1, 9) ? 3 : 4));\n"
@@ -117,20 +118,20 @@ def main():
         (scratch / "tools").mkdir()
         for name in ("tidy.py", "cpp_outline.py", "layers.txt", "std_names.py", "process_test_rules.py"):
             shutil.copy(ROOT / "tools" / name, scratch / "tools" / name)
-        for path in ROOT.glob("src/*/CMakeLists.txt"):
-            (scratch / "src" / path.parent.name).mkdir(parents=True)
+        for path in ROOT.glob("src/*/*/CMakeLists.txt"):
+            (scratch / path.parent.relative_to(ROOT)).mkdir(parents=True)
             shutil.copy(path, scratch / path.relative_to(ROOT))
-        (scratch / "tools/large_classes.txt").write_text("base/large.hpp Large 2\n")
-        for header in ("base/ids.hpp", "raft/common/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(44))):
+        (scratch / "tools/large_classes.txt").write_text("support/base/large.hpp Large 2\n")
+        for header in ("support/base/ids.hpp", "replicated_log/raft/common/types.hpp", "simulation/sim/world.hpp", "simulation/sim/kernel/clock.hpp", *(f"replicated_log/paxos/{n}.hpp" for n in range(44))):
             (scratch / "src" / header).parent.mkdir(parents=True, exist_ok=True)
             (scratch / "src" / header).write_text("#pragma once\n")
-        (scratch / "src/base/text.hpp").write_text("#pragma once\n#include <string>\n")
-        (scratch / "src/base/large.hpp").write_text(class_of("Large"))
-        (scratch / "src/base/large.cpp").write_text("namespace a {\nvoid Large::f() {}\n}\n")
-        (scratch / "src/base/larger.cpp").write_text("namespace a {\nvoid Large::h() {}\n}\n")
+        (scratch / "src/support/base/text.hpp").write_text("#pragma once\n#include <string>\n")
+        (scratch / "src/support/base/large.hpp").write_text(class_of("Large"))
+        (scratch / "src/support/base/large.cpp").write_text("namespace a {\nvoid Large::f() {}\n}\n")
+        (scratch / "src/support/base/larger.cpp").write_text("namespace a {\nvoid Large::h() {}\n}\n")
 
-        (scratch / "src/sim/uses_boost.hpp").write_text("#pragma once\n#include <boost/container/small_vector.hpp>\n")
-        (scratch / "src/base/text.cpp").write_text("#include <fmt/format.h>\n")
+        (scratch / "src/simulation/sim/uses_boost.hpp").write_text("#pragma once\n#include <boost/container/small_vector.hpp>\n")
+        (scratch / "src/support/base/text.cpp").write_text("#include <fmt/format.h>\n")
         shutil.copytree(ROOT / "packaging/playground", scratch / "packaging/playground", ignore=shutil.ignore_patterns("*.cpp"))
         (scratch / "docs/internals/spec").mkdir(parents=True)
         (scratch / "docs/internals/spec/raft-and-faults.md").write_text("| K-91 | where | what | L-304, R-606 |\n")

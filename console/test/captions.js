@@ -9,7 +9,7 @@ const TEXT_PIXELS_MIN = 11;
 
 /** The captions of each built-in scenario that has any, with their claims, by protocol and name. */
 export function readCaptions() {
-  const lab = new URL("../../src/lab/", import.meta.url);
+  const lab = new URL("../../src/simulation/lab/", import.meta.url);
   const scenarios = new Map();
   for (const protocol of readdirSync(lab, { withFileTypes: true }).filter((entry) => entry.isDirectory())) {
     if (!readdirSync(new URL(protocol.name, lab)).includes("testdata")) continue;

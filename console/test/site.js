@@ -112,7 +112,7 @@ describe("the site", () => {
   );
 
   visit("diagrams are drawn", "internals/architecture.html", async (page) => {
-    await page.locator(".diagram svg", { hasText: "subtree_api" }).scrollIntoViewIfNeeded();
+    await page.locator(".diagram svg", { hasText: "subtree_blocking" }).scrollIntoViewIfNeeded();
     await page.locator(".diagram svg", { hasText: "Follower A" }).waitFor();
     await screenshot(page, "site-diagram");
   });

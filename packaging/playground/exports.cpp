@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/play/calls.hpp"
+#include "programs/cli/play/calls.hpp"
 
 namespace quorate::cli::play {
 namespace {

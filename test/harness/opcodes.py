@@ -12,7 +12,7 @@ def enumerators(header, name):
     return dict(re.findall(r"^  (\w+)(?: = (-?\d+))?,", body, re.MULTILINE))
 
 
-OPCODES = {name: int(number) for name, number in enumerators("wire/zookeeper/opcodes.hpp", "Opcode").items()}
+OPCODES = {name: int(number) for name, number in enumerators("zookeeper/wire/zookeeper/opcodes.hpp", "Opcode").items()}
 IN_MULTI = {"multi": "create create2 create_ttl create_container create_if_not_exists remove try_remove set_data check "
                      "remove_recursive raise_counter import_znode check_not_exists check_stat",
             "multi_read": "exists get_data get_children get_children2 filtered_list list_with_data list_recursive"}

@@ -16,10 +16,10 @@
 #include <string>
 #include <vector>
 
-#include "base/text.hpp"
-#include "formats/entry/batch.hpp"
-#include "formats/peer/peer_payload.hpp"
-#include "replica/testing/harness.hpp"
+#include "replicated_log/formats/entry/batch.hpp"
+#include "replicated_log/formats/peer/peer_payload.hpp"
+#include "support/base/text.hpp"
+#include "zookeeper/replica/testing/harness.hpp"
 
 namespace quorate::replica::testing {
 namespace {

@@ -211,7 +211,7 @@ def leases(lab):
     stories = (lab.run("run", "raft", "--set", "leases=on", "--seed", str(seed), "--verbose") for seed in range(1, 21))
     check(any("holds a lease" in story.stdout for story in stories), "no read used a lease")
     # The tour in which a stopped clock gives a stale read, with a clock that has gone on.
-    with open(os.path.join(ROOT, "src/lab/raft/testdata/tour-stopped-clock.txt"), "rb") as file:
+    with open(os.path.join(ROOT, "src/simulation/lab/raft/testdata/tour-stopped-clock.txt"), "rb") as file:
         paused = file.read().split(b"clock 1 ")[0]
     lab.write("mine.txt", paused + b"resume 1\nread 1\nrun 1s\nexpect story At 1, the read fails\n")
     lab.run("run", "raft", "--scenario", "mine.txt")

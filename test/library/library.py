@@ -103,7 +103,7 @@ def server_refuses_the_directory(folder, quorate):
 
 def sample_opens(folder):
     """A directory of 0.3.0 with snapshots, and 120 increments."""
-    with tarfile.open(servers.ROOT / "src/rsm/testdata/counter-0.3.0.tar.xz") as sample:
+    with tarfile.open(servers.ROOT / "src/programs/rsm/testdata/counter-0.3.0.tar.xz") as sample:
         sample.extractall(folder / "sample")
     counter = [folder / "counter", "1", folder / "sample", f"127.0.0.1:{servers.free_port()}"]
     done = subprocess.run(counter, input=b"add\n", capture_output=True, timeout=60, check=True)
@@ -122,11 +122,11 @@ def open_fails_without_resources(folder):
 
 def replaced_phrases_exist():
     """The library rewrites the server's advice by phrases, which an edit of the shared code must not leave behind."""
-    table = (servers.ROOT / "src/rsm/member/wording.cpp").read_text()
+    table = (servers.ROOT / "src/programs/rsm/member/wording.cpp").read_text()
     phrases = ["".join(re.findall(r'"([^"]*)"', first)) for first in re.findall(r'\{((?:\s*"[^"]*")+),', table)]
     check(len(phrases) > 15, f"only {len(phrases)} phrases")
     modules = ("formats", "host", "node", "paxos", "storage")
-    sources = "".join(path.read_text() for module in modules for path in (servers.ROOT / "src" / module).rglob("*.?pp"))
+    sources = "".join(path.read_text() for module in modules for path in servers.ROOT.glob(f"src/*/{module}/**/*.?pp"))
     shared = re.sub(r'"\s+"', "", sources)
     same([phrase for phrase in phrases if phrase not in shared], [], "phrases that nothing says")
 

@@ -159,7 +159,7 @@ def example_bounds_its_open_files(folder):
 
 def sample_opens(folder):
     """A directory of 0.4.0 with attachments."""
-    library.run("tar", "-xf", servers.ROOT / "src/rsm/testdata/rocks-0.4.0.tar.xz", "-C", folder)
+    library.run("tar", "-xf", servers.ROOT / "src/programs/rsm/testdata/rocks-0.4.0.tar.xz", "-C", folder)
     command = [folder / "rocks", "1", folder / "rocks-0.4.0", f"127.0.0.1:{servers.free_port()}"]
     done = subprocess.run(
         command, input="get a\nget b\nget c\n", capture_output=True, text=True, timeout=120, check=True

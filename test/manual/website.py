@@ -46,8 +46,8 @@ def whole_site(folder):
          [f"course/{name}.html" for name in ["index", *lessons]], "the order of the lessons")
     check(re.search(r"<details>.*<pre>.*</details>", (folder / "course/elections.html").read_text(), re.DOTALL),
           "the Markdown of a folded answer is not rendered")
-    shown = html.unescape(re.sub(r"<[^>]*>", "", (folder / "source/src/raft/core.hpp.html").read_text()))
-    check((servers.ROOT / "src/raft/core.hpp").read_text() in shown, "a source file is not shown as it is")
+    shown = html.unescape(re.sub(r"<[^>]*>", "", (folder / "source/src/replicated_log/raft/core.hpp.html").read_text()))
+    check((servers.ROOT / "src/replicated_log/raft/core.hpp").read_text() in shown, "a source file is not shown as it is")
 
 
 def broken_links_are_found(folder):

@@ -279,7 +279,7 @@ FAULTS = {
 
 
 def every_fault_has_a_case():
-    source = (servers.ROOT / "src/sim/plan/faults.hpp").read_text()
+    source = (servers.ROOT / "src/simulation/sim/plan/faults.hpp").read_text()
     kinds = re.findall(r"^    (\w+),", source.partition("enum class Kind")[2].partition("};")[0], re.MULTILINE)
     same(sorted(" ".join(FAULTS.values()).split()), sorted(kinds), "the faults")
 

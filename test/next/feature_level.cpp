@@ -1,6 +1,6 @@
-// In front of the product's own (src/formats/feature_level.cpp) in the binary `quorate_next`.
+// In front of the product's own (src/replicated_log/formats/feature_level.cpp) in the binary `quorate_next`.
 
-#include "formats/feature_level.hpp"
+#include "replicated_log/formats/feature_level.hpp"
 
 namespace quorate::formats {
 

@@ -49,11 +49,11 @@ def every_kind_has_a_row():
     def text_of(header, pattern):
         return re.search(pattern, (servers.ROOT / "src" / header).read_text(), re.DOTALL)[1]
 
-    bodies = [text_of("wire/entry/command.hpp", "enum class CommandKind(.*?)};"),
-              text_of("tree/common/access_rule.hpp", "enum class Kind(.*?)};")]
+    bodies = [text_of("zookeeper/wire/entry/command.hpp", "enum class CommandKind(.*?)};"),
+              text_of("zookeeper/tree/common/access_rule.hpp", "enum class Kind(.*?)};")]
     kinds = re.findall(r"^ +(\w+)[ ,]", "".join(bodies), re.MULTILINE)
-    kinds += re.findall(r"\w+", text_of("tree/snapshot.hpp", "SnapshotItem =\\s+std::variant<(.*?)>"))
-    kinds += [name for name, number in enumerators("wire/zookeeper/opcodes.hpp", "Opcode").items()
+    kinds += re.findall(r"\w+", text_of("zookeeper/tree/snapshot.hpp", "SnapshotItem =\\s+std::variant<(.*?)>"))
+    kinds += [name for name, number in enumerators("zookeeper/wire/zookeeper/opcodes.hpp", "Opcode").items()
               if int(number) > 7000 and not name.startswith("get_")]
     same(set(kinds), set(" ".join(KINDS.values()).split()), "the kinds")
     same(set(KINDS) - set(table()["Restart"]), {None}, "rows that the table lacks")

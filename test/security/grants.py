@@ -98,7 +98,7 @@ def watches(site):
     """Each is set by its own request, or as after a reconnect. former loses its grant in between."""
     setters = {"data": ("get_data", b"\1"), "child": ("get_children", b"\1"),
                "persistent": ("add_watch", integer(0)), "persistent_recursive": ("add_watch", integer(1))}
-    same(set(setters), set(enumerators("tree/common/operation.hpp", "WatchKind")), "the kinds of watch")
+    same(set(setters), set(enumerators("zookeeper/tree/common/operation.hpp", "WatchKind")), "the kinds of watch")
     boss, clients = site.session("boss"), []
     path = fresh(boss)
     ways = [(OPCODES[name], buffer(path) + rest) for name, rest in setters.values()]

@@ -12,7 +12,7 @@ from harness import certificates, cluster, servers, waiting
 from harness.cases import Report, check, same
 
 INVALID = 2
-NAMES = servers.ROOT / "src/auth/testdata/auth_to_local.tsv"
+NAMES = servers.ROOT / "src/support/auth/testdata/auth_to_local.tsv"
 JAAS = 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="b\u00f6b"; };\r\n'
 # Each switch, and the value with which it protects.
 SWITCHES = {"sessionRequireClientSASLAuth": True, "enforce.auth.enabled": True, "ssl.crl": True, "sslQuorum": True,

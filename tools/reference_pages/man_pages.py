@@ -1,4 +1,4 @@
-"""Reads the man pages of `quorate generate man`. It knows only the roff that src/cli/manual/man_page.cpp writes."""
+"""Reads the man pages of `quorate generate man`. It knows only the roff that src/programs/cli/manual/man_page.cpp writes."""
 
 import dataclasses
 import pathlib
@@ -78,5 +78,5 @@ def read_commands(quorate: str) -> Manual:
     groups = {title: [by_name.pop(line.split()[0]) for line in re.findall(r"^  [a-z].*", lines, re.MULTILINE)]
               for title, lines in re.findall(r"^(\w.*):\n(  [a-z].*\n(?: .*\n)*)", overview, re.MULTILINE)}
     if by_name:
-        raise ValueError(f"the catalog in src/cli/manual/catalog.cpp lacks {list(by_name)}")
+        raise ValueError(f"the catalog in src/programs/cli/manual/catalog.cpp lacks {list(by_name)}")
     return Manual(root, groups)

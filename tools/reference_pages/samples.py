@@ -78,9 +78,9 @@ def scrape(url: str, sample: Sample) -> str:
 def names_in_source() -> set[str]:
     """The metrics that the code can report, without quorate_ and _total. The quantiles in mntr alone are left out."""
     listed = re.findall(r'(?:list\.\w+|expiry)\(\s*"(\w+)",(?! Kind::quantiles)',
-                        (ROOT / "src/admin/metrics.cpp").read_text(encoding="utf-8"))
+                        (ROOT / "src/zookeeper/admin/metrics.cpp").read_text(encoding="utf-8"))
     exported = re.findall(r'"((?:quorate|process|jvm)_\w+)"',
-                          (ROOT / "src/admin/prometheus.cpp").read_text(encoding="utf-8"))
+                          (ROOT / "src/zookeeper/admin/prometheus.cpp").read_text(encoding="utf-8"))
     return {bare_name(name) for name in listed + exported}
 
 

@@ -28,8 +28,8 @@ def rows_of(path: str, columns: int) -> list[list[str]]:
 
 
 def doctor() -> dict[str, str]:
-    findings = rows_of("admin/doctor/finding_kinds.hpp", 3)
-    steps = rows_of("recovery/step_names.hpp", 2)
+    findings = rows_of("zookeeper/admin/doctor/finding_kinds.hpp", 3)
+    steps = rows_of("zookeeper/recovery/step_names.hpp", 2)
     blocks = []
     for name, reported, critical in findings:
         text, _, page = reported.partition(" See docs/")
@@ -46,10 +46,10 @@ def doctor() -> dict[str, str]:
 
 def exit_codes() -> dict[str, str]:
     """The meaning of a code is the comment above its enumerator."""
-    header = source("server/process/exit_codes.hpp")
+    header = source("programs/server/process/exit_codes.hpp")
     found = re.findall(r"((?:  // .*\n)+)  (\w+) = (\d+),", header)
     if len(found) != len(re.findall(r" = \d+,", header)):
-        raise ValueError("each code in src/server/process/exit_codes.hpp needs a comment above it")
+        raise ValueError("each code in src/programs/server/process/exit_codes.hpp needs a comment above it")
     rows = []
     for comment, name, code in found:
         meaning = re.sub(r" \([A-Z]-\d+(?:, [A-Z]-\d+)*\)", "", " ".join(comment.replace("//", "").split()))
@@ -60,7 +60,7 @@ def exit_codes() -> dict[str, str]:
 def log_phrases() -> dict[str, str]:
     """Fails if the server's sources end a line with a phrase in square brackets that the table lacks."""
     listed = [phrase for row in phrases.EVENTS for phrase in row]
-    paths = [path for folder in ("server", "host", "cli") for path in (ROOT / "src" / folder).rglob("*.cpp")
+    paths = [path for module in ("server", "host", "cli") for path in ROOT.glob(f"src/*/{module}/**/*.cpp")
              if not path.stem.endswith("_test")]
     for path in paths:
         for literals in re.findall(TEXT, path.read_text(encoding="utf-8")):

@@ -1,4 +1,4 @@
-// A run as the server replays it (src/cli/play/run_request.hpp), as a link, and the calls that compute it.
+// A run as the server replays it (src/programs/cli/play/run_request.hpp), as a link, and the calls that compute it.
 
 import { ask } from "./backend";
 import { LINES_MAX, linesOf, Trace } from "./trace";

@@ -1237,7 +1237,7 @@ export interface components {
             /** @description The members whose part of the answer is missing. */
             unreachable: string[];
             /** @description One for each listed server. */
-            rows: components["schemas"]["ServerRow"][];
+            rows: components["schemas"]["ServerReport"][];
             step: components["schemas"]["Step"];
             /** Format: int64 */
             members: number;
@@ -1312,7 +1312,7 @@ export interface components {
             text: string;
             command: string | null;
         };
-        ServerRow: {
+        ServerReport: {
             server: string;
             host: string;
             voter: boolean;

@@ -1,5 +1,5 @@
-// Shows the characters that have no shape, look like a space or reorder a line, as \u200B. src/base/display/visible.hpp has the same
-// rules, and both are tested against src/base/display/testdata/visible.tsv.
+// Shows the characters that have no shape, look like a space or reorder a line, as \u200B. src/support/base/display/visible.hpp has the same
+// rules, and both are tested against src/support/base/display/testdata/visible.tsv.
 
 import { type ComponentChildren, h, options } from "preact";
 

@@ -1,0 +1,87 @@
+#include "programs/cli/past/history_reader.hpp"
+
+#include <fmt/format.h>
+#include <utility>
+
+#include "programs/cli/connect/progress.hpp"
+#include "programs/cli/connect/terminal.hpp"
+#include "support/base/text.hpp"
+#include "support/net/clock.hpp"
+#include "zookeeper/subtree_blocking/calls.hpp"
+
+namespace quorate::cli::past {
+namespace {
+
+zk::Error not_kept(const zk::ChangePage& page) {
+  const std::string reach = page.next.zxid == page.oldest_zxid && page.oldest_time_ms > 0
+                                ? fmt::format("the history begins after {} ({})", hex_id(page.oldest_zxid - 1),
+                                              time_text(page.oldest_time_ms))
+                                : fmt::format("the history has a gap up to {}", hex_id(page.next.zxid - 1));
+  return {.code = zk::Code::history_gap,
+          .message = reach + "; choose a later point, name more servers, or read a backup with --backup"};
+}
+
+}  // namespace
+
+HistoryReader::HistoryReader(zk::Client& client)
+    : pages_(client, not_kept, [](std::size_t changes) { progress_add(changes); }) {}
+
+zk::Result<std::int64_t> HistoryReader::zxid_of(const Point& point) {
+  return pages_.zxid_of({.zxid = point.zxid, .time_ms = point.time_ms});
+}
+
+zk::Result<Point> HistoryReader::place(const std::string& text) {
+  const zk::Result<Point> written = parse_point(text, raw(net::wall_now()));
+  if (!written || !written->is_time()) {
+    return written;
+  }
+  // Find out the cluster's current time by asking for the changes after a future time. Servers since 0.3.0 include
+  // their time in the reply. With older servers, any change in the reply shows that the cluster's time is ahead of
+  // ours.
+  const std::int64_t soon_ms = raw(net::wall_now()) + clock_difference_ms_max;
+  const zk::Result<zk::ChangePage> future = page("/", {.recursive = true, .time_ms = soon_ms, .max_bytes = 1});
+  if (!future) {
+    return std::unexpected(future.error());
+  }
+  if (!future->time) {
+    const std::int64_t newest_ms = future->changes.empty() ? future->oldest_time_ms : future->changes.back().time_ms;
+    if (const std::int64_t ahead_ms = newest_ms - raw(net::wall_now()); ahead_ms > clock_difference_ms_max) {
+      return wrong_cluster_time(ahead_ms);
+    }
+  }
+  return read_point("history", text, future->time);
+}
+
+zk::Result<std::int64_t> HistoryReader::find_point(const std::string& text) {
+  const zk::Result<Point> point = place(text);
+  return point ? zxid_of(*point) : std::unexpected(point.error());
+}
+
+zk::Result<void> HistoryReader::read(const std::string& path, zk::ChangeQuery how, std::int64_t from, std::int64_t to,
+                                     history::NetChanges& into) {
+  return explained(
+      history::read_changes(pages(), path, std::move(how), {.after = from, .through = to}, memory_bytes_max, into));
+}
+
+zk::Result<void> HistoryReader::rewind(history::Subtree& live, const std::string& root,
+                                       const subtree::WalkOptions& options, std::int64_t then) {
+  progress_step("reading the history", "changes");
+  return explained(subtree_blocking::rewind(live, root, options, then, pages_, memory_bytes_max));
+}
+
+history::PageSource HistoryReader::pages() {
+  progress_step("reading the history", "changes");
+  return pages_.source();
+}
+
+zk::Result<void> HistoryReader::explained(zk::Result<void> result) const {
+  result = pages_.with_last_gap(std::move(result));
+  const zk::Code code = result ? zk::Code::ok : result.error().code;
+  if (code == zk::Code::no_auth || code == zk::Code::limit_reached) {
+    result.error().message +=
+        code == zk::Code::no_auth ? "; log in with --auth, or choose a smaller subtree" : "; choose a smaller subtree";
+  }
+  return result;
+}
+
+}  // namespace quorate::cli::past

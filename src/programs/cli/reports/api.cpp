@@ -1,0 +1,182 @@
+#include "programs/cli/reports/api.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <ctime>
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <utility>
+
+#include "programs/cli/admin_client/admin_port.hpp"
+#include "programs/cli/connect/terminal.hpp"
+#include "programs/server/process/exit_codes.hpp"
+#include "support/base/text.hpp"
+#include "zookeeper/admin/cluster/leader_history.hpp"
+
+namespace quorate::cli::reports {
+namespace {
+
+constexpr std::size_t answer_bytes_max = 32U << 20;
+constexpr std::size_t answer_nesting_max = 64;
+
+std::string text_of(const Json& value) {
+  if (value.is_array()) {
+    std::string list;
+    for (const Json& element : value) {
+      append_item(list, element.is_array() ? "" : text_of(element));
+    }
+    return list;
+  }
+  return value.is_string() ? value.get<std::string>() : (value.is_number() ? value.dump() : "");
+}
+
+// Finds the admin port of `server`. A 0.3.0 server without a quorum does not report that port, so this falls back to
+// the port that `quorate up` recorded. No login is sent there, because another process may be using the port by now.
+Result<backup::AdminPort> port_to_ask(const ClusterTarget& target, std::size_t position, std::string_view server) {
+  Result<backup::AdminPort> port = backup::AdminPort::find(target, server);
+  const std::vector<std::string_view> configured = split_nonempty(target.up_admin_ports(), ',');
+  if (!port && port.error().code == ErrorCode::not_found && position < configured.size()) {
+    return backup::AdminPort::without_login(target, configured[position]);
+  }
+  return port;
+}
+
+Result<ApiAnswer> ask_admin(std::string_view command, Result<backup::AdminPort> port, const ApiRequest& request) {
+  Result<std::string> answer =
+      port ? port->call_api(request.route, request.body, answer_bytes_max) : std::unexpected(port.error());
+  if (!answer) {
+    return std::unexpected(std::move(answer.error()));
+  }
+  std::string text = std::move(*answer);
+  Json parsed = parse_answer(text);
+  if (text_at(parsed, "error") == "NotFound") {
+    return failure(ErrorCode::refused, "it runs an older release, which lacks this");
+  }
+  if (member_of(parsed, request.key).is_null() && text_at(parsed, "message").empty()) {
+    return failure(ErrorCode::refused,
+                   "it does not serve /api/v1/: ZooKeeper, an older release, or admin.enableConsole=false");
+  }
+  if (!port->refusals().empty() && parsed.contains("message")) {
+    parsed["message"] = fmt::format("{} ({})", text_at(parsed, "message"), port->refusals());
+  } else if (!port->refusals().empty()) {
+    report(command, port->refusals());
+  }
+  return ApiAnswer{.text = std::move(text), .json = std::move(parsed)};
+}
+
+}  // namespace
+
+// One member is normally enough, because each can answer for the whole cluster. An error such as NoSession may only
+// mean that the member is partitioned, so the next member is tried after an error too.
+Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOptions& connection,
+                                const ApiRequest& request) {
+  const Result<ClusterTarget> target = backup::find_admin_target(connection);
+  if (!target) {
+    return std::unexpected(target.error());
+  }
+  std::string reasons = "no server answered:";
+  std::string unknown;
+  std::size_t position = 0;
+  for (const std::string& server : backup::named_servers(*target)) {
+    Result<ApiAnswer> answer = ask_admin(command, port_to_ask(*target, position++, server), request);
+    if (answer ? !answer->json.contains("message") : answer.error().code == ErrorCode::invalid) {
+      return answer;
+    }
+    const std::string why = answer ? text_at(answer->json, "message") : answer.error().message;
+    const std::string code = answer ? text_at(answer->json, "error") : "";
+    if (request.body && code == "LoginRequired" && !why.contains("certificate") && !why.contains("SASL")) {
+      return failure(ErrorCode::refused, why + " Use --auth USER:PASSWORD.");
+    }
+    if (request.body && (code == "Timeout" || code == "NoAuth")) {  // Another server would not do better.
+      return failure(ErrorCode::refused, why);
+    }
+    unknown = code == "NoSession" ? why : unknown;
+    reasons += fmt::format("{} {}: {}", reasons.ends_with(':') ? "" : ";", server, why);
+  }
+  return failure(ErrorCode::refused, unknown.empty() ? reasons : unknown);
+}
+
+int print_answer(std::string_view command, const ReportOptions& options, const Result<ApiAnswer>& answer,
+                 const std::function<void(const Json&)>& print) {
+  if (!answer) {
+    report(command, answer.error().message);
+    const bool is_usage = answer.error().code == ErrorCode::invalid;
+    return static_cast<int>(is_usage ? server::ExitCode::invalid_config : server::ExitCode::unexpected);
+  }
+  if (options.as_json) {
+    print_line(std::string_view(answer->text).substr(0, answer->text.rfind('}') + 1), Lines::keep);
+  } else {
+    print(answer->json);
+  }
+  const zk::Result<void> flushed = flush_stdout();
+  if (const std::string missing = text_at(answer->json, "unreachable"); !missing.empty() && !options.as_json) {
+    report(command, "the records of these servers are missing: " + missing);
+  }
+  return flushed ? 0 : report_failure(command, flushed.error());
+}
+
+int show_answer(std::string_view command, const ReportOptions& options, const ApiRequest& request,
+                const std::function<void(const Json&)>& print) {
+  return print_answer(command, options, ask_any_admin(command, options.connection, request), print);
+}
+
+// The library could limit the nesting with a callback, but then takes quadratic time for a list of objects.
+Json parse_answer(const std::string& text) {
+  std::size_t depth = 0;
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < text.size() && depth <= answer_nesting_max; ++at) {
+    const char each = text[at];
+    at += is_in_string && each == '\\' ? 1U : 0U;
+    is_in_string = is_in_string != (each == '"');
+    depth += !is_in_string && (each == '[' || each == '{') ? 1U : 0U;
+    depth -= !is_in_string && (each == ']' || each == '}') ? 1U : 0U;
+  }
+  return depth <= answer_nesting_max ? Json::parse(text, nullptr, false) : Json(Json::value_t::discarded);
+}
+
+const Json& member_of(const Json& object, const char* name) {
+  static const Json none;
+  const auto found = object.find(name);
+  return found == object.end() ? none : *found;
+}
+
+std::string text_at(const Json& object, const char* name) {
+  return text_of(member_of(object, name));
+}
+
+std::string duration_at(const Json& object, const char* name) {
+  const auto milliseconds = parse_number<std::uint64_t>(text_at(object, name));
+  return milliseconds ? admin::duration_text(*milliseconds) : "";
+}
+
+std::string time_at(const Json& object, const char* name) {
+  const auto milliseconds = parse_number<std::uint64_t>(text_at(object, name));
+  const auto seconds = static_cast<std::time_t>(milliseconds.value_or(0) / 1000);
+  std::tm parts{};
+  if (!milliseconds || ::gmtime_r(&seconds, &parts) == nullptr) {
+    return {};
+  }
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}.{:03} UTC", parts, *milliseconds % 1000);
+}
+
+void print_table(std::vector<std::vector<std::string>> rows) {
+  // The maximum column width. A longer cell overflows without widening its column.
+  constexpr std::size_t width_max = 48;
+  std::vector<std::size_t> widths;
+  for (std::vector<std::string>& row : rows) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (std::size_t column = 0; column < row.size(); ++column) {
+      row[column] = row[column].empty() ? "-" : escape_controls(for_stdout(row[column]));
+      widths[column] = std::max(widths[column], std::min(row[column].size(), width_max));
+    }
+  }
+  for (const std::vector<std::string>& row : rows) {
+    std::string line;
+    for (std::size_t column = 0; column < row.size(); ++column) {
+      line += column + 1 == row.size() ? row[column] : fmt::format("{:<{}}  ", row[column], widths[column]);
+    }
+    print_line(line);
+  }
+}
+
+}  // namespace quorate::cli::reports

@@ -1,0 +1,194 @@
+// GET doctor: this server looks for large znodes and high sequence counters, and then asks all members for their
+// checkups.
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "programs/server/admin_port/cluster/cluster_monitor.hpp"
+#include "programs/server/admin_port/console/console_api.hpp"
+#include "replicated_log/host/member/member.hpp"
+#include "support/net/clock.hpp"
+#include "zookeeper/admin/doctor/findings.hpp"
+#include "zookeeper/http_api/reads/tree_walk.hpp"
+#include "zookeeper/recovery/advice.hpp"
+#include "zookeeper/recovery/report_text.hpp"
+#include "zookeeper/replica/sessions/session_logins.hpp"
+#include "zookeeper/tree/access/access_table.hpp"
+
+namespace quorate::server {
+namespace {
+
+// Finds the largest values and lists of children among the znodes that the caller may read.
+class SizeWalk final : public http_api::TreeWalk {
+ public:
+  static constexpr std::size_t visits_max = 10'000'000;
+
+  explicit SizeWalk(Caller caller) : TreeWalk("/", std::move(caller)) {}
+
+  // Call it when the walk has ended.
+  admin::LargeZnodes finish(const tree::Tree& tree) {
+    if (status() == tree::Status::ok) {
+      measure(tree, "/");
+    }
+    large_.is_complete = large_.is_complete && is_complete();
+    return large_;
+  }
+
+ private:
+  Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
+             http_api::SliceTimer& /*timer*/) override {
+    if (child.has_children || child.data.size() >= admin::LargeZnodes::bytes_min) {
+      if (may_read(tree, parent, child)) {
+        measure(tree, child_path(parent, child.name));
+      } else {
+        large_.is_complete = false;
+      }
+    }
+    return ++visits_ < visits_max ? Next::descend : Next::stop;
+  }
+
+  void forget() override { large_ = {}; }
+
+  void measure(const tree::Tree& tree, const std::string& path) {
+    constexpr std::size_t path_bytes_max = 512;
+    const tree::ZnodeView znode = tree.find(path).value_or(tree::ZnodeView{});
+    const auto children = static_cast<std::uint64_t>(znode.stat.num_children);
+    const auto count = [&](admin::LargeZnodes::Kind& kind, std::uint64_t bytes) {
+      kind.count += bytes >= admin::LargeZnodes::bytes_min ? 1U : 0U;
+      if (bytes >= admin::LargeZnodes::bytes_min && bytes > kind.bytes) {
+        kind = {.count = kind.count, .path = path.substr(0, path_bytes_max), .bytes = bytes, .children = children};
+      }
+    };
+    count(large_.values, znode.data.size());
+    count(large_.directories, znode.child_name_bytes + (sizeof(std::int32_t) * children));
+  }
+
+  admin::LargeZnodes large_;
+  std::size_t visits_ = 0;
+};
+
+// Looks at the root and the two levels below it, where teams have their znodes.
+admin::OpenTree find_open_tree(const replica::Replica& replica, const Caller& caller) {
+  const tree::Tree& tree = replica.tree();
+  admin::OpenTree open{.shows_identities = caller.is_super()};
+  const auto note = [&](const tree::Identity& identity) {
+    if (open.identities.size() < 2 && std::ranges::count(open.identities, public_name(identity)) == 0 &&
+        !tree.access().is_operator({&identity, 1}) && !tree.access().is_revoked({&identity, 1})) {
+      open.identities.push_back(public_name(identity));
+    }
+  };
+  std::ranges::for_each(replica.logins().writers(), note);
+  constexpr std::size_t looks_max = 2000;
+  std::vector<std::string> paths{"/"};
+  for (std::size_t next = 0; next < paths.size(); ++next) {
+    const std::string path = paths[next];
+    const tree::AclId acl = tree.find(path).value_or(tree::ZnodeView{}).acl;
+    // A grant to anyone below the root is the operator's own decision. One at the root undoes all other grants.
+    const bool is_unguarded =
+        path == "/" ? tree.access().permits({}, path, tree::Right::write) : tree.access().guard_of(path).empty();
+    if (open.path.empty() && is_unguarded && tree.allows(acl, tree::permission::write, {})) {
+      open.path = path;
+    }
+    for (const tree::AclEntry& entry : tree.acls().entries(acl)) {
+      if (entry.identity.scheme == "x509" || entry.identity.scheme == "sasl") {
+        note(entry.identity);
+      }
+    }
+    if (path.rfind('/') == 0 && caller.may(tree, path, acl, tree::permission::read)) {
+      tree.for_each_child_after(path, "", [&](const tree::ChildView& child) {
+        if (paths.size() < looks_max && (path != "/" || child.name != "zookeeper")) {
+          paths.push_back(child_path(path, child.name));
+        }
+        return paths.size() < looks_max;
+      });
+    }
+  }
+  return open;
+}
+
+void reply_with_rows(const ApiCall& call, JsonWriter json, const formats::ServerReports& rows) {
+  recovery::write_rows(json, rows);
+  recovery::write_advice(json, recovery::advise(rows, recovery::next_step(rows, {}), {}));
+  call.reply(json);
+}
+
+// A server that has no main loop yet knows only the rows.
+void reply_while_starting(AdminRouter& router, const ApiCall& call) {
+  const formats::ServerReports rows = router.loop().rows();
+  if (rows.empty()) {
+    call.fail(http_api::no_loop);
+  } else {
+    reply_with_rows(call, admin::doctor_json(router.config().node, net::wall_now(), rows), rows);
+  }
+}
+
+// Gives the other servers a moment to send their rows. A member of an older release has none, but may be known to
+// serve.
+void await_rows(AdminRouter& router, const ApiCall& call, const admin::Survey& survey, const admin::Diagnoses& findings,
+                int looks_left = 10) {
+  constexpr std::int64_t look_interval_ms = 50;
+  formats::ServerReports rows = router.loop().rows();
+  if (looks_left > 0 && !std::ranges::all_of(rows, &formats::ServerReport::is_running)) {
+    router.service().after(look_interval_ms, [&router, call, survey, findings, looks_left] {
+      await_rows(router, call, survey, findings, looks_left - 1);
+    });
+    return;
+  }
+  const auto own = std::ranges::find(rows, survey.self, &formats::ServerReport::server);
+  for (const admin::MemberAnswer& member : survey.members) {
+    const auto row = std::ranges::find(rows, member.server, &formats::ServerReport::server);
+    const bool is_serving = member.report.member ? member.report.member->is_serving
+                                                 : member.reach == admin::MemberAnswer::Reach::older_release;
+    if (row != rows.end() && own != rows.end() && !row->is_running() && is_serving &&
+        own->state == formats::ServerReport::State::serving) {
+      row->state = own->state;
+      row->directory = own->directory;
+      row->end.cluster = own->end.cluster;
+    }
+  }
+  reply_with_rows(call, admin::doctor_json(survey, findings), rows);
+}
+
+}  // namespace
+
+void add_doctor_route(http_api::Handlers& routes, AdminRouter& router) {
+  routes.emplace("doctor", [&router](const ApiCall& call) {
+    if (router.loop().vitals(net::monotonic_now()).stage != admin::Stage::running) {
+      constexpr std::int64_t two_rounds_ms = 2200;  // By then, the rows show whatever happened before this call.
+      router.service().after(two_rounds_ms, [&router, call] { reply_while_starting(router, call); });
+      return;
+    }
+    const auto examine = [&router, call, walk = std::make_shared<SizeWalk>(call.caller())](
+                             http_api::MainLoop& loop, http_api::SliceTimer& timer) {
+      admin::LargeZnodes large{.is_complete = false};
+      admin::HighCounters counters;
+      admin::OpenTree open;
+      if (loop.replica().is_complete()) {
+        const tree::Tree& tree = loop.replica().tree();
+        if (walk->advance(tree, timer)) {
+          return true;
+        }
+        large = walk->finish(tree);
+        open = find_open_tree(loop.replica(), call.caller());
+        counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
+      }
+      const auto survey = [&router, call, counters, large, open](LoopView& view) {
+        view.member.ask_for_rows();
+        view.cluster.survey(admin::doctor_inquiry(),
+                            [&router, call, counters, large, open](const admin::Survey& found) {
+                              router.service().post([&router, call, counters, large, open, answers = found] {
+                                await_rows(router, call, answers, admin::diagnose(answers, large, counters, open));
+                              });
+                            });
+      };
+      if (!router.loop().post(survey)) {
+        call.fail(http_api::no_loop);
+      }
+      return false;
+    };
+    router.api_host().service().gate().scans().start(call, examine);
+  });
+}
+
+}  // namespace quorate::server

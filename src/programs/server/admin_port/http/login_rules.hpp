@@ -1,0 +1,43 @@
+#pragma once
+
+#include <expected>
+#include <optional>
+
+#include "programs/server/admin_port/http/loop_link.hpp"
+#include "programs/server/config/config.hpp"
+#include "support/net/http/message.hpp"
+#include "zookeeper/http_api/routes/caller.hpp"
+#include "zookeeper/http_api/routes/refusal.hpp"
+
+namespace quorate::server {
+
+// Applies the client port's login rules to callers of the admin port, so that they cannot bypass enforced
+// authentication or a requirement for client certificates.
+class LoginRules {
+ public:
+  LoginRules(const Config& config, const LoopLink& loop) : config_(config), loop_(loop) {}
+
+  // The sender of `request` with this login. It has a client certificate if a rule asks for certificates, and the
+  // request came with one that the client port trusts. The admin port has another trust store.
+  [[nodiscard]] Caller caller_of(const net::http::Request& request,
+                                 std::optional<replica::VerifiedIdentity> login) const;
+  // Returns a refusal if the request has a certificate that is not valid as an x509 login. ACLs and the super user
+  // setting name the subjects of client certificates, so if the client port accepts certificates, it must trust this
+  // one too.
+  [[nodiscard]] std::optional<HttpRefusal> refusal_of_certificate(const net::http::Request& request) const;
+  // Refuses a revoked login, and marks that of an operator.
+  [[nodiscard]] std::expected<Caller, HttpRefusal> vet(Caller caller) const;
+  // Returns a refusal if the connection has a revoked certificate, whatever login the request names.
+  [[nodiscard]] std::optional<HttpRefusal> refusal_of_connection(const net::http::Request& request) const;
+  // Returns nullopt if the caller may use a route of this level. `access` must not be Access::super_user.
+  [[nodiscard]] std::optional<HttpRefusal> refusal(Access access, const Caller& caller) const;
+
+ private:
+  [[nodiscard]] bool remote_clients_need_certificates() const;
+  [[nodiscard]] bool has_enforced_scheme(const Caller& caller) const;
+
+  const Config& config_;
+  const LoopLink& loop_;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,168 @@
+#include "replicated_log/host/common/report_exchange.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "replicated_log/node/members/relocation.hpp"
+
+namespace quorate::host {
+
+ServerReports listed_rows(std::span<const formats::ServerLine> lines, NodeId self) {
+  ServerReports rows;
+  for (const formats::ServerLine& line : lines) {
+    const NodeId id = node_id(line.id);
+    rows.push_back({.server = id,
+                    .is_voter = !line.observer,
+                    .host = line.addresses.front().host,
+                    .address = node::listed_address(lines, id)});
+  }
+  return rows.empty() ? ServerReports{{.server = self}} : rows;
+}
+
+void fill_row(ServerReport& listed, ServerReport reported) {
+  reported.server = listed.server;
+  reported.is_voter = listed.is_voter;
+  reported.host = listed.host;
+  reported.address = listed.address;
+  listed = std::move(reported);
+}
+
+std::vector<formats::LoggedVoters> voter_sets_of(const raft::Configuration& newest,
+                                                 const raft::Configuration& committed) {
+  std::vector<formats::LoggedVoters> sets;
+  const auto add = [&sets](const raft::Configuration& configuration, const QuorumSystem& set) {
+    formats::LoggedVoters voters{.groups = set.groups};
+    for (const raft::Member& member : configuration.members) {
+      if (std::ranges::count(set.voters, member.id) > 0) {
+        voters.members.push_back({.id = member.id,
+                                  .incarnation = member.incarnation_high,
+                                  .address = node::logged_address(configuration, member.id)});
+      }
+    }
+    if (!voters.members.empty() && std::ranges::count(sets, voters) == 0) {
+      sets.push_back(std::move(voters));
+    }
+  };
+  add(newest, raft::incoming_quorums(newest));
+  add(newest, raft::outgoing_quorums(newest));
+  add(committed, raft::incoming_quorums(committed));
+  return sets;
+}
+
+ReportExchange::ReportExchange(NodeId self, std::int64_t election_ms, Observer observer)
+    : timeout_us_(std::max<std::int64_t>(election_ms, 1000) * 1000),
+      observer_(std::move(observer)),
+      listed_(listed_rows({}, self)),
+      own_{.server = self, .state = ServerReport::State::loading} {}
+
+void ReportExchange::set_listed(std::span<const formats::ServerLine> lines) {
+  listed_ = listed_rows(lines, own_.server);
+  publish();
+}
+
+void ReportExchange::set_journal_end(std::uint64_t zxid) {
+  if (own_.damage == ServerReport::Damage::none) {
+    own_.journal = {.last_zxid = zxid};
+  }
+}
+
+void ReportExchange::set_own(ServerReport row) {
+  const auto stage_of = [](const ServerReport& each) {
+    return std::tuple(each.state, each.directory, each.incarnation, each.acceptance);
+  };
+  // Elections that lead nowhere also add entries, so only growth within a term counts.
+  const bool is_catching_up =
+      row.state != ServerReport::State::serving && row.end.term == own_.end.term && row.end.index > own_.end.index;
+  if (stage_of(row) != stage_of(own_) || is_catching_up) {
+    progress_.reset();
+  }
+  row.idle_timeouts = progress_ ? own_.idle_timeouts : 0;
+  own_ = std::move(row);
+  publish();
+}
+
+ServerReports ReportExchange::rows() const {
+  ServerReports rows = listed_;
+  for (ServerReport& row : rows) {
+    if (const auto heard = heard_.find(row.server); heard != heard_.end()) {
+      fill_row(row, heard->second.row);
+    } else if (row.server == own_.server) {
+      fill_row(row, own_);
+    }
+  }
+  return rows;
+}
+
+void ReportExchange::ask_all() {
+  heard_.clear();
+  for (const ServerReport& row : listed_) {
+    due_[row.server] = true;
+  }
+  publish();
+}
+
+void ReportExchange::hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now) {
+  if (from == own_.server || std::ranges::count(listed_, from, &ServerReport::server) == 0) {
+    return;
+  }
+  const auto* const note = std::get_if<paxos::ReportNote>(&message.content);
+  const auto* const ask = std::get_if<paxos::Ask>(&message.content);
+  // A server that is about to bootstrap has to learn of this one's data before it gets the answer.
+  if ((note != nullptr && note->wants_reply) || (ask != nullptr && !ask->cluster)) {
+    due_.try_emplace(from, false);
+  }
+  if (note == nullptr) {
+    return;
+  }
+  if (Result<ServerReport> row = formats::decode_row(note->bytes)) {
+    heard_[from] = {.row = std::move(*row), .at = now};
+    publish();
+  }
+}
+
+void ReportExchange::tick(MonoTime now) {
+  constexpr std::int64_t round_ms = 900;
+  constexpr std::int64_t silent_ms_max = 3500;
+  progress_ = progress_.value_or(now);
+  if (now < next_round_) {
+    return;
+  }
+  next_round_ = after_ms(now, round_ms);
+  std::erase_if(heard_, [oldest = after_ms(now, -silent_ms_max)](const auto& each) { return each.second.at < oldest; });
+  // A server that has missed a round may have been stopped, so no decision may rest on its row.
+  constexpr std::int64_t late_ms = 1200;
+  for (auto& [id, heard] : heard_) {
+    if (after_ms(heard.at, late_ms) < now) {
+      heard.row.idle_timeouts = 0;
+    }
+  }
+  own_.idle_timeouts = static_cast<std::uint64_t>(elapsed_us(*progress_, now) / timeout_us_);
+  own_.unheard.clear();
+  for (const ServerReport& row : listed_) {
+    if (own_.state != ServerReport::State::serving && row.server != own_.server) {
+      due_[row.server] = true;
+      if (!heard_.contains(row.server)) {
+        own_.unheard.push_back(row.server);
+      }
+    }
+  }
+  publish();
+}
+
+std::vector<paxos::FoundingEnvelope> ReportExchange::take_outgoing(paxos::Incarnation sender) {
+  due_.erase(own_.server);
+  std::vector<paxos::FoundingEnvelope> outgoing;
+  for (const auto& [to, wants_reply] : std::exchange(due_, {})) {
+    const paxos::ReportNote note{.bytes = Blob::adopt(formats::encode_row(own_)), .wants_reply = wants_reply};
+    outgoing.push_back({.to = to, .message = {.sender = sender, .content = note}});
+  }
+  return outgoing;
+}
+
+void ReportExchange::publish() const {
+  if (observer_) {
+    observer_(rows());
+  }
+}
+
+}  // namespace quorate::host

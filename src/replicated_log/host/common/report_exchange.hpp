@@ -1,0 +1,75 @@
+#pragma once
+
+// ReportExchange keeps this server's row of the diagnosis, and the latest rows of the other listed servers. It
+// spans the stages of a start and the running member. A server that is not serving asks the others
+// once a second, so a healthy cluster exchanges rows only when `quorate doctor` asks for them.
+
+#include <functional>
+#include <map>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "replicated_log/formats/peer/server_report.hpp"
+#include "replicated_log/host/common/cluster_options.hpp"
+#include "replicated_log/paxos/founding.hpp"
+#include "replicated_log/raft/common/types.hpp"
+
+namespace quorate::host {
+
+using formats::DataEnd;
+using formats::ServerReport;
+using formats::ServerReports;
+
+// Returns a row for each server line, as of a server that was not seen. Without lines, there is one for `self`.
+[[nodiscard]] ServerReports listed_rows(std::span<const formats::ServerLine> lines, NodeId self);
+// Replaces a row of listed_rows() with one that the server has reported, but keeps what the server line says.
+void fill_row(ServerReport& listed, ServerReport reported);
+// Returns ServerReport::voter_sets for a log with these two configurations.
+[[nodiscard]] std::vector<formats::LoggedVoters> voter_sets_of(const raft::Configuration& newest,
+                                                               const raft::Configuration& committed);
+
+class ReportExchange {
+ public:
+  // It is called on the server's thread whenever the rows may have changed.
+  using Observer = std::function<void(const ServerReports&)>;
+
+  ReportExchange(NodeId self, std::int64_t election_ms, Observer observer = nullptr);
+
+  void set_listed(std::span<const formats::ServerLine> lines);
+  // Replaces this server's row. A change of its state or data counts as progress.
+  void set_own(ServerReport row);
+  // Sets the end of the journal, unless a start has found that it goes beyond a damaged log.
+  void set_journal_end(std::uint64_t zxid);
+  [[nodiscard]] const ServerReport& own() const { return own_; }
+  // Returns a row for each listed server. One that has been silent for a few seconds is not seen.
+  [[nodiscard]] ServerReports rows() const;
+
+  // Forgets the other servers' rows, and asks for new ones with the next take_outgoing().
+  void ask_all();
+  // Call this with every bootstrap message.
+  void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
+  // Advances the time. Call it at least once a second.
+  void tick(MonoTime now);
+  // Returns the messages that are due. Send them before any other bootstrap message.
+  [[nodiscard]] std::vector<paxos::FoundingEnvelope> take_outgoing(paxos::Incarnation sender);
+
+ private:
+  struct Heard {
+    ServerReport row;
+    MonoTime at{};
+  };
+
+  void publish() const;
+
+  std::int64_t timeout_us_;
+  Observer observer_;
+  ServerReports listed_;
+  ServerReport own_;
+  std::map<NodeId, Heard> heard_;
+  std::map<NodeId, bool> due_;  // The servers that get this one's row next, and whether they are asked for theirs.
+  std::optional<MonoTime> progress_;
+  MonoTime next_round_{};
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,49 @@
+#include "replicated_log/host/peers/bootstrap_port.hpp"
+
+#include <algorithm>
+
+#include "replicated_log/host/common/report_exchange.hpp"
+#include "replicated_log/host/startup/founding_desk.hpp"
+#include "replicated_log/node/members/relocation.hpp"
+
+namespace quorate::host {
+
+BootstrapPort::BootstrapPort(const PeerOptions& options, const storage::Identity& identity, Transport& transport)
+    : port_(PeerPortConfig{.self = identity_of(identity),
+                           .origin = {.address = node::listed_address(options.cluster.servers, options.node)},
+                           .logger = options.logger},
+            transport),
+      rows_(options.cluster.rows),
+      incarnation_(identity_of(identity).incarnation) {
+  port_.set_peers(node::listed_peers(options.cluster.servers, options.node), {}, transport.now());
+}
+
+MonoTime BootstrapPort::next_turn(MonoTime now) const {
+  constexpr std::int64_t turn_interval_ms = 20;
+  return port_.has_work() ? now : std::min(after_ms(now, turn_interval_ms), port_.deadline());
+}
+
+void BootstrapPort::receive(MonoTime now, std::vector<PeerPort::FoundingReceived>& received) {
+  port_.read(now);
+  port_.tick(now);
+  // Discard link events and Raft messages. The bootstrap protocol retries by itself, and Raft is not running yet.
+  port_.take_events(events_);
+  port_.take_messages(messages_);
+  port_.take_founding(received);
+  if (rows_) {
+    for (const auto& [from, message] : received) {
+      rows_->hear(from, message, now);
+    }
+    rows_->tick(now);
+    send(rows_->take_outgoing(incarnation_));
+  }
+}
+
+void BootstrapPort::send(const std::vector<paxos::FoundingEnvelope>& messages) {
+  for (const paxos::FoundingEnvelope& envelope : messages) {
+    port_.send(envelope.to, envelope.message);
+  }
+  port_.flush();
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,15 @@
+#pragma once
+
+// `quorate sim --program migration`: a Quorate cluster follows the lab's Zab and takes over from it, with a crash at
+// every step (docs/internals/simulator.md). The program is in src/simulation/lab because src/simulation/sim may not
+// include the lab.
+
+#include "simulation/sim/checkers/report.hpp"
+#include "simulation/sim/cluster/trace.hpp"
+#include "simulation/sim/plan/faults.hpp"
+
+namespace quorate::lab::migration {
+
+[[nodiscard]] sim::Report run(const sim::Plan& plan, const sim::Trace::Sink& sink);
+
+}  // namespace quorate::lab::migration

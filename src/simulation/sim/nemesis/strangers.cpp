@@ -1,0 +1,116 @@
+#include "simulation/sim/nemesis/strangers.hpp"
+
+#include <fmt/format.h>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "simulation/sim/cluster/machine_start.hpp"
+#include "simulation/sim/cluster/place.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr paxos::ClusterId another_cluster{.high = simulated_cluster.high + 1, .low = simulated_cluster.low + 1};
+constexpr std::uint64_t stranger_incarnation_offset = 50;
+
+// A fake connection that delivers one hello, and records the answer.
+class HelloConnection final : public host::Connection {
+ public:
+  HelloConnection(Transport& transport, const formats::Hello& hello, std::shared_ptr<std::string> answer)
+      : transport_(transport), answer_(std::move(answer)) {
+    formats::encode_hello(hello_, hello);
+  }
+
+  Result<void> attach(std::uint32_t number, std::int64_t /*give_up_ms*/, bool /*watches_output*/) override {
+    transport_.post({.number = number, .input = true});
+    return {};
+  }
+  void watch_output(bool /*is_on*/) override {}
+  [[nodiscard]] Result<void> connect_outcome() const override { return {}; }
+  net::Transfer read(std::span<char> into) override {
+    return {.bytes = std::exchange(hello_, {}).copy(into.data(), into.size()), .blocked = true};
+  }
+  net::Transfer send(ByteView bytes) override {
+    answer_->append(bytes);
+    return {.bytes = bytes.size()};
+  }
+  [[nodiscard]] std::uint64_t unacknowledged() const override { return 0; }
+
+ private:
+  Transport& transport_;
+  std::string hello_;
+  std::shared_ptr<std::string> answer_;
+};
+
+storage::Identity stranger_identity(Stranger::Kind kind, const Server& namesake) {
+  const paxos::ClusterId cluster = kind == Stranger::Kind::twin ? paxos::ClusterId{} : another_cluster;
+  storage::Identity identity{.cluster_high = cluster.high,
+                             .cluster_low = cluster.low,
+                             .node = namesake.id(),
+                             .incarnation_high = namesake.incarnation() + stranger_incarnation_offset,
+                             .incarnation_low = raw(namesake.id())};
+  identity.starts = 1;
+  return identity;
+}
+
+}  // namespace
+
+std::optional<formats::Verdict> greet(Server& member, const formats::Hello& hello) {
+  const auto answer = std::make_shared<std::string>();
+  member.transport().inject(std::make_unique<HelloConnection>(member.transport(), hello, answer));
+  // One turn accepts the connection, and the next reads from it.
+  for (int turn = 0; turn < 2 && member.is_up(); ++turn) {
+    member.turn();
+  }
+  const auto greeting = formats::decode_hello_answer(*answer);
+  return greeting && *greeting ? std::optional((*greeting)->value.verdict) : std::nullopt;
+}
+
+void greet_from_other_cluster(const Surroundings& around, Server& member, const Server& namesake) {
+  formats::PeerIdentity sender = namesake.peer_identity();
+  sender.cluster = another_cluster;
+  const auto verdict = greet(member, {.sender = sender, .receiver = member.id(), .connection = UINT64_MAX});
+  if (around.judges.checks("R-801") && verdict == formats::Verdict::welcome) {
+    around.judges.violate("R-801", fmt::format("server {} admits a server of another cluster", raw(member.id())));
+  } else if (verdict) {
+    member.count_refused_stranger();
+  }
+}
+
+Stranger::Stranger(const Surroundings& around, Kind kind, const Server& namesake,
+                   std::vector<formats::ServerLine> lines)
+    : kind_(kind),
+      identity_(stranger_identity(kind, namesake)),
+      options_{.node = namesake.id(), .cluster = {.servers = std::move(lines), .watcher = nullptr}},
+      process_(around,
+               {.id = kind == Kind::twin ? Network::outsider : namesake.id(),
+                .clock = clock_,
+                .paused_until = never_paused_},
+               options_, *this, [](const Result<void>& /*turned*/) {}) {}
+
+Result<void> Stranger::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
+  constexpr std::int64_t question_interval_ms = 500;
+  const paxos::Incarnation incarnation{.high = identity_.incarnation_high, .low = identity_.incarnation_low};
+  if (kind_ == Kind::twin && now >= next_question_) {
+    next_question_ = after_ms(now, question_interval_ms);
+    for (const formats::ServerLine& line : options_.cluster.servers) {
+      outgoing.push_back({.to = node_id(line.id),
+                          .message = {.sender = incarnation, .content = paxos::Ask{.nonce = 1, .cluster = {}}}});
+    }
+  }
+  for (const auto& [from, message] : received) {
+    if (const auto* ask = std::get_if<paxos::Ask>(&message.content); ask != nullptr && kind_ == Kind::other_cluster) {
+      const paxos::Founder self{.seat = {.id = identity_.node, .incarnation = incarnation},
+                                .address = place_of(identity_.node, raft::MemberRole::voter)};
+      paxos::Answer answer;
+      answer.nonce = ask->nonce;
+      answer.cluster = paxos::Cluster{.id = another_cluster, .founders = {self}};
+      answer.is_led = true;
+      outgoing.push_back({.to = from, .message = {.sender = incarnation, .content = std::move(answer)}});
+    }
+  }
+  return {};
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,220 @@
+#include "simulation/sim/routine/maintainer.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <tuple>
+
+#include "replicated_log/formats/feature_level.hpp"
+#include "zookeeper/tree/access/access_table.hpp"
+#include "zookeeper/wire/zookeeper/access_requests.hpp"
+#include "zookeeper/wire/zookeeper/client/requests.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::int64_t downtime_us_max = 3'000'000;
+
+}  // namespace
+
+// Returns a member without which the others have a quorum, or 0 if there is none.
+NodeId Maintainer::draw_absentee() {
+  for (const NodeId id : fleet_.in_some_order(layout_.members, prng_)) {
+    if (!layout_.votes(id) || layout_.voters() > 2) {
+      return id;
+    }
+  }
+  return NodeId{};
+}
+
+MachineSet Maintainer::all_but(NodeId id) const {
+  MachineSet others = layout_.members;
+  if (id != NodeId{}) {
+    others.erase(id);
+  }
+  return others;
+}
+
+// Stops all of the servers, and then starts them one by one, at the same moment or with pauses.
+void Maintainer::restart_at_once(const MachineSet& servers, bool moves) {
+  for (const NodeId id : fleet_.in_some_order(servers, prng_)) {
+    fleet_.stop(id, draw_stop(prng_));
+    if (moves) {
+      fleet_.move_directory(id);
+    }
+  }
+  fleet_.wait(prng_.between(0, downtime_us_max));
+  const std::int64_t pause_us_max = prng_.chance(1, 2) ? downtime_us_max : 0;
+  for (const NodeId id : fleet_.in_some_order(servers, prng_)) {
+    fleet_.start(id);
+    fleet_.wait(prng_.between(0, pause_us_max));
+  }
+}
+
+// ---- Tasks that push counters to the limits that a very old cluster reaches.
+
+// A server's lineage records at most 256 leaderships. This task changes the leader so often that the lineage overflows
+// now or in a later task.
+void Maintainer::grow_old() {
+  const Surroundings& around = fleet_.around();
+  const auto leaderships = static_cast<std::size_t>(prng_.between(250, 260));
+  fleet_.wait_until(layout_.voters() > 1 ? 100 * around.knobs.timing.election_us : 0, [&] {
+    if (Server* const leader = fleet_.leader(); leader != nullptr && leader->node().is_ready_leader()) {
+      std::ignore = leader->transfer(NodeId{raw(leader->id()) % layout_.voters() + 1});
+    }
+    return around.judges.leaders() >= leaderships;
+  });
+  if (session_ != nullptr) {
+    upgrade();
+    exhaust_counter();
+  }
+}
+
+// Creates sequential znodes until their parent's counter has passed 2^31. Each create may succeed or fail, as the model
+// decides, but the cluster must go on.
+void Maintainer::exhaust_counter() {
+  constexpr std::int32_t numbers_left = 2;
+  std::ignore = session_->call(wire::Opcode::create, create_body("/old", "", tree::CreateMode::persistent));
+  session_->demand("raising a sequence counter", wire::Opcode::raise_counter,
+                   wire::encode_raise_counter("/old", INT32_MAX - numbers_left));
+  for (std::int32_t count = 0; count < 2 * numbers_left; ++count) {
+    std::ignore =
+        session_->call(wire::Opcode::create, create_body("/old/n-", "", tree::CreateMode::persistent_sequential));
+  }
+  fleet_.count("sequence counters at their limit");
+}
+
+// ---- Tasks that move data directories to new disks.
+
+void Maintainer::move_disks() {
+  const NodeId absent = prng_.chance(1, 4) ? draw_absentee() : NodeId{};
+  const Fleet::Ids candidates = fleet_.in_some_order(all_but(absent), prng_);
+  MachineSet moved;
+  for (std::uint64_t count = 1 + prng_.below(candidates.size()); count > 0; --count) {
+    moved.insert(candidates[count - 1]);
+  }
+  if (absent != NodeId{}) {
+    move_beside(absent, moved);
+  } else if (prng_.chance(1, 2)) {
+    fleet_.count("moves of several directories at once", moved.size() > 1);
+    restart_at_once(moved, true);
+  } else {
+    fleet_.count("moves of directories in turn");
+    for (const NodeId id : fleet_.in_some_order(moved, prng_)) {
+      MachineSet one;
+      one.insert(id);
+      restart_at_once(one, true);
+      checker_.expect_service(layout_.members);
+    }
+  }
+}
+
+// while a voter is down, servers with copied directories may withhold their votes if the other voters are not a
+// quorum by themselves. Only then does the operator create the file `trust-copy`, and afterwards the cluster must
+// serve.
+void Maintainer::move_beside(NodeId absent, const MachineSet& moved) {
+  constexpr std::int64_t patience_timeouts = 6;
+  fleet_.count("moves of directories beside a dead member");
+  fleet_.stop(absent, Fleet::Stop::power);
+  checker_.expect_service(all_but(absent));
+  restart_at_once(moved, true);
+  const auto untouched = std::ranges::count_if(fleet_.ids_of(all_but(absent)),
+                                               [&](NodeId id) { return layout_.votes(id) && !moved.contains(id); });
+  const bool may_wait = layout_.votes(absent) && 2 * untouched <= layout_.voters();
+  if (may_wait && !checker_.serves_within(patience_timeouts, all_but(absent))) {
+    fleet_.count("copies that the operator had to vouch for");
+    for (const NodeId id : fleet_.ids_of(moved)) {
+      fleet_.stop(id, Fleet::Stop::clean);
+      fleet_.trust_copy(id);
+      fleet_.start(id);
+    }
+  }
+  checker_.expect_service(all_but(absent));
+  fleet_.start(absent);
+}
+
+// ---- Tasks that restart servers.
+
+void Maintainer::restart_all() {
+  if (prng_.chance(1, 2)) {
+    fleet_.count("upgrades", fleet_.at(NodeId{1}).version() < formats::known_feature_level());
+    fleet_.install(formats::known_feature_level());
+  }
+  if (prng_.chance(1, 2)) {
+    fleet_.count("restarts of all members at once");
+    return restart_at_once(layout_.members, false);
+  }
+  fleet_.count("rolling restarts");
+  for (const NodeId id : fleet_.in_some_order(layout_.members, prng_)) {
+    fleet_.restart(id, draw_stop(prng_));
+    checker_.expect_service(layout_.members);
+  }
+}
+
+// Upgrades the members to the newest release, unless they already run that release.
+void Maintainer::upgrade() {
+  if (fleet_.at(NodeId{1}).version() < formats::known_feature_level()) {
+    fleet_.install(formats::known_feature_level());
+    restart_all();
+    checker_.expect_service(layout_.members);
+  }
+}
+
+// The leader dies. The other servers crash once the new leader's first entries are in their logs, but perhaps not yet
+// in their journals.
+void Maintainer::outage() {
+  constexpr std::int64_t survival_us_max = 300'000;
+  const Fleet::Stop how = prng_.chance(1, 2) ? Fleet::Stop::kill : Fleet::Stop::power;
+  if (const Server* const leader = fleet_.leader(); leader != nullptr && layout_.voters() > 2) {
+    const NodeId first = leader->id();
+    fleet_.stop(first, how);
+    checker_.expect_service(all_but(first));
+    fleet_.wait(prng_.between(0, survival_us_max));
+  }
+  fleet_.count("outages soon after an election");
+  for (const NodeId id : fleet_.ids_of(layout_.members)) {
+    fleet_.stop(id, how);
+  }
+  restart_at_once(layout_.members, false);
+}
+
+void Maintainer::mistype() {
+  const NodeId id = fleet_.in_some_order(layout_.members, prng_).front();
+  raft::Timing timing = fleet_.around().knobs.timing;
+  timing.election_us = 1000 * prng_.between(40, timing.election_us / 3000);
+  timing.heartbeat_us = timing.election_us / 4000 * 1000;
+  fleet_.count("election timeouts that were corrected");
+  fleet_.write_timing(id, timing);
+  fleet_.restart(id, draw_stop(prng_));
+  fleet_.wait(prng_.between(0, downtime_us_max));
+  fleet_.write_timing(id, std::nullopt);
+  fleet_.restart(id, draw_stop(prng_));
+}
+
+// ---- The task that revokes a login while a member is down.
+
+// Revoking a login creates the cluster's first access rule, which needs a higher feature level. The absent member has
+// reported that it supports this level. In half of the runs the other members restart, and must remember that report.
+void Maintainer::revoke() {
+  constexpr std::int64_t usual_life_us = 2'000'000;
+  upgrade();
+  fleet_.wait(usual_life_us);
+  const NodeId absent = draw_absentee();
+  if (absent == NodeId{}) {
+    return;
+  }
+  fleet_.stop(absent, Fleet::Stop::power);
+  if (prng_.chance(1, 2)) {
+    restart_at_once(all_but(absent), false);
+  }
+  checker_.expect_service(all_but(absent));
+  fleet_.wait(prng_.between(0, downtime_us_max));
+  fleet_.count("revocations with a member away");
+  const std::string login = "departed" + std::to_string(prng_.below(1000)) + ":hash";
+  const tree::AccessRule rule{.kind = tree::AccessRule::Kind::revoked, .identity = {.scheme = "digest", .id = login}};
+  session_->demand("a revocation with a member away", wire::Opcode::change_access,
+                   wire::encode_access_change({.rule = rule}));
+  fleet_.start(absent);
+}
+
+}  // namespace quorate::sim

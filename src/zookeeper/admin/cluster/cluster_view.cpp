@@ -1,0 +1,273 @@
+#include "zookeeper/admin/cluster/cluster_view.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <optional>
+#include <ranges>
+#include <utility>
+#include <vector>
+
+#include "replicated_log/formats/quorum_groups.hpp"
+#include "support/base/json_writer.hpp"
+#include "zookeeper/admin/cluster/disk_comparison.hpp"
+#include "zookeeper/admin/cluster/json_fields.hpp"
+#include "zookeeper/admin/cluster/leader_history.hpp"
+#include "zookeeper/admin/cluster/outage_view.hpp"
+
+namespace quorate::admin {
+namespace {
+
+using Reach = MemberAnswer::Reach;
+
+bool is_reachable(const MemberAnswer& answer) {
+  return answer.reach == Reach::up || answer.reach == Reach::older_release;
+}
+
+// What is wrong with a member, as the end of a sentence about it; empty if nothing is.
+std::string ailment_of(const MemberAnswer& answer) {
+  if (!is_reachable(answer)) {
+    return answer.reach == Reach::down ? "is down or cut off" : "is not answering";
+  }
+  const std::optional<MemberReport>& report = answer.report.member;
+  if (report && !report->degradation.empty()) {
+    return "is degraded: " + report->degradation;
+  }
+  if (report && !report->is_serving) {
+    return "is not serving clients";
+  }
+  return report && report->slow_disk ? describe(*report->slow_disk) : "";
+}
+
+// Returns the leader of `term`. If that server has answered the survey, it must name itself, because its followers may
+// not have noticed yet that it has stepped down.
+NodeId confirmed_leader(const Survey& survey, Term term) {
+  for (const MemberAnswer& answer : survey.members) {
+    const std::optional<MemberReport>& report = answer.report.member;
+    if (!report || report->term != term || report->leader == NodeId{}) {
+      continue;
+    }
+    const auto named = std::ranges::find(survey.members, report->leader, &MemberAnswer::server);
+    if (named == survey.members.end() || named->reach != Reach::up || report->leader == answer.server) {
+      return report->leader;
+    }
+  }
+  return NodeId{};
+}
+
+// Returns how many entries the member is behind the leader. Without the leader's report, it compares the member's
+// commit index with the highest one.
+std::optional<std::uint64_t> lag_of(const Survey& survey, const MemberAnswer& member, NodeId leader) {
+  if (member.server == leader) {
+    return 0;
+  }
+  Index commit{};
+  for (const MemberAnswer& answer : survey.members) {
+    if (const std::optional<MemberReport>& report = answer.report.member) {
+      const auto lag = std::ranges::find(report->lags, member.server, &FollowerLag::server);
+      if (answer.server == leader && lag != report->lags.end()) {
+        return lag->entries;
+      }
+      commit = std::max(commit, report->commit);
+    }
+  }
+  return member.report.member.transform([commit](const MemberReport& own) { return raw(commit) - raw(own.commit); });
+}
+
+void write_load(JsonWriter& json, const std::vector<LoadPoint>& points) {
+  json.key("load").begin_object();
+  json.field("second", std::views::transform(points, &LoadPoint::second));
+  for (const auto& [name, part] : {std::pair("read", &LoadPoint::reads), std::pair("write", &LoadPoint::writes),
+                                   std::pair("flush", &LoadPoint::flushes)}) {
+    for (const auto& [suffix, figure] : {std::pair("rate", &Latencies::rate), std::pair("p50_us", &Latencies::p50_us),
+                                         std::pair("p99_us", &Latencies::p99_us)}) {
+      json.key(fmt::format("{}_{}", name, suffix)).begin_array();
+      for (const LoadPoint& point : points) {
+        json.value(point.*part.*figure);
+      }
+      json.end();
+    }
+  }
+  json.end();
+}
+
+void write_member_report(JsonWriter& json, const MemberReport& report) {
+  json.key("report").begin_object();
+  json.field("version", report.version);
+  json.field("term", std::to_string(raw(report.term)));
+  json.field("commit_index", std::to_string(raw(report.commit)));
+  json.field("applied_index", std::to_string(raw(report.applied)));
+  json.field("serving", report.is_serving);
+  json.field("uptime_ms", report.uptime_ms);
+  json.field("connections", report.connections);
+  json.field("watches", report.watches);
+  json.field("znodes", report.znodes);
+  json.field("sessions", report.sessions);
+  if (report.flushes) {
+    json.field("flush_p50_us", report.flushes->p50_us);
+    json.field("flush_p99_us", report.flushes->p99_us);
+  } else {
+    json.field("flush_p50_us", nullptr);
+    json.field("flush_p99_us", nullptr);
+  }
+  json.field("slow_disk", report.slow_disk.has_value());
+  write_load(json, report.load);
+  json.end();
+}
+
+void write_member(JsonWriter& json, const Survey& survey, const MemberAnswer& answer, NodeId leader) {
+  constexpr auto statuses = std::to_array<std::string_view>({"up", "down", "not_answering", "older_release"});
+  const std::optional<MemberReport>& report = answer.report.member;
+  json.begin_object();
+  server_field(json, "id", answer.server);
+  json.text_or_null("address",
+                    answer.client_port == 0 ? answer.host : fmt::format("{}:{}", answer.host, answer.client_port));
+  const bool has_console = report && report->console_port != 0 && !answer.host.empty();
+  json.text_or_null("console_url", has_console ? fmt::format("{}://{}:{}/", report->is_https ? "https" : "http",
+                                                             answer.host, report->console_port)
+                                               : "");
+  json.field("voter", answer.is_voter);
+  json.field("status", statuses.at(std::to_underlying(answer.reach)));
+  std::string_view role = answer.server == leader ? "leader" : "";
+  if (role.empty() && answer.reach == Reach::older_release && leader != NodeId{}) {
+    role = answer.is_voter ? "follower" : "observer";
+  }
+  json.text_or_null("role", report ? std::string_view(report->role) : role);
+  const std::string ailment = ailment_of(answer);
+  json.text_or_null("problem", ailment.empty() ? "" : fmt::format("Server {} {}.", raw(answer.server), ailment));
+  json.text_or_null("link_error", answer.trouble);
+  const std::optional<std::uint64_t> lag = lag_of(survey, answer, leader);
+  json.text_or_null("lag", lag ? std::to_string(*lag) : "");
+  if (report) {
+    write_member_report(json, *report);
+  } else {
+    json.key("report").value(nullptr);
+  }
+  json.end();
+}
+
+void write_health(JsonWriter& json, const Survey& survey, const ClusterHealth& health) {
+  survey_fields(json, survey);
+  json.field("state", health.state);
+  json.field("summary", health.summary);
+  server_field(json, "leader", health.leader);
+  json.field("term", std::to_string(raw(health.term)));
+}
+
+// No server has watched a leader change during which all of them were restarted. The outage tells its length, and what
+// the servers recorded before they went down tells its cause.
+void explain_restarts(std::vector<LeaderChange>& changes, const std::vector<ClusterOutage>& outages) {
+  for (std::size_t i = 0; i + 1 < changes.size(); ++i) {
+    LeaderChange& change = changes[i];
+    const auto outage = std::ranges::find(outages, change.term, &ClusterOutage::first_term);
+    if (change.cause != LeaderCause::startup || outage == outages.end()) {
+      continue;
+    }
+    change.previous = changes[i + 1].leader;
+    change.leaderless_ms = outage->length_ms;
+    for (const LeaderChange& vacancy : outage->interrupted) {
+      if (vacancy.previous_term == changes[i + 1].term && vacancy.cause > change.cause) {
+        change.cause = vacancy.cause;
+        change.silence_ms = vacancy.silence_ms;
+      }
+    }
+  }
+}
+
+}  // namespace
+
+ClusterHealth assess_cluster(const Survey& survey) {
+  ClusterHealth health;
+  const QuorumSystem quorums = survey.quorums();
+  std::vector<NodeId> running;
+  std::string ailments;
+  for (const MemberAnswer& answer : survey.members) {
+    if (answer.is_voter && is_reachable(answer)) {
+      running.push_back(answer.server);
+    }
+    health.term = std::max(health.term, answer.report.member ? answer.report.member->term : Term{});
+    if (const std::string ailment = ailment_of(answer); !ailment.empty()) {
+      ailments += fmt::format("Server {} {}. ", raw(answer.server), ailment);
+    }
+  }
+  const std::size_t voters = quorums.voters.size();
+  const std::size_t reachable = running.size();
+  const std::string quorum =
+      survey.groups.empty() ? quorums.quorum_text() : "defined by " + formats::describe_groups(survey.groups);
+  health.leader = confirmed_leader(survey, health.term);
+  const std::optional<LeaderChange> vacancy = health.leader == NodeId{} ? merge_vacancies(survey) : std::nullopt;
+  const std::string loss = vacancy ? " " + explain(*vacancy) : "";
+  if (!quorums.is_quorum(running)) {
+    health.state = "no_quorum";
+    health.summary = fmt::format(
+        "Server {} reaches {} of {} voters, and a quorum is {}. Writes cannot commit until more are back, unless the "
+        "others have a quorum without this server.{}",
+        raw(survey.self), reachable, voters, quorum, loss);
+  } else if (health.leader == NodeId{}) {
+    health.state = "electing";
+    health.summary = "There is no leader, and writes wait until one is elected." + loss;
+  } else {
+    const std::size_t spare = quorums.failures_tolerated(running);
+    health.state = ailments.empty() ? "healthy" : "degraded";
+    health.summary = ailments;
+    if (survey.members.size() == 1) {
+      health.summary += "This server runs alone, so it tolerates no failure.";
+    } else {
+      health.summary += fmt::format("{} of {} voters {} up, so the cluster tolerates {} {}failure{}{}.", reachable,
+                                    voters, voters == 1 ? "is" : "are", spare == 0 ? "no" : std::to_string(spare),
+                                    reachable < voters ? "further " : "", spare > 1 ? "s" : "",
+                                    survey.groups.empty() ? "" : " in the worst case");
+    }
+  }
+  return health;
+}
+
+JsonWriter cluster_json(const Survey& survey) {
+  const ClusterHealth health = assess_cluster(survey);
+  JsonWriter json;
+  write_health(json, survey, health);
+  json.key("members").begin_array();
+  for (const MemberAnswer& answer : survey.members) {
+    write_member(json, survey, answer, health.leader);
+  }
+  return json;
+}
+
+JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
+  JsonWriter json;
+  write_health(json, survey, assess_cluster(survey));
+  std::vector<LeaderChange> changes = merge_leader_changes(survey);
+  std::vector<ClusterOutage> outages = cluster_outages(survey);
+  explain_restarts(changes, outages);
+  outages.resize(std::min(outages.size(), limit));
+  changes.resize(std::min(changes.size(), limit));
+  json.key("changes").begin_array();
+  for (const LeaderChange& change : changes) {
+    json.begin_object();
+    json.field("term", std::to_string(raw(change.term)));
+    server_field(json, "leader", change.leader);
+    server_field(json, "previous_leader", change.previous);
+    time_field(json, "time_ms", change.cause == LeaderCause::unknown ? 0 : change.time_ms);
+    if (change.previous == NodeId{}) {
+      json.field("leaderless_ms", nullptr);
+    } else {
+      json.field("leaderless_ms", change.leaderless_ms);
+    }
+    json.field("cause", name_of(change.cause));
+    json.field("reason", explain(change));
+    json.end();
+  }
+  json.end();
+  json.key("outages").begin_array();
+  for (const ClusterOutage& outage : outages) {
+    json.begin_object();
+    json.field("began_ms", outage.began_ms);
+    time_field(json, "ended_ms", outage.is_over ? outage.began_ms + outage.length_ms : 0);
+    json.field("length_ms", outage.length_ms);
+    json.field("reason", outage.reason);
+    json.end();
+  }
+  return json;
+}
+
+}  // namespace quorate::admin

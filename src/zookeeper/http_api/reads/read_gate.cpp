@@ -1,0 +1,74 @@
+#include "zookeeper/http_api/reads/read_gate.hpp"
+
+#include <optional>
+#include <utility>
+
+#include "support/base/text.hpp"
+#include "zookeeper/http_api/reads/capped_read.hpp"
+#include "zookeeper/tree/common/path.hpp"
+
+namespace quorate::http_api {
+
+ReadPoint ReadPoint::of(MainLoop& loop) {
+  return {.zxid = loop.replica().tree().last_zxid(), .is_stale = loop.is_stale()};
+}
+
+void ReadPoint::write(JsonWriter& json) const {
+  json.field("zxid", hex_id(raw(zxid))).field("stale", is_stale);
+}
+
+bool require_complete_tree(const replica::Replica& replica, const ApiCall& call) {
+  if (!replica.is_complete()) {
+    call.fail(incomplete_tree);
+  }
+  return replica.is_complete();
+}
+
+// Reads with a path and dry runs are charged to the rate caps here. A real change is charged in its own session, like a
+// client's. The cluster routes are never charged, because an operator needs them to see what a cap is doing.
+void ReadGate::admit(const ApiRoute& route, const ApiCall& call, const Handler& handler) {
+  const std::string_view path = call.parameter("path").value_or("/");
+  if (!route.takes("path") || !tree::is_valid_path(path) || (route.is_post && !call.flag("dry_run"))) {
+    at_read_level(handler, call)(call);
+    return;
+  }
+  std::make_shared<CappedRead>(*this, route, call, at_read_level(handler, call), capped_calls_)->start();
+}
+
+Handler ReadGate::at_read_level(const Handler& handler, const ApiCall& call) {
+  const std::string_view level = call.parameter("read_level").value_or("session");
+  if (level == "session") {
+    return handler;
+  }
+  return [this, handler, by_lease = level == "lease"](const ApiCall& paid) {
+    const auto go_on = [this, handler, paid](MainLoop&, bool is_fresh) {
+      if (is_fresh) {
+        host_.post([handler, paid] { handler(paid); });
+      } else {
+        paid.fail(503, "Unavailable", "No leader has confirmed that this server is up to date. Ask another server.");
+      }
+    };
+    on_loop(paid, [by_lease, go_on](MainLoop& loop) { loop.await_fresh(by_lease, go_on); });
+  };
+}
+
+void ReadGate::on_loop(const ApiCall& call, std::move_only_function<void(MainLoop&)> task) {
+  auto checked = [call, task = std::move(task)](MainLoop& loop) mutable {
+    if (require_complete_tree(loop.replica(), call)) {
+      task(loop);
+    }
+  };
+  if (!host_.post_to_loop(std::move(checked))) {
+    call.fail(no_loop);
+  }
+}
+
+void ReadGate::in_slices(const ApiCall& call, std::function<bool(MainLoop&, SliceTimer&, const ReadPoint&)> slice) {
+  scans_.start(call, [call, slice = std::move(slice), point = std::optional<ReadPoint>()](MainLoop& loop,
+                                                                                          SliceTimer& timer) mutable {
+    point = point.value_or(ReadPoint::of(loop));
+    return require_complete_tree(loop.replica(), call) && slice(loop, timer, *point);
+  });
+}
+
+}  // namespace quorate::http_api

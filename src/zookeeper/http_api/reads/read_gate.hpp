@@ -1,0 +1,69 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "zookeeper/http_api/host.hpp"
+#include "zookeeper/http_api/reads/loop_scans.hpp"
+#include "zookeeper/http_api/reads/tree_walk.hpp"
+#include "zookeeper/http_api/routes/api_call.hpp"
+
+namespace quorate::http_api {
+
+class FeedWaiters;
+
+// Where a read stands in the order of changes. It shows everything up to `zxid`. One that takes several slices may also
+// show later changes.
+struct ReadPoint {
+  [[nodiscard]] static ReadPoint of(MainLoop& loop);
+  // Writes the keys of the schema ReadPoint.
+  void write(JsonWriter& json) const;
+
+  Zxid zxid{};
+  bool is_stale = false;
+};
+
+// The one way in which a request reads the tree. It reads this server's own, so that it needs no quorum. A request
+// passes the caps and its read level first, counts in the traffic, and never sees an incomplete tree.
+class ReadGate {
+ public:
+  explicit ReadGate(Host& host) : host_(host), scans_(host) {}
+
+  // Runs `handler` on the HTTP thread once the call may read, or refuses the call.
+  void admit(const ApiRoute& route, const ApiCall& call, const Handler& handler);
+
+  // Any thread may call these two. They answer with status 503 if the main loop cannot take the work, or if its tree is
+  // incomplete.
+  void on_loop(const ApiCall& call, std::move_only_function<void(MainLoop&)> task);
+  // Runs long work in slices. Clients are served between slices, so the tree may change in between.
+  // `slice` returns true to be called again. Its point is that of the first slice.
+  void in_slices(const ApiCall& call, std::function<bool(MainLoop&, SliceTimer&, const ReadPoint&)> slice);
+
+  [[nodiscard]] Host& host() const { return host_; }
+  [[nodiscard]] LoopScans& scans() { return scans_; }
+
+ private:
+  // Wraps `handler` so that it waits for the read barrier that the parameter read_level requests.
+  [[nodiscard]] Handler at_read_level(const Handler& handler, const ApiCall& call);
+
+  Host& host_;
+  LoopScans scans_;
+  std::shared_ptr<void> capped_calls_ = std::make_shared<char>();  // Each call that waits for a rate cap holds a copy.
+};
+
+// Returns true if the tree is complete and may be shown. Otherwise it refuses the call. Every task on the main
+// loop must check again, because a server can set its data aside while the process keeps running.
+[[nodiscard]] bool require_complete_tree(const replica::Replica& replica, const ApiCall& call);
+
+// ---- The routes that only read, each group in a file of its own.
+
+// GET access and access/check.
+void add_access_routes(Handlers& routes, ReadGate& gate);
+// GET znode, children and search.
+void add_znode_reads(Handlers& routes, ReadGate& gate);
+// GET locks.
+void add_lock_listing(Handlers& routes, ReadGate& gate);
+// GET changes.
+void add_feed_route(Handlers& routes, ReadGate& gate, FeedWaiters& waiters);
+
+}  // namespace quorate::http_api

@@ -1,0 +1,96 @@
+#include "zookeeper/http_api/routes/json_fault.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "support/base/excerpt.hpp"
+#include "support/base/text.hpp"
+#include "support/base/text_encoding.hpp"
+#include "support/base/utf8.hpp"
+
+namespace quorate::http_api {
+namespace {
+
+// Accepts every value, and records the parser's error.
+class SyntaxChecker final : public nlohmann::json::json_sax_t {
+ public:
+  std::size_t bytes_read = 0;  // This includes the byte at which the error was found.
+  std::string reason;
+
+  bool null() override { return true; }
+  bool boolean(bool /*value*/) override { return true; }
+  bool number_integer(std::int64_t /*value*/) override { return true; }
+  bool number_unsigned(std::uint64_t /*value*/) override { return true; }
+  bool number_float(double /*value*/, const std::string& /*text*/) override { return true; }
+  bool string(std::string& /*value*/) override { return true; }
+  bool binary(binary_t& /*value*/) override { return true; }
+  bool start_object(std::size_t /*size*/) override { return true; }
+  bool key(std::string& /*name*/) override { return true; }
+  bool end_object() override { return true; }
+  bool start_array(std::size_t /*size*/) override { return true; }
+  bool end_array() override { return true; }
+
+  // The library's text is "[ID] PLACE - REASON; last read: 'TOKEN'". The token is left out, because it may be a
+  // password.
+  bool parse_error(std::size_t at, const std::string& /*token*/, const nlohmann::json::exception& error) override {
+    std::string_view text = error.what();
+    text = text.substr(0, text.find("; last read"));
+    const std::size_t dash = text.find(" - ");
+    bytes_read = at;
+    reason = excerpt(text.substr(dash == std::string_view::npos ? text.find(' ') + 1 : dash + 3), 120);
+    return false;
+  }
+};
+
+// Returns the name of the encoding if the first bytes show that it is not UTF-8. JSON begins with an ASCII character,
+// so the zero bytes tell even without a byte order mark.
+std::string_view foreign_encoding(std::string_view body) {
+  using namespace std::string_view_literals;
+  if (body.starts_with("\x1f\x8b")) {
+    return "compressed with gzip";
+  }
+  if (body.starts_with("\0\0"sv) || (body.size() >= 4 && body.substr(2, 2) == "\0\0"sv)) {
+    return "encoded as UTF-32";
+  }
+  const bool has_mark = body.starts_with("\xff\xfe") || body.starts_with("\xfe\xff");
+  return has_mark || body.substr(0, 2).contains('\0') ? "encoded as UTF-16" : "";
+}
+
+// Describes the place that follows `before`. Columns count characters, as editors do.
+std::string place_after(std::string_view before) {
+  if (before.starts_with(byte_order_mark)) {
+    before.remove_prefix(byte_order_mark.size());
+  }
+  const std::string_view line = before.substr(before.rfind('\n') + 1);
+  const auto begins_character = [](char each) { return (static_cast<unsigned char>(each) & 0xC0U) != 0x80U; };
+  return fmt::format("line {}, column {}", std::ranges::count(before, '\n') + 1,
+                     std::ranges::count_if(line, begins_character) + 1);
+}
+
+}  // namespace
+
+std::string json_fault(std::string_view body) {
+  if (const std::string_view encoding = foreign_encoding(body); !encoding.empty()) {
+    return fmt::format("The body is {}. Send it as plain UTF-8.", encoding);
+  }
+  for (std::size_t at = 0; at < body.size();) {
+    const std::size_t bytes = character_bytes(body.substr(at));
+    if (bytes == 0) {
+      return fmt::format(
+          "The body is not UTF-8: it has the byte 0x{:02X} at {}. Convert it from its encoding, such as Latin-1.",
+          static_cast<unsigned char>(body[at]), place_after(body.substr(0, at)));
+    }
+    at += bytes;
+  }
+  SyntaxChecker checker;
+  if (trimmed(body).empty() || nlohmann::json::sax_parse(body, &checker)) {
+    return "";
+  }
+  return fmt::format("The body is not valid JSON at {}: {}.", place_after(body.substr(0, checker.bytes_read - 1)),
+                     checker.reason);
+}
+
+}  // namespace quorate::http_api

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace quorate::http_api {
+
+// The callers that may use a route of the admin port. Every route declares its level.
+enum class Access : std::uint8_t {
+  anyone,      // No login is needed. The route must show no znode path or data.
+  clients,     // Callers that the client port would serve. The route must show no znode path or data.
+  znodes,      // The route shows or changes znodes. If remote clients need a login, every caller needs one.
+  super_user,  // An admin command that changes the server or copies its data.
+};
+
+// Why the admin port does not serve a request. The API and the commands each put it into their own JSON.
+struct HttpRefusal {
+  int status = 0;
+  std::string_view code;  // A machine-readable code, such as "LoginRequired".
+  std::string message;
+};
+
+inline const HttpRefusal no_loop{503, "Unavailable", "This server is starting, stopping or stalled."};
+inline const HttpRefusal incomplete_tree{
+    503, "Unavailable", "This server's data is incomplete until it has caught up. Ask another server."};
+
+}  // namespace quorate::http_api

@@ -1,0 +1,133 @@
+#include "zookeeper/http_api/sessions/direct_calls.hpp"
+
+#include <vector>
+
+namespace quorate::http_api {
+
+void DirectCalls::add(const std::shared_ptr<GatewayCall>& call) {
+  const std::int64_t session = call->token().value_or(SessionToken()).id;
+  for (auto each = entries_.lower_bound({session, 0}); each != entries_.end() && each->first.first == session; ++each) {
+    supersede(*call, *each->second.call);
+  }
+  const Key key{session, ++last_serial_};
+  begin_asking(key, entries_.emplace(key, Entry{.call = call}).first->second);
+  keep_ticking();
+}
+
+void DirectCalls::begin_asking(Key key, Entry& entry) {
+  entry.place.reset();
+  entry.answer_by = after_ms(host_.now(), leaderless_ms_max(entry.call->token().value_or(SessionToken())));
+  ask(key, entry);
+}
+
+void DirectCalls::ask(Key key, Entry& entry) {
+  const GatewayCall& call = *entry.call;
+  SessionQuery query{.token = call.token().value_or(SessionToken()),
+                     .caller = call.request().caller(),
+                     .lock = std::string(call.exclusive_key()),
+                     .names_holder = host_.now() >= call.wait_end()};
+  entry.is_asking = host_.post_to_loop([this, key, asked = std::move(query)](MainLoop& loop) {
+    find_session_status(loop, host_, asked, [this, key](SessionStatus found) {
+      host_.post([this, key, standing = std::move(found)] { on_standing(key, standing); });
+    });
+  });
+  if (!entry.is_asking) {
+    entry.call->give_up();
+  }
+}
+
+void DirectCalls::on_standing(Key key, const SessionStatus& standing) {
+  const auto found = entries_.find(key);
+  if (found == entries_.end() || found->second.call->is_answered()) {
+    return;
+  }
+  const std::shared_ptr<GatewayCall> call = found->second.call;
+  found->second.is_asking = false;
+  if (standing.state == SessionStatus::State::unknown) {
+    return;  // The next tick asks again.
+  }
+  if (standing.state == SessionStatus::State::cut_off) {
+    call->give_up();
+  } else if (standing.state == SessionStatus::State::ended) {
+    call->on_session_ended();
+  } else if (call->take_standing(standing) == GatewayCall::Next::use_link) {
+    use_link_(call);
+  } else if (!call->is_answered()) {
+    found->second.place = std::make_shared<Place>(Place{.owner = key, .key = standing.key});
+    return;
+  }
+  entries_.erase(found);
+}
+
+void DirectCalls::keep_ticking() {
+  constexpr std::int64_t tick_ms = 20;
+  if (!entries_.empty() && !std::exchange(is_ticking_, true)) {
+    host_.after(tick_ms, [this] {
+      is_ticking_ = false;
+      tick();
+      keep_ticking();
+    });
+  }
+}
+
+// A waiting request keeps its session alive, so it must end soon after its caller is gone.
+void DirectCalls::tick() {
+  const MonoTime now = host_.now();
+  for (auto& [key, entry] : entries_) {
+    GatewayCall& call = *entry.call;
+    if (call.is_answered()) {
+      continue;
+    }
+    if (entry.place ? call.request().has_hung_up() : now >= entry.answer_by) {
+      call.give_up();
+    } else if (entry.place && now >= call.wait_end()) {
+      begin_asking(key, entry);
+    } else if (!entry.place && !entry.is_asking) {
+      ask(key, entry);
+    }
+  }
+  std::erase_if(entries_, [](const auto& each) { return each.second.call->is_answered(); });
+  if (poll_.expired()) {
+    poll();
+  }
+}
+
+// One task keeps all waiting sessions alive, and finds those that must ask again.
+void DirectCalls::poll() {
+  const auto places = std::make_shared<std::vector<std::shared_ptr<Place>>>();
+  for (const auto& [key, entry] : entries_) {
+    if (entry.place) {
+      places->push_back(entry.place);
+    }
+  }
+  if (places->empty()) {
+    return;
+  }
+  poll_ = places;
+  const auto wake = [this, places] {
+    for (const std::shared_ptr<Place>& place : *places) {
+      if (const auto found = entries_.find(place->owner); found != entries_.end() && found->second.place == place) {
+        begin_asking(found->first, found->second);
+      }
+    }
+  };
+  const bool is_posted = host_.post_to_loop([this, places, wake](MainLoop& loop) {
+    const tree::Tree& tree = loop.replica().tree();
+    const bool is_current = loop.replica().is_complete() && !loop.is_stale();
+    std::erase_if(*places, [&, now = host_.now()](const std::shared_ptr<Place>& place) {
+      const tree::Session* const session = tree.sessions().find(SessionId{place->owner.first});
+      if (!is_current || session == nullptr || session->is_revoked()) {
+        return false;
+      }
+      loop.replica().touch(session->id, now);
+      return std::exchange(place->checked_at, tree.last_zxid()) == tree.last_zxid() ||
+             is_still_waiting(tree, place->key);
+    });
+    host_.post(wake);
+  });
+  if (!is_posted) {
+    wake();
+  }
+}
+
+}  // namespace quorate::http_api

@@ -1,0 +1,253 @@
+#include "zookeeper/http_api/sessions/lock_calls.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "support/base/text.hpp"
+#include "zookeeper/tree/common/path.hpp"
+
+namespace quorate::http_api {
+
+namespace {
+
+using client::recipes::Blocking;
+using LockTicket = std::shared_ptr<client::recipes::Ticket>;
+
+// Returns a ticket that leaves its znodes in place when it is destroyed.
+LockTicket lasting_ticket(client::Session& session, std::string_view path, std::string_view identifier) {
+  using client::recipes::Ticket;
+  return {new Ticket(session, std::string(path), client::recipes::LockKind::mutex, std::string(identifier), {}),
+          [](Ticket* ticket) {
+            ticket->detach();
+            delete ticket;
+          }};
+}
+
+// A withdrawal goes on in the session's background, so `done` is dropped if the ticket is gone by then.
+void withdraw_ticket(const LockTicket& ticket, zk::Callback<void> done) {
+  ticket->withdraw([alive = std::weak_ptr(ticket), done = std::move(done)](const zk::Result<void>& result) mutable {
+    if (!alive.expired()) {
+      done(result);
+    }
+  });
+}
+
+JsonWriter kept_place(const std::string& key) {
+  JsonWriter json;
+  if (!key.empty()) {
+    json.field("key", key);
+  }
+  return json;
+}
+
+}  // namespace
+
+// Only a link grants a lock, because its resume keeps an earlier request's withdrawal from taking effect afterwards.
+GatewayCall::Next AcquireCall::take_standing(const SessionStatus& standing) {
+  acl_ = request().parameter("acl") == "parent" ? standing.acl : chosen_acl(request());
+  has_had_place_ = has_had_place_ || !standing.key.empty();
+  is_queue_long_ = standing.is_queue_long;
+  lacks_grant_ = standing.lacks_grant;
+  if (standing.state != SessionStatus::State::waiting || (has_joined_ && request().integer("wait_ms") == 0)) {
+    return Next::use_link;
+  }
+  if (standing.holder.empty()) {
+    (void)take_slot(standing.key);
+  } else {
+    refuse_as_held(standing.holder, standing.key);
+  }
+  return Next::stay;
+}
+
+bool AcquireCall::take_slot(const std::string& key) {
+  if (FeedWaiters::Token slot = has_slot_ ? admission_ : waiters_.take_place()) {
+    admission_ = std::move(slot);
+    has_slot_ = true;
+  } else {
+    fail({503, "Busy",
+          "Too many requests are waiting at this server. The session keeps its place in the queue, so ask again later, "
+          "or ask another server."},
+         kept_place(key));
+  }
+  return has_slot_;
+}
+
+void AcquireCall::refuse_as_held(std::string_view holder, const std::string& key) {
+  const std::string_view advice =
+      key.empty() ? "" : " This session keeps its place in the queue: repeat the request, or release the key.";
+  fail({409, "Locked", fmt::format("{} is held by {}.{}", subject().path, holder, advice)}, kept_place(key));
+}
+
+void AcquireCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+  scope_ = std::make_unique<client::Scope>(session);
+  ticket_ = lasting_ticket(
+      session, subject().path,
+      request().parameter("identifier").value_or(request().caller().user() + "@" + request().caller().ip));
+  if (is_queue_long_) {
+    ticket_->expect_long_queue();
+  }
+  ticket_->adopt([this](const zk::Result<bool>& has_place) {
+    if (has_place) {
+      on_adopted(*has_place);
+    } else {
+      refuse(has_place.error());
+    }
+  });
+}
+
+void AcquireCall::stop() {
+  has_had_place_ = has_had_place_ || (ticket_ && !ticket_->paths().empty());
+  tenure_.reset();
+  ticket_.reset();
+  scope_.reset();
+}
+
+// A request whose caller has given up, or whose place was released, must not join. Nobody would release that place.
+void AcquireCall::on_adopted(bool has_place) {
+  const auto done = [this](const zk::Result<bool>& is_first) { on_turn(is_first); };
+  if (has_place) {
+    ticket_->await_turn(Blocking::no, done);
+  } else if (has_had_place_) {
+    refuse({.code = zk::Code::no_node});
+  } else if (request().has_hung_up()) {
+    give_up();
+  } else if (!acl_) {
+    refuse(acl_.error());
+  } else {
+    has_joined_ = true;
+    ticket_->use_acl(*acl_);
+    ticket_->join(Blocking::no, done);
+  }
+}
+
+void AcquireCall::on_turn(const zk::Result<bool>& is_first) {
+  if (!is_first) {
+    refuse(is_first.error());
+    return;
+  }
+  if (*is_first) {
+    grant();
+    return;
+  }
+  if (request().integer("wait_ms") > 0) {
+    if (take_slot(key())) {
+      ticket_->await_turn(Blocking::yes, [this](const zk::Result<bool>& next) { on_turn(next); });
+      check_wait();
+    }
+  } else if (has_joined_) {
+    withdraw_ticket(ticket_, on_success([this] { report_holder(); }));
+  } else {
+    report_holder();
+  }
+}
+
+// A waiting request keeps its session alive, so it must end soon after its caller is gone.
+void AcquireCall::check_wait() {
+  constexpr std::int64_t hangup_check_ms = 250;
+  const MonoTime now = scope_->session().now();
+  const MonoTime end = wait_end();
+  if (request().has_hung_up()) {
+    give_up();
+  } else if (now >= end) {
+    report_holder();
+  } else {
+    scope_->at(std::min(end, after_ms(now, hangup_check_ms)), [this] { check_wait(); });
+  }
+}
+
+void AcquireCall::grant() {
+  scope_->reset();
+  tenure_ = std::make_unique<client::recipes::Tenure>(scope_->session(), client::recipes::HoldEvents{});
+  tenure_->begin(ticket_->paths(), ticket_->session_id(), [this](const zk::Result<client::recipes::Hold>& hold) {
+    if (!hold) {
+      refuse(hold.error());
+      return;
+    }
+    JsonWriter json;
+    json.field("key", hold->path).field("fence", hex_id(hold->fence));
+    write_lease(json, scope_->session().id(), scope_->session().timeout(), hold->deadline.end_at);
+    reply(json);
+  });
+}
+
+// Only the first znode is read, because a thousand waiters may time out together.
+void AcquireCall::report_holder() {
+  if (is_queue_long_) {
+    refuse_as_held("another client", key());
+    return;
+  }
+  const auto answer = [this](const zk::Result<zk::Data>& holder) {
+    refuse_as_held(holder ? holder_text(holder->bytes, holder->stat.ephemeral_owner) : "another client", key());
+  };
+  const auto read_first = [this, answer](const zk::Children& listed) {
+    if (const auto line = client::recipes::parse_line(listed.names); line.empty()) {
+      answer(zk::error(zk::Code::no_node, ""));
+    } else {
+      scope_->get(child_path(subject().path, line.front().name), answer);
+    }
+  };
+  scope_->children(subject().path, on_success(read_first));
+}
+
+// If the key is gone or its number is too high, the place's other znodes are deleted, so that they block nobody. After
+// any other error the place stays, because an earlier request may have been told that it holds the lock.
+void AcquireCall::refuse(const zk::Error& error) {
+  if (error.code == zk::Code::no_auth) {
+    HttpRefusal refusal = refusal_of(error);
+    if (lacks_grant_) {
+      refusal.message += " This login needs a grant to write there, which an operator gives with quorate access grant.";
+    } else if (request().parameter("acl") == "parent") {
+      refusal.message +=
+          R"( The znodes of a lock get the ACL of their parent. To open a new lock to anyone, pass "acl": "open".)";
+    }
+    fail(refusal);
+    return;
+  }
+  if (error.code != zk::Code::no_node && error.code != zk::Code::limit_reached) {
+    fail_for(error);
+    return;
+  }
+  scope_->reset();
+  withdraw_ticket(ticket_, [this, error](const zk::Result<void>&) {
+    if (error.code == zk::Code::no_node) {
+      fail({409, "Withdrawn",
+            "The session's place in the queue was released or deleted. A new request joins at the end."});
+    } else {
+      fail_for(error);
+    }
+  });
+}
+
+void ReleaseCall::start(client::Session& session, const std::function<void()>& /*wake*/) {
+  scope_ = std::make_unique<client::Scope>(session);
+  look(/*is_current=*/false);
+}
+
+// The session may have taken its place at another server, and this one may not have applied that yet. So a key counts
+// as gone only after a sync (W-302).
+void ReleaseCall::look(bool is_current) {
+  ticket_ = lasting_ticket(scope_->session(), tree::parent_of(subject().path), "");
+  ticket_->adopt(on_success([this, is_current](bool has_place) {
+    if (has_place && ticket_->paths().front() == subject().path) {
+      has_found_ = true;
+      withdraw_ticket(ticket_, on_success([this] { answer(); }));
+    } else if (is_current) {
+      answer();
+    } else {
+      scope_->sync("/", on_success([this] { look(/*is_current=*/true); }));
+    }
+  }));
+}
+
+void ReleaseCall::stop() {
+  ticket_.reset();
+  scope_.reset();
+}
+
+void ReleaseCall::answer() {
+  JsonWriter json;
+  reply(json.field("released", has_found_));
+}
+
+}  // namespace quorate::http_api

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+
+#include "zookeeper/http_api/sessions/gateway_call.hpp"
+
+namespace quorate::http_api {
+
+// Carries out session/open and session/keepalive. The lease is that of the client library's lock holders (W-202).
+class LeaseCall final : public GatewayCall {
+ public:
+  using GatewayCall::GatewayCall;
+
+  void start(client::Session& session, const std::function<void()>& wake) override;
+  void stop() override { scope_.reset(); }
+  [[nodiscard]] bool may_skip_link() const override { return request().parameter("session").has_value(); }
+  [[nodiscard]] Next take_standing(const SessionStatus& standing) override;
+
+ private:
+  std::optional<client::Scope> scope_;
+};
+
+// Carries out session/close. The close ends the link, and the call succeeds when the next link finds the session gone.
+class CloseCall final : public GatewayCall {
+ public:
+  using GatewayCall::GatewayCall;
+
+  void start(client::Session& session, const std::function<void()>& wake) override;
+  void stop() override {}
+  void on_session_ended() override;
+
+ private:
+  std::int64_t closed_id_ = 0;
+};
+
+}  // namespace quorate::http_api

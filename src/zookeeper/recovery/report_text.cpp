@@ -1,0 +1,118 @@
+#include "zookeeper/recovery/report_text.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "support/base/text.hpp"
+
+namespace quorate::recovery {
+
+namespace {
+
+constexpr auto state_names = std::to_array<std::string_view>({"not_seen", "stopped", "loading", "waiting", "serving"});
+constexpr auto directory_names =
+    std::to_array<std::string_view>({"unknown", "empty", "unfinished", "restored", "own", "copy"});
+constexpr auto damage_names = std::to_array<std::string_view>({"none", "log", "unusable", "diverged", "old_log"});
+
+// JSON keeps the name `copy`, but in texts that word means only a copied directory of the same server.
+std::string_view directory_word(ServerReport::Directory directory) {
+  return directory == ServerReport::Directory::copy ? "foreign" : directory_names.at(std::to_underlying(directory));
+}
+
+std::vector<std::string> voters_of(const ServerReport& row) {
+  std::vector<std::string> ids;
+  for (const formats::LoggedVoter& voter :
+       row.voter_sets.empty() ? std::vector<formats::LoggedVoter>() : row.voter_sets.front().members) {
+    ids.push_back(std::to_string(raw(voter.id)));
+  }
+  return ids;
+}
+
+std::string zxid_text(std::uint64_t zxid) {
+  return zxid == 0 ? "" : fmt::format("0x{:x}", zxid);
+}
+
+std::string notes_of(const ServerReport& row, const ServerReports& rows) {
+  constexpr auto damage_notes = std::to_array<std::string_view>(
+      {"", "damaged log", "cannot start with this damage", "diverged from the leader", "dataLogDir holds an old log"});
+  std::string notes;
+  const auto note = [&notes](bool applies, std::string_view text) {
+    if (applies) {
+      append_item(notes, text, "; ");
+    }
+  };
+  note(!row.is_voter, "observer");
+  note(row.directory == ServerReport::Directory::empty && !row.aside, "its volume may not be mounted");
+  note(row.directory == ServerReport::Directory::unfinished, "a restore was interrupted");
+  note(row.directory == ServerReport::Directory::copy, fmt::format("written by server {}", raw(row.owner)));
+  note(row.directory == ServerReport::Directory::own && row.is_file_copy, "copied directory");
+  note(is_outdated_directory(row, rows), "outdated: it has a newer directory below a mount or at another path");
+  note(row.damage != ServerReport::Damage::none, damage_notes.at(std::to_underlying(row.damage)));
+  note(row.lost_through > row.end.index, fmt::format("it had entries up to {}", raw(row.lost_through)));
+  note(row.acceptance == ServerReport::Acceptance::pending, "an acceptance of the loss is pending");
+  const Index aside = row.aside.value_or(DataEnd{}).index;
+  note(row.aside.has_value(), aside == Index{} ? "has damaged/" : fmt::format("damaged/ ends at entry {}", raw(aside)));
+  note(row.abort.count > 0,
+       fmt::format("aborted {} at entry {}",
+                   row.abort.is_repeated() ? fmt::format("{} times", row.abort.count) : "once", raw(row.abort.entry)));
+  note(!row.obstacle.empty(), "see below");
+  return notes;
+}
+
+}  // namespace
+
+std::string describe_time(WallTime time) {
+  const std::time_t seconds = raw(time) / 1000;
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02} UTC", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+}
+
+std::string describe_end(const DataEnd& end) {
+  const std::string time =
+      end.time_ms == 0 ? "" : ", " + describe_time(WallTime{static_cast<std::int64_t>(end.time_ms)});
+  return fmt::format("entry {} (zxid 0x{:x}{})", raw(end.index), end.zxid, time);
+}
+
+std::vector<std::vector<std::string>> table_of(const ServerReports& rows) {
+  std::vector<std::vector<std::string>> table{
+      {"SERVER", "STATE", "DIRECTORY", "CLUSTER", "VOTERS", "TERM", "ENTRY", "ZXID", "JOURNAL", "NOTES"}};
+  const auto number = [](std::uint64_t value) { return value == 0 ? "" : std::to_string(value); };
+  for (const ServerReport& row : rows) {
+    const bool is_seen = row.state != ServerReport::State::not_seen;
+    table.push_back({std::to_string(raw(row.server)),
+                     std::string(is_seen ? state_names.at(std::to_underlying(row.state)) : "not seen"),
+                     std::string(is_seen ? directory_word(row.directory) : ""),
+                     row.end.cluster == 0 ? "" : hex_digits(row.end.cluster).substr(0, 8),
+                     fmt::format("{}", fmt::join(voters_of(row), ",")), number(raw(row.end.term)),
+                     number(raw(row.end.index)), zxid_text(row.end.zxid), zxid_text(row.journal.last_zxid),
+                     notes_of(row, rows)});
+  }
+  return table;
+}
+
+void write_rows(JsonWriter& json, const ServerReports& rows) {
+  json.key("rows").begin_array();
+  for (const ServerReport& row : rows) {
+    json.begin_object();
+    json.field("server", std::to_string(raw(row.server))).field("host", row.host).field("voter", row.is_voter);
+    json.field("state", state_names.at(std::to_underlying(row.state)));
+    json.field("directory", directory_names.at(std::to_underlying(row.directory)));
+    json.text_or_null("cluster", row.end.cluster == 0 ? "" : hex_digits(row.end.cluster));
+    json.field("voters", voters_of(row));
+    json.field("term", std::to_string(raw(row.end.term))).field("entry", std::to_string(raw(row.end.index)));
+    json.text_or_null("zxid", zxid_text(row.end.zxid));
+    json.field("damage", damage_names.at(std::to_underlying(row.damage)));
+    json.text_or_null("journal_zxid", zxid_text(row.journal.last_zxid));
+    json.field("has_set_aside", row.aside.has_value());
+    json.field("acceptance_pending", row.acceptance == ServerReport::Acceptance::pending);
+    json.field("notes", notes_of(row, rows)).field("encoded", bytes_to_hex(formats::encode_row(row))).end();
+  }
+  json.end();
+}
+
+}  // namespace quorate::recovery

@@ -1,0 +1,183 @@
+#include "zookeeper/recovery/rule_log.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "zookeeper/journal/journal.hpp"
+#include "zookeeper/recovery/journal_rules.hpp"
+#include "zookeeper/recovery/saved_state.hpp"
+#include "zookeeper/tree/access/access_table.hpp"
+#include "zookeeper/tree/common/change_sink.hpp"
+#include "zookeeper/wire/disk/content_format.hpp"
+#include "zookeeper/wire/entry/command.hpp"
+#include "zookeeper/wire/zookeeper/access_requests.hpp"
+
+namespace quorate::recovery {
+namespace {
+
+// Collects the changes of rules while a log is replayed. A request that the server has refused changes none.
+class RuleCollector final : public tree::ChangeSink {
+ public:
+  [[nodiscard]] std::vector<formats::RuleStep> take() { return std::move(steps_); }
+
+  void begin_entry(Zxid zxid, WallTime /*time*/) override { zxid_ = static_cast<std::uint64_t>(raw(zxid)); }
+  void add_rule(const tree::AccessChange& step) override {
+    steps_.push_back({.zxid = zxid_, .change = wire::encode_access_change(step)});
+  }
+  void set_author(const tree::ChangeAuthor& /*author*/) override {}
+  void add(const tree::ZnodeChange& /*change*/) override {}
+  void drop_changes() override {}
+  void end_entry() override {}
+  void separate_later_entries() override {}
+  void defer_changes() override {}
+  void add_deferred(const tree::ZnodeChange& /*change*/) override {}
+  void end_deferred() override {}
+  void skip_to(Zxid /*zxid*/, WallTime /*time*/) override {}
+
+ private:
+  std::uint64_t zxid_ = 0;
+  std::vector<formats::RuleStep> steps_;
+};
+
+bool requests_rule_change(const raft::Entry& entry) {
+  std::vector<tree::Identity> scratch;
+  const auto command =
+      entry.kind == raft::EntryKind::command ? wire::decode_command(entry.command.view(), scratch) : wire::Command{};
+  return command && command->kind == wire::CommandKind::client_request &&
+         command->opcode == wire::Opcode::change_access;
+}
+
+// Returns the range of the entries after the snapshot, with the changes that `known` may lack.
+formats::RuleLog read_logged_rules(const Environment& environment, storage::DataDirectory& directory,
+                                   const formats::RuleLog& known) {
+  Result<storage::Recovery> recovery = storage::recover(directory, {}, environment.executor);
+  if (!recovery) {
+    return {};
+  }
+  const auto base = static_cast<std::uint64_t>(raw(recovery->header ? recovery->header->zxid_base : Zxid{}));
+  const raft::Recovered& log = recovery->log.recovered;
+  formats::RuleLog found{.after = base + raw(log.snapshot.index)};
+  found.through = found.after + log.entries.size();
+  const auto is_news = [&](const raft::Entry& entry) {
+    const std::uint64_t zxid = base + raw(entry.index);
+    return (zxid <= known.after || zxid > known.through) && requests_rule_change(entry);
+  };
+  if (std::ranges::none_of(log.entries, is_news)) {
+    return found;
+  }
+  *recovery = {};
+  tree::Tree tree = tree::Tree::for_loading();
+  Result<storage::Inspection> inspection = load_directory(environment, directory, tree);
+  if (!inspection) {
+    return {};
+  }
+  RuleCollector collector;
+  const replica::Survivor replay(state_of_directory(directory, inspection->recovery, std::move(tree)).restored, Prng(0),
+                                 &collector);
+  found.steps = collector.take();
+  return found;
+}
+
+std::size_t bytes_of_steps(const std::vector<formats::RuleStep>& steps) {
+  constexpr std::size_t overhead_bytes = 12;
+  std::size_t bytes = 0;
+  for (const formats::RuleStep& step : steps) {
+    bytes += step.change.size() + overhead_bytes;
+  }
+  return bytes;
+}
+
+std::string words_of(const std::vector<formats::RuleStep>& steps) {
+  return describe(wire::decode_access_change(steps.front().change).value_or(tree::AccessChange{}));
+}
+
+std::map<std::uint64_t, std::vector<formats::RuleStep>> steps_by_entry(const formats::RuleLog& log) {
+  std::map<std::uint64_t, std::vector<formats::RuleStep>> entries;
+  for (const formats::RuleStep& step : log.steps) {
+    entries[step.zxid].push_back(step);
+  }
+  return entries;
+}
+
+}  // namespace
+
+formats::RuleLog rule_log_of(const history::RuleChanges& found, std::uint64_t through) {
+  formats::RuleLog log{.after = found.unknown.empty() ? 0 : static_cast<std::uint64_t>(found.unknown.back().through),
+                       .through = through};
+  for (const zk::Change& change : found.changes) {
+    log.steps.push_back({.zxid = static_cast<std::uint64_t>(change.position.zxid),
+                         .change = wire::encode_access_change(history::rule_change_of(change))});
+  }
+  return log;
+}
+
+formats::RuleLog read_journal_rules(storage::Disk& disk, const std::string& folder, paxos::ClusterId cluster) {
+  journal::Journal journal(disk, {.directory = folder, .cluster_high = cluster.high, .cluster_low = cluster.low});
+  (void)journal.load_index(0);
+  const history::Range all{.through = journal.end().value_or(wire::JournalSpan{}).last};
+  return rule_log_of(read_rules(journal, all).value_or(history::RuleChanges{.unknown = {all}}),
+                     static_cast<std::uint64_t>(all.through));
+}
+
+formats::RuleLog read_journal_rules(storage::Disk& disk, const storage::Paths& paths) {
+  storage::DataDirectory directory(wire::content_format, disk, paths);
+  if (!directory.read_or_infer_identity(NodeId{}).value_or(false)) {
+    return {};
+  }
+  const storage::Identity& identity = directory.identity();
+  return read_journal_rules(disk, paths.data + "/history",
+                            {.high = identity.cluster_high, .low = identity.cluster_low});
+}
+
+formats::RuleLog read_rules_of(const Environment& environment, const formats::ServerReport& row) {
+  const storage::Paths paths{.data = row.data_path, .log = row.log_path};
+  formats::RuleLog rules = read_journal_rules(environment.disk, paths);
+  storage::DataDirectory directory(wire::content_format, environment.disk, paths);
+  if (row.is_running()) {
+    // Its journal follows within a second, unless it keeps none.
+    rules.through = rules.through == 0 ? 0 : std::max(rules.through, row.end.zxid);
+  } else if (row.abort.count == 0 && !row.is_restored() && directory.read_or_infer_identity(NodeId{}).value_or(false)) {
+    merge_rules(rules, read_logged_rules(environment, directory, rules));
+  }
+  fit_into_row(rules);
+  return rules;
+}
+
+void merge_rules(formats::RuleLog& log, const formats::RuleLog& more) {
+  auto entries = steps_by_entry(log);
+  for (auto& [zxid, steps] : steps_by_entry(more)) {
+    // Two histories may use one zxid. Within one, the longer form is more exact, because it has the passwords' hashes.
+    if (std::vector<formats::RuleStep>& known = entries[zxid]; known.empty() || words_of(known) != words_of(steps)) {
+      known.insert(known.end(), steps.begin(), steps.end());
+    } else if (bytes_of_steps(steps) > bytes_of_steps(known)) {
+      known = std::move(steps);
+    }
+  }
+  log.steps.clear();
+  for (auto& [zxid, steps] : entries) {
+    std::ranges::move(steps, std::back_inserter(log.steps));
+  }
+  if (more.after <= log.through && log.after <= more.through) {
+    log.after = std::min(log.after, more.after);
+  } else if (more.through > log.through) {
+    log.after = more.after;
+  }
+  log.through = std::max(log.through, more.through);
+}
+
+void fit_into_row(formats::RuleLog& log) {
+  constexpr std::size_t bytes_max = 16U << 10;
+  std::size_t bytes = bytes_of_steps(log.steps);
+  std::uint64_t dropped = 0;
+  for (auto step = log.steps.begin(); bytes > bytes_max; ++step) {
+    bytes -= bytes_of_steps({*step});
+    dropped = step->zxid;
+  }
+  std::erase_if(log.steps, [dropped](const formats::RuleStep& step) { return step.zxid <= dropped; });
+  log.after = std::max(log.after, dropped);
+}
+
+}  // namespace quorate::recovery

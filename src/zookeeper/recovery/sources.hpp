@@ -1,0 +1,57 @@
+#pragma once
+
+// Compares the data that the rows show: which servers share one history, and which source has the most of it.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "replicated_log/formats/peer/server_report.hpp"
+#include "replicated_log/host/common/history_comparison.hpp"
+
+namespace quorate::recovery {
+
+using formats::DataEnd;
+using formats::ServerReport;
+using formats::ServerReports;
+using host::covers;
+
+// Data from which a cluster can go on.
+struct Source {
+  enum class Kind : std::uint8_t { directory, aside, backup };
+
+  Kind kind{};
+  NodeId server{};           // The server that holds the data or the journal. It is not set for a backup alone.
+  bool has_journal = false;  // That server's journal adds later writes.
+  DataEnd end{};
+};
+
+// Servers whose data has one history. Two sides may each have writes that the other lacks.
+struct Side {
+  std::vector<NodeId> servers;
+  NodeId best{};  // The one with the most up-to-date log.
+  DataEnd end{};
+  std::optional<DataEnd> origin{};  // The data from which this side's cluster was started, if that is known.
+  bool is_serving = false;
+  bool is_set_back = false;  // See is_set_back_on_purpose().
+};
+
+// Returns the sides, with the one that is most worth keeping first. Data from which another side was started, and which
+// has nothing more, is no side.
+[[nodiscard]] std::vector<Side> find_sides(const ServerReports& rows);
+
+// Returns the source with the most writes among the directories of `side`, their journals, the data that is set aside,
+// and the backup. Data that has forked from the side does not count. If there is no side, data of any cluster counts.
+[[nodiscard]] std::optional<Source> find_best_source(const ServerReports& rows, const Side* side,
+                                                     const std::optional<DataEnd>& backup);
+
+// Whether the row holds a restore to a point in time, or one that has replaced newer data of the same cluster.
+[[nodiscard]] bool is_set_back_on_purpose(const ServerReport& row);
+
+// Whether a later log shows that the server has run on another data directory than the one in its row.
+[[nodiscard]] bool is_outdated_directory(const ServerReport& row, const ServerReports& rows);
+
+[[nodiscard]] const ServerReport& row_at(const ServerReports& rows, NodeId server);
+[[nodiscard]] bool has_id(const std::vector<NodeId>& ids, NodeId id);
+
+}  // namespace quorate::recovery

@@ -1,0 +1,118 @@
+#include "zookeeper/recovery/target.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+#include "replicated_log/host/disk/loss_files.hpp"
+#include "replicated_log/host/startup/empty_guard.hpp"
+#include "replicated_log/storage/directory/founding_file.hpp"
+#include "replicated_log/storage/whole_file.hpp"
+#include "zookeeper/wire/disk/content_format.hpp"
+
+namespace quorate::recovery {
+
+Target::Target(const Environment& environment, TargetOptions options)
+    : environment_(environment),
+      sets_aside_(options.sets_aside),
+      directory_(wire::content_format, environment.disk, std::move(options.paths)),
+      staged_(wire::content_format, environment.disk, directory_.paths().data, host::restore_folder) {}
+
+Result<void> Target::check_free() {
+  // A package, a new volume, and a server that has only waited for its cluster leave these.
+  constexpr auto without_data = std::to_array<std::string_view>({"myid", "myid.tmp", "lost+found", "initialize",
+                                                                 "quorate.lock", host::restore_folder, "damaged", "log",
+                                                                 "snapshots", "identity", "identity.tmp", "founding"});
+  if (sets_aside_ || staged_.is_complete().value_or(false)) {
+    return {};
+  }
+  const storage::Paths& paths = directory_.paths();
+  Result<std::vector<std::string>> names = storage::list_if_present(environment_.disk, paths.data);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  const auto found = storage::DataDirectory::peek(wire::content_format, environment_.disk, paths, NodeId{});
+  // The command may have been interrupted just before it removed its folder.
+  const bool is_own_work =
+      found && *found && (*found)->identity().starts == 0 && host::has_unfinished_restore(environment_.disk, paths);
+  const bool has_data = !found || (*found && (*found)->identity().cluster_high != 0);
+  const bool was_set_aside = std::ranges::count(*names, "damaged") > 0;
+  std::erase_if(*names, [&](const std::string& name) { return std::ranges::count(without_data, name) > 0; });
+  if (is_own_work || (!has_data && (names->empty() || was_set_aside))) {
+    return {};
+  }
+  return failure(ErrorCode::refused, fmt::format("{} already exists and is not empty (it contains {}): choose a new or "
+                                                 "empty directory, or add --set-aside to keep its data in damaged/",
+                                                 paths.data, has_data ? "a server's data" : names->front()));
+}
+
+Result<bool> Target::claim() {
+  did_exist_ = environment_.disk.exists(directory_.paths().data).value_or(true);
+  was_unfinished_ = host::has_unfinished_restore(environment_.disk, directory_.paths());
+  Result<void> done = check_free();
+  // The mark comes before the lock file, so that an interruption never leaves a directory that looks untouched.
+  done = done ? environment_.disk.make_directory(directory_.paths().data + "/" + host::restore_folder) : done;
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  if (done = directory_.claim(); !done && !was_unfinished_) {
+    (void)environment_.disk.remove(directory_.paths().data + "/" + host::restore_folder);
+  }
+  Result<bool> is_staged = done ? staged_.is_complete() : std::unexpected(done.error());
+  if (!is_staged) {
+    return is_staged;
+  }
+  done = *is_staged ? staged_.install(directory_, host::StagedState::Replaces::anything) : done;
+  // The source of a command that sets data aside may have moved by now. Any other source is read again.
+  const bool is_finished = *is_staged && sets_aside_;
+  done = done && !is_finished ? staged_.begin() : done;
+  return done ? Result<bool>(is_finished) : std::unexpected(done.error());
+}
+
+void Target::abandon() {
+  if (!was_unfinished_ && staged_.discard() && !did_exist_) {
+    (void)environment_.disk.remove(directory_.paths().data + "/quorate.lock");
+    (void)environment_.disk.remove(directory_.paths().data);
+  }
+}
+
+// A command that has read the folder `damaged` finds other data there when it is repeated.
+Result<void> Target::refuse_to_go_back(const formats::DataEnd& end) {
+  const auto origin = host::read_origin(environment_.disk, directory_.paths().data).value_or(std::nullopt);
+  if (sets_aside_ && origin && directory_.read_identity().value_or(false) && directory_.identity().starts == 0 &&
+      (end.cluster != origin->end.cluster || is_behind(end, origin->end))) {
+    return failure(ErrorCode::refused,
+                   fmt::format("{} already holds restored data up to zxid 0x{:x}, which this source lacks. Start the "
+                               "server to use it. To replace it, first run quorate repair with --set-aside",
+                               directory_.paths().data, origin->end.zxid));
+  }
+  return {};
+}
+
+Result<void> Target::write(replica::Survivor& survivor, const paxos::Backup& backup, const formats::DataEnd& end,
+                           NodeId node) {
+  Result<void> done = refuse_to_go_back(end);
+  if (!done) {
+    abandon();
+    return done;
+  }
+  const node::NewCluster cluster{
+      .id = paxos::restored_cluster_id(backup, environment_.random()),
+      .voter = {.id = node, .incarnation = {.high = environment_.random(), .low = environment_.random()}},
+      .time = environment_.now()};
+  if (const std::string& path = directory_.paths().data; !environment_.disk.exists(path + "/myid").value_or(false)) {
+    const auto named = storage::write_whole_file(environment_.disk, path, "myid", fmt::format("{}\n", raw(node)));
+    done = named ? done : std::unexpected(named.error());
+  }
+  // A restored server rejoins its source's cluster if that still has a leader. Here the operator has decided
+  // against that cluster, so the record must not match its id. The first half stays, by which the doctor compares the
+  // data.
+  paxos::Backup recorded = backup;
+  if (sets_aside_) {
+    recorded.source.low = 1;
+  }
+  done = done ? staged_.write(survivor.node(), survivor.first_header(cluster), recorded, end) : done;
+  return done ? staged_.install(directory_, host::StagedState::Replaces::anything) : done;
+}
+
+}  // namespace quorate::recovery

@@ -1,0 +1,42 @@
+#pragma once
+
+// A getChanges request and its answer. The front passes the request to the I/O code that drives it, which has the
+// journal.
+
+#include <string>
+#include <vector>
+
+#include "zookeeper/replica/common/mailbox.hpp"
+#include "zookeeper/tree/common/status.hpp"
+#include "zookeeper/tree/common/types.hpp"
+
+namespace quorate::replica {
+
+struct HistoryRequest {
+  struct Login {
+    std::string scheme;
+    std::string id;
+  };
+
+  ConnectionRef connection{};
+  std::string body{};  // The request body as received.
+  std::vector<Login> logins{};
+  bool is_access_trial = false;  // The body asks whom a change of rules would shut out.
+
+  // The result points into `logins`.
+  [[nodiscard]] std::vector<tree::Identity> credentials() const {
+    std::vector<tree::Identity> views;
+    views.reserve(logins.size());
+    for (const Login& login : logins) {
+      views.push_back({.scheme = login.scheme, .id = login.id});
+    }
+    return views;
+  }
+};
+
+struct HistoryAnswer {
+  tree::Status status = tree::Status::ok;
+  std::string body{};
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,91 @@
+#include "zookeeper/replica/writes/growth.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace quorate::replica {
+namespace {
+
+// The overhead of a znode: its header, its index slot, the bookkeeping in its parent or owning session, and rounding
+// (docs/internals/architecture.md 7).
+constexpr std::size_t znode_bytes = 192;
+// The overhead of an ACL entry besides its text, assuming that no other znode has the same ACL.
+constexpr std::size_t acl_entry_bytes = 64;
+
+std::size_t acl_growth(tree::AclView acl) {
+  std::size_t bytes = 0;
+  for (const tree::AclEntry& entry : acl) {
+    bytes += acl_entry_bytes + entry.identity.scheme.size() + entry.identity.id.size();
+  }
+  return bytes;
+}
+
+std::size_t growth(const tree::Create& create, const tree::Tree& tree) {
+  if (create.if_absent && tree.find(create.path)) {
+    return 0;
+  }
+  const std::size_t name = create.path.size() - (create.path.rfind('/') + 1);
+  return znode_bytes + name + create.data.size() + acl_growth(create.acl);
+}
+
+std::size_t growth(const tree::SetData& set, const tree::Tree& tree) {
+  const auto found = tree.find(set.path);
+  // If the znode is missing, count the whole value, because an earlier write in flight may create the znode.
+  const std::size_t before = found ? found->data.size() : 0;
+  return set.data.size() > before ? set.data.size() - before : 0;
+}
+
+std::size_t growth(const tree::SetAcl& set, const tree::Tree& /*tree*/) {
+  return acl_growth(set.acl);
+}
+
+// All other operations only read or delete.
+template <class Other>
+std::size_t growth(const Other& /*other*/, const tree::Tree& /*tree*/) {
+  return 0;
+}
+
+std::size_t growth(const wire::MultiRequest& multi, const tree::Tree& tree) {
+  std::size_t bytes = 0;
+  for (const tree::Operation& operation : multi.operations) {
+    bytes += std::visit([&tree](const auto& each) { return growth(each, tree); }, operation);
+  }
+  return bytes;
+}
+
+bool may_grow(wire::Opcode opcode) {
+  switch (opcode) {
+    case wire::Opcode::create:
+    case wire::Opcode::create2:
+    case wire::Opcode::create_container:
+    case wire::Opcode::create_ttl:
+    case wire::Opcode::create_if_not_exists:
+    case wire::Opcode::set_data:
+    case wire::Opcode::set_acl:
+    case wire::Opcode::guarded_set_acl:
+    case wire::Opcode::multi:
+      return true;
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+std::size_t used_budget(const tree::Tree& tree, std::size_t limit) {
+  constexpr std::size_t tolerated_bytes_min = 16U << 20;
+  const std::size_t idle = tree.idle_bytes();
+  return tree.live_bytes() + idle - std::min(idle, std::max(tolerated_bytes_min, limit / 8));
+}
+
+std::size_t growth_of(const Submission& submission, const tree::Tree& tree, wire::DecodeScratch& scratch,
+                      wire::Request& request) {
+  if (submission.kind != wire::CommandKind::client_request || !may_grow(submission.opcode) ||
+      wire::decode_request(submission.opcode, submission.request, scratch, request, wire::Dialect::keeper) !=
+          tree::Status::ok) {
+    return 0;
+  }
+  return std::visit([&tree](const auto& decoded) { return growth(decoded, tree); }, request);
+}
+
+}  // namespace quorate::replica

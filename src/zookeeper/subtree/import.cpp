@@ -1,0 +1,330 @@
+#include "zookeeper/subtree/import.hpp"
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "support/base/excerpt.hpp"
+#include "support/base/text.hpp"
+#include "zookeeper/tree/common/path.hpp"
+
+namespace quorate::subtree {
+
+Import::Import(Context& context, history::Subtree znodes, ImportOptions options)
+    : Machine(context),
+      overwrites_(options.destination.existing == Existing::overwritten),
+      with_counters_(options.with_counters),
+      is_dry_run_(options.is_dry_run),
+      keeps_stats_(options.keeps_stats),
+      destination_(context, std::move(znodes), std::move(options.destination)) {}
+
+// The writes are packed into requests before the ACLs are tested, so that an oversized value is the first error
+// reported.
+void Import::prepare(zk::Callback<void> done) {
+  done_ = std::move(done);
+  destination_.compare(then([this] {
+    for (PlannedZnode& znode : destination_.plan().writes) {
+      znode.counter = with_counters_ ? znode.counter : 0;
+      if (znode.counter > INT32_MAX && znode.counter > znode.present_counter() && !context_.facts().has_wide_counters) {
+        finish(zk::error(zk::Code::bad_arguments,
+                         "the sequence counter of " + std::string(znode.path) + " is " + std::to_string(znode.counter) +
+                             ", and this cluster's end at 2147483647, so nothing was written. Set "
+                             "wideSequenceCounters=true on all of its servers, which must run Quorate 0.5.0 or later. "
+                             "If its numbers may be used again, pass --no-counters"));
+        return;
+      }
+    }
+    if (keeps_stats_) {
+      adjust_stats();
+    }
+    pack(pack_options_for(context_), [this] { begin_trials(); });
+  }));
+}
+
+void Import::adjust_stats() {
+  constexpr std::int64_t now = INT64_MAX;  // The server replaces a time in the future by its current time.
+  history::Subtree& znodes = destination_.znodes();
+  std::size_t position = 0;
+  for (auto& [path, image] : znodes) {
+    if (position < destination_.missing_parents()) {
+      image.ctime = image.mtime = now;
+    }
+    if (image.kind == zk::ZnodeKind::ttl) {
+      image.mtime = now;  // With its old mtime, the znode could expire before its children are created.
+    }
+    // Znodes are created in czxid order, so a child's czxid must not be below its parent's. An edited dump may violate
+    // that.
+    if (position++ > 0) {
+      image.czxid = std::max(image.czxid, znodes.find(tree::parent_of(path))->second.czxid);
+    }
+  }
+}
+
+void Import::pack(PackOptions options, client::Task next) {
+  options.is_forced = overwrites_;
+  options.is_in_use = false;
+  options.keeps_stats = keeps_stats_;
+  writer_.emplace(context_, destination_.plan(), std::move(options));
+  writer_->pack(then(std::move(next)));
+}
+
+// Returns an unused path on which ACLs can be tested: that of the first znode to be created, or else a random name
+// below the subtree's root.
+std::string Import::trial_place() {
+  const std::vector<PlannedZnode>& writes = destination_.plan().writes;
+  const auto missing = std::ranges::find(writes, nullptr, &PlannedZnode::present);
+  return missing != writes.end()
+             ? std::string(missing->path)
+             : child_path(writes.front().path, hex_digits(context_.scope().session().prng().next_u64()));
+}
+
+bool Import::gets_own_acl(std::size_t position) const {
+  const PlannedZnode& znode = destination_.plan().writes[position];
+  return (znode.present == nullptr || znode.sets_acl) && !destination_.inherits_acl(position);
+}
+
+void Import::begin_trials() {
+  const std::string place = trial_place();
+  trials_.emplace(context_, place);
+  const bool creates = counts().created > 0;
+  trials_->try_create({}, then([this, place, creates](zk::Code code) {
+                        can_try_ = code == zk::Code::ok;
+                        if (!can_try_ && creates) {
+                          finish(zk::error(code, excerpt(place) + " cannot be created, so nothing was written"));
+                        } else {
+                          try_ttls();
+                        }
+                      }));
+}
+
+void Import::try_ttls() {
+  const auto is_new_with_ttl = [](const PlannedZnode& znode) {
+    return znode.present == nullptr && znode.target->kind == zk::ZnodeKind::ttl;
+  };
+  const auto count = static_cast<std::size_t>(std::ranges::count_if(destination_.plan().writes, is_new_with_ttl));
+  if (count == 0) {
+    try_acls();
+    return;
+  }
+  trials_->try_create({.mode = zk::CreateMode::persistent_ttl, .ttl = zk::Duration(1000)},
+                      then([this, count](zk::Code code) {
+                        lost_ttls_ = code == zk::Code::unimplemented ? count : 0;
+                        for (zk::ZnodeImage& image : std::views::values(destination_.znodes())) {
+                          if (lost_ttls_ > 0 && image.kind == zk::ZnodeKind::ttl) {
+                            image.kind = zk::ZnodeKind::persistent;
+                            image.ttl_ms = 0;
+                          }
+                        }
+                        try_acls();
+                      }));
+}
+
+void Import::try_acls() {
+  const std::vector<PlannedZnode>& writes = destination_.plan().writes;
+  for (std::size_t at = 0; can_try_ && at < writes.size(); ++at) {
+    const PlannedZnode& znode = writes[at];
+    const bool may_be_set = znode.sets_data || znode.target->data.size() > writer_->options().request_bytes_max / 2;
+    if (gets_own_acl(at)) {
+      trials_->ask(znode.target->acl,
+                   (may_be_set ? zk::permission::write : 0) | (znode.children_created > 0 ? zk::permission::create : 0),
+                   znode.path);
+    }
+  }
+  trials_->run(then([this] { ask_for_counters(); }));
+}
+
+void Import::ask_for_counters() {
+  if (keeps_stats_) {
+    context_.require_imports(then([this] { try_counters(); }));
+    return;
+  }
+  if (is_dry_run_ || std::ranges::none_of(destination_.plan().writes, &PlannedZnode::raises_counter)) {
+    choose_grant();
+    return;
+  }
+  context_.enable_counters(then([this] { try_counters(); }));
+}
+
+// Raising a sequence counter needs the admin permission, so this tests that permission on each affected znode. If it is
+// missing under an ACL that the import sets, a temporary ACL entry can supply it. If it is missing under an existing
+// ACL, the counter is not restored.
+void Import::try_counters() {
+  for (PlannedZnode& znode : destination_.plan().writes) {
+    if (!znode.raises_counter()) {
+      continue;
+    }
+    if (!context_.has_counters()) {
+      drop_counter(znode);
+    } else if (znode.present != nullptr && (!znode.sets_acl || znode.present->granted != 0)) {
+      raised_.push_back(&znode);
+    } else if (can_try_) {
+      trials_->ask(znode.target->acl, zk::permission::admin, znode.path);
+    }
+  }
+  context_.read_each<void>(
+      raised_.size(),
+      [this](std::size_t at, auto done) { context_.scope().raise_counter(raised_[at]->path, 0, std::move(done)); },
+      [this](std::size_t at, const zk::Result<void>& trial) {
+        if (code_of(trial) != zk::Code::no_auth) {
+          return trial;
+        }
+        drop_counter(*raised_[at]);
+        return zk::Result<void>();
+      },
+      then([this] { trials_->run(then([this] { choose_grant(); })); }));
+}
+
+void Import::drop_counter(PlannedZnode& znode) {
+  if (low_counters_++ == 0) {
+    first_low_counter_ = "The next sequential child of " + excerpt(znode.path) + " gets the number " +
+                         std::to_string(znode.present_counter() + znode.children_created) + " instead of " +
+                         std::to_string(znode.counter) + ", which was used before";
+  }
+  znode.counter = 0;
+}
+
+void Import::choose_grant() {
+  // Whether an ACL uses the "auth" scheme. If so, a login added to the session would become part of that ACL.
+  bool uses_own_logins = false;
+  std::size_t at = 0;
+  for (zk::ZnodeImage& image : std::views::values(destination_.znodes())) {
+    PlannedZnode& znode = destination_.plan().writes[at];
+    const std::int32_t granted = can_try_ ? trials_->granted_by(image.acl) : 0;
+    if (gets_own_acl(at)) {
+      image.granted = image.acl == zk::Acl{zk::AclEntry{}} ? zk::permission::all : granted;
+      uses_own_logins = uses_own_logins || std::ranges::count(image.acl, "auth", &zk::AclEntry::scheme) > 0;
+    } else if (destination_.inherits_acl(at) && znode.raises_counter() && (granted & zk::permission::admin) == 0) {
+      // Give up the counter. Temporary admin access would let the caller read the password hashes in the inherited ACL.
+      drop_counter(znode);
+    }
+    ++at;
+  }
+  if (keeps_stats_ && low_counters_ > 0) {
+    finish(zk::error(
+        zk::Code::no_auth,
+        "raising a sequence counter needs the admin permission, so nothing was written. " + first_low_counter_));
+    return;
+  }
+  PackOptions options = writer_->options();
+  options.with_counters = is_dry_run_ || context_.has_counters();
+  if (is_dry_run_ || !has_grants(pack_steps(destination_.plan(), options))) {
+    pack(std::move(options), [this] { finish({}); });
+    return;
+  }
+  trials_->choose_grant(can_try_ && !uses_own_logins, then([this, options](zk::AclEntry grant) mutable {
+                          options.grant = std::move(grant);
+                          pack(options, [this] { finish({}); });
+                        }));
+}
+
+void Import::write(zk::Callback<void> done) {
+  done_ = std::move(done);
+  writer_->write([this](zk::Result<void> written) {
+    if (written) {
+      warn_of_losses();
+      finish({});
+    } else {
+      delete_granted_subtrees(std::move(written.error()));
+    }
+  });
+}
+
+void Import::warn_of_losses() {
+  if (low_counters_ > 0) {
+    context_.host().warn(
+        "sequence counters that could not be restored: " + std::to_string(low_counters_) + ". " + first_low_counter_ +
+        ". Raising a counter " +
+        (context_.has_counters()
+             ? "needs the admin permission"
+             : context_.needs_text(formats::counters_level,
+                                   "needs the admin permission, and a cluster whose members are all up and run Quorate "
+                                   "0.2.0 or later, without a maxFeatureLevel below 6")));
+  }
+  if (lost_ttls_ > 0) {
+    context_.host().warn("TTL znodes that became persistent, because extendedTypesEnabled is off on the servers: " +
+                         std::to_string(lost_ttls_));
+  }
+}
+
+// After a failure, deletes the znodes that were created with a temporary ACL entry, and their descendants. A znode
+// stays if another client has changed it or added a child. If all multis have succeeded, nothing is deleted.
+void Import::delete_granted_subtrees(zk::Error failure) {
+  const auto rest = std::span(writer_->steps()).subspan(writer_->begun().size());
+  const bool is_complete = failure.outcome != zk::Outcome::unknown && std::ranges::all_of(rest, &Step::acl_of);
+  std::set<std::string_view> doomed;
+  cleaned_.clear();
+  for (const Step& step : writer_->begun()) {
+    for (const Write& write : step.writes) {
+      const std::string_view path = write.znode->path;
+      const bool is_create = write.kind == Write::Kind::create || write.kind == Write::Kind::create_empty;
+      if (!is_complete && is_create && (write.has_grant || doomed.contains(tree::parent_of(path)))) {
+        doomed.insert(path);
+        cleaned_.push_back(write.znode);
+      }
+    }
+  }
+  std::ranges::reverse(cleaned_);
+  context_.host().begin_step("cleaning up", "znodes", cleaned_.size());
+  Context::each<void>(
+      cleaned_.size(), pipeline_depth,
+      [this](std::size_t at, auto done) {
+        const PlannedZnode& znode = *cleaned_[at];
+        context_.scope().remove(znode.path, keeps_stats_ ? znode.target->version : 0, std::move(done));
+      },
+      [this](std::size_t, const zk::Result<void>& result) {
+        context_.host().advance();
+        return code_of(result) == zk::Code::deadline_exceeded ? result : zk::Result<void>();
+      },
+      [this, failure = std::move(failure)](const zk::Result<void>&) mutable { take_back_grants(std::move(failure)); });
+}
+
+void Import::take_back_grants(zk::Error failure) {
+  cleaned_.clear();
+  for (const Step& step : writer_->begun()) {
+    if (step.has_grant) {
+      cleaned_.push_back(step.acl_of);
+    }
+    for (const Write& write : step.writes) {
+      if (write.has_grant) {
+        cleaned_.push_back(write.znode);
+      }
+    }
+  }
+  context_.host().begin_step("finishing ACLs", "znodes", cleaned_.size());
+  context_.read_each<zk::Stat>(
+      cleaned_.size(),
+      [this](std::size_t at, auto done) {
+        // For a new znode, expect ACL version 0, so that an ACL that another client has set since is kept.
+        const PlannedZnode& znode = *cleaned_[at];
+        context_.scope().set_acl(znode.path, znode.target->acl, znode.present == nullptr ? 0 : zk::any_version,
+                                 std::move(done));
+      },
+      [this](std::size_t, const zk::Result<zk::Stat>& result) {
+        context_.host().advance();
+        // The temporary entry allows setACL, so no_auth means that the entry is already gone.
+        const zk::Code code = code_of(result);
+        const bool is_gone = code == zk::Code::no_node || code == zk::Code::no_auth || code == zk::Code::bad_version;
+        return is_gone ? zk::Result<void>() : outcome_of(result);
+      },
+      [this, failure = std::move(failure)](const zk::Result<void>& taken_back) mutable {
+        if (!taken_back) {
+          context_.host().warn(
+              "some ACLs may still have a temporary entry; write the znodes again as their owner, and overwrite them");
+        }
+        finish(std::unexpected(std::move(failure)));
+      });
+}
+
+Import::Counts Import::counts() const {
+  Counts counts;
+  for (const PlannedZnode& znode : destination_.plan().writes | std::views::drop(destination_.missing_parents())) {
+    ++(znode.present == nullptr            ? counts.created
+       : znode.sets_data || znode.sets_acl ? counts.updated
+                                           : counts.unchanged);
+  }
+  return counts;
+}
+
+}  // namespace quorate::subtree

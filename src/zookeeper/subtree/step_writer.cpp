@@ -1,0 +1,182 @@
+#include "zookeeper/subtree/step_writer.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "support/base/excerpt.hpp"
+
+namespace quorate::subtree {
+namespace {
+
+constexpr std::size_t assumed_request_bytes = 4096;  // Every server is assumed to accept requests of this size.
+
+}  // namespace
+
+PackOptions pack_options_for(const Context& context) {
+  return {.request_bytes_max = context.request_bytes_max(),
+          .chroot_bytes = context.chroot_bytes(),
+          .with_counters = context.has_counters()};
+}
+
+void StepWriter::pack(zk::Callback<void> done) {
+  done_ = std::move(done);
+  fit_into_requests();
+}
+
+// Packs the plan, and checks that the largest request fits the server's size limit. If the server does not report its
+// limit, this sends a test write of that size, with a version that cannot match. A closed connection means that the
+// size is too large.
+void StepWriter::fit_into_requests() {
+  steps_ = pack_steps(plan_, options_);
+  const auto bytes_of = [this](const Step& step) { return request_bytes_of(step, options_); };
+  const auto largest = std::ranges::max_element(steps_, {}, bytes_of);
+  const std::size_t bytes = largest == steps_.end() ? 0 : bytes_of(*largest);
+  const std::optional<std::size_t> limit = context_.facts().request_bytes_max;
+  if (bytes <=
+      limit.value_or(std::max(assumed_request_bytes + options_.chroot_bytes, context_.proven_request_bytes()))) {
+    finish({});
+    return;
+  }
+  const auto refuse = [this, bytes, limit, path = excerpt(path_of(*largest))] {
+    finish(context_.refuse(Cause::too_large, zk::Code::bad_arguments,
+                           path + " does not fit into a request, so nothing was written. It needs " +
+                               std::to_string(bytes) + " bytes, and the server's jute.maxbuffer " +
+                               (limit ? "is " + std::to_string(*limit) : "seems to be lower")));
+  };
+  if (limit) {
+    refuse();
+    return;
+  }
+  constexpr std::size_t set_bytes = 21;  // The size of a setData request for "/", without its value.
+  context_.scope().set(
+      "/", std::string(bytes - set_bytes - options_.chroot_bytes, '\0'), no_version,
+      [this, refuse, bytes, is_divisible = largest->writes.size() > 1](const zk::Result<zk::Stat>& trial) {
+        const zk::Code code = code_of(trial);
+        if (code == zk::Code::connection_loss && is_divisible) {
+          options_.request_bytes_max = std::max(options_.request_bytes_max / 16, assumed_request_bytes);
+          fit_into_requests();
+        } else if (code == zk::Code::connection_loss || code == zk::Code::bad_arguments) {
+          refuse();
+        } else if (!trial && trial.error().is_transient()) {
+          finish(zk::error(code, trial.error().message));
+        } else {
+          context_.set_proven_request_bytes(bytes);
+          finish({});
+        }
+      });
+}
+
+void StepWriter::write(zk::Callback<void> done) {
+  done_ = std::move(done);
+  context_.host().begin_step("writing", "requests", steps_.size());
+  write_next();
+}
+
+// Returns how many of the next requests may be in flight together. A multi is normally sent alone, because it may
+// depend on the previous multi. Consecutive setACL requests are independent, and are sent together. With keeps_stats
+// there are many small multis. All but the first only add znodes below the root, so they are pipelined too.
+std::size_t StepWriter::next_batch_size() const {
+  constexpr std::size_t multis_max = 512;
+  const auto rest = std::span(steps_).subspan(begun_);
+  if (rest.front().acl_of != nullptr) {
+    return static_cast<std::size_t>(std::ranges::find(rest, nullptr, &Step::acl_of) - rest.begin());
+  }
+  const std::size_t count_max = options_.keeps_stats && begun_ > 0 ? std::min(rest.size(), multis_max) : 1;
+  std::size_t count = 1;
+  for (std::size_t bytes = request_bytes_of(rest.front(), options_); count < count_max; ++count) {
+    bytes += request_bytes_of(rest[count], options_);
+    if (rest[count].acl_of != nullptr || bytes > limits::frame_bytes_default) {
+      break;
+    }
+  }
+  return count;
+}
+
+void StepWriter::write_next() {
+  const auto rest = std::span(steps_).subspan(begun_);
+  const auto multi = std::ranges::find(rest, nullptr, &Step::acl_of);
+  if (rest.empty()) {
+    finish({});
+  } else if (multi != rest.end() && context_.host().is_interrupted()) {
+    finish(zk::error(zk::Code::cancelled, "interrupted"));
+  } else {
+    check_identities(next_batch_size());
+  }
+}
+
+// A version check does not notice that a znode was deleted and created again. So before sending the next `count`
+// requests, this reads their znodes and compares the czxids with the plan. With PackOptions::is_guarded, a multi checks
+// the czxids itself, and this read only improves the error message.
+void StepWriter::check_identities(std::size_t count) {
+  checked_.clear();
+  for (const Step& step : std::span(steps_).subspan(begun_, options_.is_forced ? 0 : count)) {
+    if (step.acl_of != nullptr && step.acl_of->present != nullptr) {
+      checked_.push_back(step.acl_of);
+    }
+    for (const Write& write : step.writes) {
+      if (write.znode->present != nullptr) {
+        checked_.push_back(write.znode);
+      }
+    }
+  }
+  using Found = std::optional<zk::Stat>;
+  context_.read_each<Found>(
+      checked_.size(),
+      [this](std::size_t at, auto done) { context_.scope().exists(checked_[at]->path, std::move(done)); },
+      [this](std::size_t at, const zk::Result<Found>& stat) -> zk::Result<void> {
+        if (stat && *stat && (*stat)->czxid != checked_[at]->present->czxid) {
+          return context_.refuse_recreated(checked_[at]->path);
+        }
+        // Ignore no_auth, because an earlier setACL of this plan may have removed the read permission.
+        return code_of(stat) == zk::Code::no_auth ? zk::Result<void>() : outcome_of(stat);
+      },
+      then([this, count] {
+        if (steps_[begun_].writes.empty()) {
+          send_acls(count);
+        } else {
+          send_multis(count);
+        }
+      }));
+}
+
+void StepWriter::send_acls(std::size_t count) {
+  const std::size_t first = begun_;
+  Context::each<zk::Stat>(
+      count, pipeline_depth,
+      [this, first](std::size_t at, auto done) {
+        const Step& step = steps_[first + at];
+        const auto* const present = !options_.is_forced && step.acl_of != nullptr ? step.acl_of->present : nullptr;
+        context_.set_acl({.path = std::string(path_of(step)),
+                          .czxid = present != nullptr ? present->czxid : -1,
+                          .aversion = step.aversion},
+                         acl_of(step, options_), std::move(done));
+      },
+      [this, first](std::size_t at, const zk::Result<zk::Stat>& result) {
+        if (result || result.error().outcome == zk::Outcome::unknown) {
+          begun_ = std::max(begun_, first + at + 1);
+        }
+        context_.host().advance();
+        return outcome_of(result);
+      },
+      then([this] { write_next(); }));
+}
+
+void StepWriter::send_multis(std::size_t count) {
+  const std::size_t first = begun_;
+  Context::each<void>(
+      count, count,
+      [this, first](std::size_t at, auto done) {
+        send_transaction(context_, transaction_of(steps_[first + at], options_), std::move(done));
+      },
+      [this, first](std::size_t at, zk::Result<void> result) {
+        if (result || result.error().outcome == zk::Outcome::unknown) {
+          begun_ = std::max(begun_, first + at + 1);
+        }
+        context_.host().advance();
+        return result;
+      },
+      then([this] { write_next(); }));
+}
+
+}  // namespace quorate::subtree

@@ -1,0 +1,53 @@
+#pragma once
+
+// The replicated state of sessions: id, password, timeout, owner and generation. Liveness is tracked
+// separately, by the leader (replica/sessions/expiry).
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <unordered_map>
+
+#include "support/base/ids.hpp"
+#include "zookeeper/tree/common/types.hpp"
+
+namespace quorate::tree {
+
+struct Session {
+  SessionId id{};
+  Password password{};
+  std::int32_t timeout_ms = 0;   // It is negated when the session is revoked.
+  NodeId owner{};                // The server that created or last resumed it, or none if an earlier cluster did.
+  std::uint32_t generation = 0;  // Incremented by each resume. A write from another generation is not applied.
+
+  [[nodiscard]] bool is_revoked() const { return timeout_ms < 0; }
+  // The time without a sign of life after which the session expires, whether or not it is revoked.
+  [[nodiscard]] std::int32_t expiry_ms() const { return is_revoked() ? -std::max(timeout_ms, -INT32_MAX) : timeout_ms; }
+
+  friend bool operator==(const Session&, const Session&) = default;
+};
+
+class SessionTable {
+ public:
+  [[nodiscard]] const Session* find(SessionId id) const;
+  [[nodiscard]] std::size_t size() const { return sessions_.size(); }
+  void for_each(const std::function<void(const Session&)>& visit) const;  // Ascending by id.
+  // Returns the first session with an id above `id`, or nullptr. This lets an iteration be resumed.
+  [[nodiscard]] const Session* find_after(SessionId id) const;
+  // Returns the session with the lowest id, or nullptr.
+  [[nodiscard]] const Session* find_first() const;
+  // Compares in constant time.
+  [[nodiscard]] bool password_matches(SessionId id, const Password& password) const;
+
+  bool insert(const Session& session);  // False if the id is taken.
+  bool erase(SessionId id);
+  Session* find_mutable(SessionId id);
+
+ private:
+  std::map<SessionId, Session> sessions_;             // Ordered, for iteration.
+  std::unordered_map<std::int64_t, Session*> by_id_;  // For the lookup that every write makes. Never iterated.
+};
+
+}  // namespace quorate::tree

@@ -1,0 +1,34 @@
+#pragma once
+
+// The sessions that were active on a follower since its last report. The follower sends them to the leader in a
+// formats::ApplicationMessage. docs/internals/formats/peer.md specifies the format.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "support/base/bytes.hpp"
+#include "support/base/ids.hpp"
+#include "support/base/result.hpp"
+
+namespace quorate::wire {
+
+[[nodiscard]] Blob encode_session_touches(std::span<const SessionId> sessions);
+// Errors: corrupt.
+Result<std::vector<SessionId>> decode_session_touches(ByteView bytes);
+
+// A follower's request to renew sessions, or the leader's answer with those that it has renewed (W-204). It travels as
+// a list of touches, whose first ids name no session, so that an older leader takes it for an ordinary report.
+struct SessionRenewal {
+  NodeId asker{};
+  Term term{};
+  std::int64_t round = 0;
+  std::vector<SessionId> sessions{};
+};
+
+[[nodiscard]] Blob encode_renewal(const SessionRenewal& renewal);
+// Returns nullopt if the touches are an ordinary report.
+[[nodiscard]] std::optional<SessionRenewal> renewal_in(std::span<const SessionId> touches);
+
+}  // namespace quorate::wire
