@@ -158,7 +158,7 @@ void add_statement_flags(CLI::App& command, ReportOptions& options) {
       ->type_name("ID")
       ->check(is_id);
   command.add_option("--backup", options.backup, "Consider this file of quorate backup as a source")->type_name("FILE");
-  command.add_option("--rows", options.row_files, "Use the rows that doctor --json has printed on another host")
+  command.add_option("--rows", options.report_files, "Use the rows that doctor --json has printed on another host")
       ->type_name("FILE")
       ->allow_extra_args(false);
 }

@@ -117,7 +117,7 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
     }
     server::Started<std::unique_ptr<server::Server>> server =
         server::Server::start(config, disk, &signals, &(*admin)->link());
-    if (!server && server.error().sequel == server::RestartReason::new_lines) {
+    if (!server && server.error().restart_reason == server::RestartReason::new_lines) {
       config.begins_anew = false;  // The old data has been set aside already.
       continue;
     }
@@ -140,15 +140,15 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
       server::notify_service_manager("READY=1");
     }
     const server::ExitCode code = (*server)->run();
-    const server::RestartReason sequel = (*server)->sequel();
-    if (code != server::ExitCode::stopped || sequel == server::RestartReason::none) {
+    const server::RestartReason restart_reason = (*server)->restart_reason();
+    if (code != server::ExitCode::stopped || restart_reason == server::RestartReason::none) {
       // The process is about to exit. Leak the server, because its destructor could wait for a snapshot on a stalled
       // disk.
       [[maybe_unused]] const server::Server* const left = server->release();
       return code;
     }
-    config.begins_anew = sequel == server::RestartReason::begin_anew;
-    if (sequel == server::RestartReason::start_again) {
+    config.begins_anew = restart_reason == server::RestartReason::begin_anew;
+    if (restart_reason == server::RestartReason::start_again) {
       server::log_warning(
           "restarting: the cluster has seen a later start of this server, so its disk was restored from an old image");
     }

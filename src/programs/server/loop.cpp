@@ -118,7 +118,7 @@ Loop::~Loop() {
 }
 
 ExitCode Loop::run(LoopLink& link) {
-  AbortWatch aborts(replica_.node(), storage_.directory(), config_.cluster.rows.get(),
+  AbortWatch aborts(replica_.node(), storage_.directory(), config_.cluster.report_exchange.get(),
                     [this](std::function<void()> task) { storage_.post(std::move(task)); });
   if (begin_service()) {
     link.attach(view());
@@ -454,7 +454,7 @@ void Loop::tick(MonoTime /*now*/) {
   clients_.door().tick();
   storage_.history().tick(now_);
   storage_.show_last_write();
-  config_.cluster.rows->set_journal_end(static_cast<std::uint64_t>(storage_.history().written_through()));
+  config_.cluster.report_exchange->set_journal_end(static_cast<std::uint64_t>(storage_.history().written_through()));
   if (peers_) {
     // If a reconfig may change members' addresses, the client port in /zookeeper/config overrides the one in the file.
     clients_.follow_port(peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0});

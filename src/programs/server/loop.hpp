@@ -48,7 +48,9 @@ class Loop final : private host::MemberApplication {
   [[nodiscard]] const std::vector<net::Listener>& listeners() const { return clients_.door().listeners(); }
   [[nodiscard]] Index applied() const { return replica_.applied(); }
   // Tells the caller what to do after run() has returned, such as starting the server again.
-  [[nodiscard]] RestartReason sequel() const { return stop_asked_ ? RestartReason::none : member_.sequel(); }
+  [[nodiscard]] RestartReason restart_reason() const {
+    return stop_asked_ ? RestartReason::none : member_.restart_reason();
+  }
 
  private:
   // Startup.

@@ -278,13 +278,13 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
     }
     config.peer_security = std::move(*security);
   }
-  config.cluster.rows = std::make_shared<host::ReportExchange>(config.node, config.cluster.election_ms,
-                                                               [link](const host::ServerReports& rows) {
-                                                                 if (link != nullptr) {
-                                                                   link->set_rows(rows);
-                                                                 }
-                                                               });
-  config.cluster.rows->set_listed(config.cluster.servers);
+  config.cluster.report_exchange = std::make_shared<host::ReportExchange>(config.node, config.cluster.election_ms,
+                                                                          [link](const host::ServerReports& reports) {
+                                                                            if (link != nullptr) {
+                                                                              link->set_reports(reports);
+                                                                            }
+                                                                          });
+  config.cluster.report_exchange->set_listed(config.cluster.servers);
   const std::size_t descriptors = net::raise_descriptor_limit();
   if (descriptors < descriptors_min) {
     return start_failure(
@@ -342,8 +342,8 @@ void Server::stop() {
   loop_->ask_to_stop();
 }
 
-RestartReason Server::sequel() const {
-  return loop_->sequel();
+RestartReason Server::restart_reason() const {
+  return loop_->restart_reason();
 }
 
 std::uint16_t Server::port() const {

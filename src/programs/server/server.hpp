@@ -32,7 +32,7 @@ class Server {
   void stop();
 
   // Tells the caller what to do after run() has returned, such as starting the server again.
-  [[nodiscard]] RestartReason sequel() const;
+  [[nodiscard]] RestartReason restart_reason() const;
 
   // Returns the bound client port, which the system chooses if the configuration says 0. Returns 0 on a TLS-only
   // server.

@@ -84,7 +84,7 @@ struct LossNote {
   friend bool operator==(const LossNote&, const LossNote&) = default;
 };
 
-// Carries a server's row of the diagnosis, which says what its data directory holds. The bytes are opaque here.
+// Carries a server's report, which says what its data directory holds. The bytes are opaque here.
 struct ReportNote {
   Blob bytes;
   bool wants_reply = false;

@@ -164,7 +164,7 @@ void SessionCore::send_waiting() {
       continue;
     }
     Request request = calls_.pop_waiting();
-    std::vector<Request> sequel;
+    std::vector<Request> follow_ups;
     if (request.has_watch()) {
       if (request.opcode == wire::Opcode::add_watch) {
         if (!watches_.contains(request.extras->watch)) {
@@ -172,7 +172,7 @@ void SessionCore::send_waiting() {
           continue;
         }
         if (request.watch_argument() == std::to_underlying(zk::WatchMode::recursive)) {
-          sequel = watches_.restore_child_watch(request.server_path(), last_zxid_);
+          follow_ups = watches_.restore_child_watch(request.server_path(), last_zxid_);
         }
       }
       watches_.on_send(request);
@@ -180,7 +180,7 @@ void SessionCore::send_waiting() {
       watches_.on_send_removal(request.server_path(), zk::WatchType{request.watch_argument()});
     }
     calls_.send(std::move(request), link_.counts_from(now_), link_.send(now_));
-    send_set_watches(std::move(sequel));
+    send_set_watches(std::move(follow_ups));
   }
 }
 

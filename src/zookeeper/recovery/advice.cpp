@@ -34,21 +34,21 @@ std::string command_of(const Invocation& call) {
                         flag_with_ids("--mounts-checked", call.said.mounts_checked);
   command += call.said.kept == NodeId{} ? "" : flag_with_ids("--keep", {call.said.kept});
   command += call.backup_file.empty() ? "" : " --backup " + shell_word(call.backup_file);
-  for (const std::string& file : call.row_files) {
+  for (const std::string& file : call.report_files) {
     command += " --rows " + shell_word(file);
   }
   return command;
 }
 
-std::string log_flag(const ServerReport& row, std::string_view flag = "--log-dir") {
-  return row.log_path == row.data_path ? "" : fmt::format(" {} {}", flag, shell_word(row.log_path));
+std::string log_flag(const ServerReport& report, std::string_view flag = "--log-dir") {
+  return report.log_path == report.data_path ? "" : fmt::format(" {} {}", flag, shell_word(report.log_path));
 }
 
-std::string place_of(const ServerReport& row) {
-  return fmt::format("server {}{}", raw(row.server), row.host.empty() ? "" : " (" + row.host + ")");
+std::string place_of(const ServerReport& report) {
+  return fmt::format("server {}{}", raw(report.server), report.host.empty() ? "" : " (" + report.host + ")");
 }
 
-std::string row_command(const std::string& config_file, NodeId server) {
+std::string report_command(const std::string& config_file, NodeId server) {
   return fmt::format("quorate doctor --config {} --json > server-{}.json",
                      config_file.empty() ? "zoo.cfg" : shell_word(config_file), raw(server));
 }
@@ -65,8 +65,8 @@ std::string describe_side(const Side& side) {
 // Adviser collects the instructions for one step.
 class Adviser {
  public:
-  Adviser(const ServerReports& rows, const Step& step, const Invocation& call)
-      : rows_(rows), step_(step), call_(call) {}
+  Adviser(const ServerReports& reports, const Step& step, const Invocation& call)
+      : reports_(reports), step_(step), call_(call) {}
 
   Advice advise();
 
@@ -92,19 +92,19 @@ class Adviser {
   void say(std::string text, std::string command = {}) {
     advice_.instructions.push_back({.text = std::move(text), .command = std::move(command)});
   }
-  void run_on(const ServerReport& row, std::string command) {
-    advice_.instructions.push_back({.server = row.server,
-                                    .text = fmt::format("On {}, as the server's user, run:", place_of(row)),
+  void run_on(const ServerReport& report, std::string command) {
+    advice_.instructions.push_back({.server = report.server,
+                                    .text = fmt::format("On {}, as the server's user, run:", place_of(report)),
                                     .command = std::move(command)});
   }
-  // Rows from files are out of date once anything has changed.
+  // Reports from files are out of date once anything has changed.
   void ask_again(std::string text = "Ask again:") {
     Invocation next = call_;
-    next.row_files.clear();
+    next.report_files.clear();
     say(std::move(text), command_of(next));
   }
 
-  const ServerReports& rows_;
+  const ServerReports& reports_;
   const Step& step_;
   const Invocation& call_;
   const std::string servers_ = servers_named(step_.servers);
@@ -113,7 +113,7 @@ class Adviser {
 
 Advice Adviser::advise() {
   advice_.id = name_of_step(step_.kind).id;
-  advice_.loss = describe_loss(rows_, step_, call_);
+  advice_.loss = describe_loss(reports_, step_, call_);
   offer_trust();
   offer_rules();
   explain();
@@ -129,13 +129,13 @@ void Adviser::offer_trust() {
     return;
   }
   for (const NodeId id : step_.copies) {
-    const ServerReport& row = row_at(rows_, id);
+    const ServerReport& report = report_at(reports_, id);
     advice_.instructions.push_back(
         {.server = id,
          .text = fmt::format("Only if the directory of {} was copied after that server had stopped, and the original "
                              "has not run since, run this there as the server's user, and restart the server:",
-                             place_of(row)),
-         .command = "touch " + shell_word(row.data_path + "/" + storage::trust_file_name)});
+                             place_of(report)),
+         .command = "touch " + shell_word(report.data_path + "/" + storage::trust_file_name)});
   }
   say("If you have done that, skip the rest of this step, and ask again. Never do it with a backup or an older copy, "
       "because the cluster may then lose acknowledged writes.");
@@ -168,9 +168,9 @@ std::string Adviser::describe_abort() const {
     return {};
   }
   std::vector<NodeId> stuck;
-  for (const ServerReport& row : rows_) {
-    if (is_stuck_at(row, *step_.abort)) {
-      stuck.push_back(row.server);
+  for (const ServerReport& report : reports_) {
+    if (is_stuck_at(report, *step_.abort)) {
+      stuck.push_back(report.server);
     }
   }
   const bool is_applying = step_.abort->work == formats::Abort::Work::applying;
@@ -191,12 +191,12 @@ std::string Adviser::describe_start() const {
   std::string text = fmt::format(
       "Nothing in the rows speaks against starting {}. If a server exits again, its log says why.", servers_);
   std::vector<NodeId> unseen;
-  for (const ServerReport& row : rows_) {
-    if (row.state == ServerReport::State::not_seen && !has_id(call_.said.gone, row.server)) {
-      unseen.push_back(row.server);
+  for (const ServerReport& report : reports_) {
+    if (report.state == ServerReport::State::not_seen && !has_id(call_.said.gone, report.server)) {
+      unseen.push_back(report.server);
     }
   }
-  if (!unseen.empty() && std::ranges::count(rows_, ServerReport::State::serving, &ServerReport::state) == 0) {
+  if (!unseen.empty() && std::ranges::count(reports_, ServerReport::State::serving, &ServerReport::state) == 0) {
     text += fmt::format(
         " This assumes that no disk was set back, for example to a snapshot. If one was, start nothing yet, because "
         "writes may be lost: first run quorate doctor with --json on {}, and ask again with --rows for each result.",
@@ -256,9 +256,10 @@ void Adviser::explain() {
       say("Set up a new machine for one of them, but do not start its server yet. Take it out of --gone below.");
       break;
     case Step::Kind::accept_loss: {
-      const ServerReport& row = row_at(rows_, step_.target);
+      const ServerReport& report = report_at(reports_, step_.target);
       advice_.reason = describe_source();
-      run_on(row, fmt::format("quorate repair {}{} --accept-loss --yes", shell_word(row.data_path), log_flag(row)));
+      run_on(report,
+             fmt::format("quorate repair {}{} --accept-loss --yes", shell_word(report.data_path), log_flag(report)));
       say("Wait 10 seconds.");
       break;
     }
@@ -271,12 +272,12 @@ void Adviser::explain() {
 }
 
 void Adviser::remove_cause() {
-  const ServerReport& row = row_at(rows_, step_.servers.front());
-  advice_.reason = fmt::format("Server {} cannot work: {}.", raw(row.server), row.obstacle);
+  const ServerReport& report = report_at(reports_, step_.servers.front());
+  advice_.reason = fmt::format("Server {} cannot work: {}.", raw(report.server), report.obstacle);
   say(
       fmt::format("On {}, remove that cause, but delete nothing in {}. The server's user must own its files, and the "
                   "doctor must run as that user.",
-                  place_of(row), row.data_path));
+                  place_of(report), report.data_path));
 }
 
 void Adviser::look() {
@@ -284,7 +285,8 @@ void Adviser::look() {
       "There is no answer from {}, whose data may matter. If that is only a network fault or a host that is down, put "
       "it right first.",
       servers_);
-  const auto known = std::ranges::find_if(rows_, [](const ServerReport& row) { return !row.config_file.empty(); });
+  const auto known =
+      std::ranges::find_if(reports_, [](const ServerReport& report) { return !report.config_file.empty(); });
   Invocation next = call_;
   for (const NodeId id : step_.servers) {
     const std::string file = fmt::format("server-{}.json", raw(id));
@@ -292,10 +294,10 @@ void Adviser::look() {
         {.server = id,
          .text = fmt::format("On {}, as the server's user and with that server's configuration file, run this, and "
                              "copy the result here:",
-                             place_of(row_at(rows_, id))),
-         .command = row_command(known == rows_.end() ? "" : known->config_file, id)});
-    std::erase(next.row_files, file);
-    next.row_files.push_back(file);
+                             place_of(report_at(reports_, id))),
+         .command = report_command(known == reports_.end() ? "" : known->config_file, id)});
+    std::erase(next.report_files, file);
+    next.report_files.push_back(file);
   }
   say("Ask again. For a server N that is gone for good with its data, write --gone N in place of its --rows:",
       command_of(next));
@@ -306,16 +308,16 @@ void Adviser::check_mounts() {
       "A directory that is empty or outdated proves nothing. The real one may be on a volume that is not mounted, or "
       "hidden below a volume that was mounted late. It may also be at another path, if dataDir or dataLogDir was "
       "changed.";
-  if (const std::string outdated = describe_outdated(rows_); !outdated.empty()) {
+  if (const std::string outdated = describe_outdated(reports_); !outdated.empty()) {
     advice_.reason +=
         fmt::format(" The logs show that {}. Finding that directory may bring back every write.", outdated);
   }
   for (const NodeId id : step_.servers) {
-    const ServerReport& row = row_at(rows_, id);
+    const ServerReport& report = report_at(reports_, id);
     advice_.instructions.push_back(
         {.server = id,
-         .text = fmt::format("On {}, check the mounts of {}{}.", place_of(row), row.data_path,
-                             row.log_path == row.data_path ? "" : " and " + row.log_path)});
+         .text = fmt::format("On {}, check the mounts of {}{}.", place_of(report), report.data_path,
+                             report.log_path == report.data_path ? "" : " and " + report.log_path)});
   }
   say("Where a volume is missing, stop the server and mount it. Where a server has run as a member without its volume, "
       "its newer data is below the mount: stop the server and unmount the volume. "
@@ -330,8 +332,8 @@ void Adviser::check_mounts() {
 
 void Adviser::name_backup() {
   advice_.reason = "No server has usable data.";
-  if (std::ranges::all_of(rows_, [](const ServerReport& row) {
-        return row.directory == ServerReport::Directory::empty && !row.aside;
+  if (std::ranges::all_of(reports_, [](const ServerReport& report) {
+        return report.directory == ServerReport::Directory::empty && !report.aside;
       })) {
     say("Only if this cluster is new, create the file initialize in each dataDir, and start all servers.");
   }
@@ -368,15 +370,16 @@ void Adviser::restart_with_new_data() {
   }
   stop_servers();
   if (step_.source) {
-    write_source(row_at(rows_, step_.target));
+    write_source(report_at(reports_, step_.target));
   }
   std::vector<NodeId> others = step_.servers;
   std::erase(others, step_.target);
   for (const NodeId id : others) {
-    const ServerReport& row = row_at(rows_, id);
-    run_on(row, fmt::format("quorate repair {}{} --set-aside --yes", shell_word(row.data_path),
-                            row.damage == ServerReport::Damage::none ? log_flag(row)
-                                                                     : " --log-dir " + shell_word(row.log_path)));
+    const ServerReport& report = report_at(reports_, id);
+    run_on(report,
+           fmt::format("quorate repair {}{} --set-aside --yes", shell_word(report.data_path),
+                       report.damage == ServerReport::Damage::none ? log_flag(report)
+                                                                   : " --log-dir " + shell_word(report.log_path)));
   }
   if (step_.needs_found) {
     say(fmt::format("Start server {} once with --found added to quorate serve, because too few voters are left.",
@@ -398,7 +401,7 @@ void Adviser::stop_servers() {
 
 void Adviser::write_source(const ServerReport& target) {
   const Source& source = *step_.source;
-  ServerReport from = source.server == NodeId{} ? target : row_at(rows_, source.server);
+  ServerReport from = source.server == NodeId{} ? target : report_at(reports_, source.server);
   if (source.kind == Source::Kind::aside) {
     from.data_path += "/damaged";
     from.log_path += "/damaged";
@@ -439,19 +442,20 @@ std::string Adviser::describe_source() const {
       fmt::format("The cluster cannot go on as it is. A new one can start from {}{}{}.",
                   kinds.at(std::to_underlying(source.kind)), source.has_journal ? " and the journal" : "",
                   source.server == NodeId{} ? "" : fmt::format(" of server {}", raw(source.server)));
-  if (!describe_outdated(rows_).empty()) {
+  if (!describe_outdated(reports_).empty()) {
     text +=
         " First look again for the newer data directories, below the mounts and at each earlier dataDir. The "
         "servers may go on from those without any loss.";
   } else if (!call_.said.gone.empty() && step_.witnesses.empty() && !step_.abort) {
     text += fmt::format(" If you can still get at the data of {}, do that first.", servers_named(call_.said.gone));
   }
-  text += call_.backup_file.empty() && !step_.abort && std::ranges::none_of(rows_, is_set_back_on_purpose)
+  text += call_.backup_file.empty() && !step_.abort && std::ranges::none_of(reports_, is_set_back_on_purpose)
               ? " If you have a backup, first ask again with --backup FILE, because it may be newer."
               : "";
-  const auto restored = std::ranges::find_if(
-      rows_, [&source](const ServerReport& row) { return row.is_restored() && is_behind(row.end, source.end); });
-  if (restored != rows_.end()) {
+  const auto restored = std::ranges::find_if(reports_, [&source](const ServerReport& report) {
+    return report.is_restored() && is_behind(report.end, source.end);
+  });
+  if (restored != reports_.end()) {
     text += fmt::format(
         " The data that was restored on server {0} is older. If you mean to go back to it, ask again with --keep {0}.",
         raw(restored->server));
@@ -461,45 +465,46 @@ std::string Adviser::describe_source() const {
 
 void Adviser::explain_unused_data() {
   const DataEnd kept = step_.source ? step_.source->end : DataEnd{};
-  const auto has_newer = [&kept](const ServerReport& row) {
-    return is_behind(kept, row.end) || is_behind(kept, row.aside.value_or(DataEnd{}));
+  const auto has_newer = [&kept](const ServerReport& report) {
+    return is_behind(kept, report.end) || is_behind(kept, report.aside.value_or(DataEnd{}));
   };
-  if (const auto row = std::ranges::find_if(rows_, has_newer);
-      row != rows_.end() && step_.source && std::ranges::any_of(rows_, is_set_back_on_purpose)) {
+  if (const auto report = std::ranges::find_if(reports_, has_newer);
+      report != reports_.end() && step_.source && std::ranges::any_of(reports_, is_set_back_on_purpose)) {
     advice_.reason += fmt::format(
         " This keeps your restore, although newer files exist on server {}. If the restore was a mistake, {}.",
-        raw(row->server),
-        is_behind(kept, row->end) ? fmt::format("ask again with --keep {}", raw(row->server))
-                                  : "run quorate rescue on its folder damaged/");
+        raw(report->server),
+        is_behind(kept, report->end) ? fmt::format("ask again with --keep {}", raw(report->server))
+                                     : "run quorate rescue on its folder damaged/");
   }
-  if (const std::string text = describe_unused_backup(rows_, step_, call_); !text.empty()) {
+  if (const std::string text = describe_unused_backup(reports_, step_, call_); !text.empty()) {
     append_item(advice_.reason, text, "\n");
   }
 }
 
 // Only the doctor on a server's host can read its changes of rules, unless that server serves an operator.
 void Adviser::offer_rules() {
-  for (const GivenUp& lost : given_up_by(rows_, step_)) {
+  for (const GivenUp& lost : given_up_by(reports_, step_)) {
     // Restored data is only a snapshot, which does not show how the rules have changed.
     const auto longest = std::ranges::max(lost.servers, {}, [this](NodeId id) {
-      const ServerReport& row = row_at(rows_, id);
-      return std::pair(!row.is_restored(), host::history_of(row).zxid);
+      const ServerReport& report = report_at(reports_, id);
+      return std::pair(!report.is_restored(), host::history_of(report).zxid);
     });
-    if (const ServerReport& row = row_at(rows_, longest); lost.is_certain && !row.rules && !row.is_restored()) {
+    if (const ServerReport& report = report_at(reports_, longest);
+        lost.is_certain && !report.rules && !report.is_restored()) {
       advice_.instructions.push_back(
           {.server = longest,
            .text = fmt::format("On {}, first run this to see which changes of access rules are lost. Copy the result "
                                "here, and ask again with --rows server-{}.json added:",
-                               place_of(row), raw(longest)),
-           .command = row_command(row.config_file, longest)});
+                               place_of(report), raw(longest)),
+           .command = report_command(report.config_file, longest)});
     }
   }
 }
 
 }  // namespace
 
-Advice advise(const ServerReports& rows, const Step& step, const Invocation& invocation) {
-  return Adviser(rows, step, invocation).advise();
+Advice advise(const ServerReports& reports, const Step& step, const Invocation& invocation) {
+  return Adviser(reports, step, invocation).advise();
 }
 
 void write_advice(JsonWriter& json, const Advice& advice) {

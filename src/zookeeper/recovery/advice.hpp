@@ -16,7 +16,7 @@ struct Invocation {
   std::string command = "quorate doctor";  // With the flags that name the cluster.
   Statements said{};
   std::string backup_file{};
-  std::vector<std::string> row_files{};
+  std::vector<std::string> report_files{};
   std::vector<formats::RuleStep> backup_rules{};  // The backup's access rules, as the steps that would add them.
 };
 
@@ -34,7 +34,7 @@ struct Advice {
   std::vector<Instruction> instructions{};
 };
 
-[[nodiscard]] Advice advise(const ServerReports& rows, const Step& step, const Invocation& invocation);
+[[nodiscard]] Advice advise(const ServerReports& reports, const Step& step, const Invocation& invocation);
 // Writes the key "step".
 void write_advice(JsonWriter& json, const Advice& advice);
 

@@ -114,25 +114,25 @@ class Fork : public ::testing::Test {
   Fork() {
     const formats::LoggedVoters voters{.members = {{NodeId{1}, 11, 101}, {NodeId{2}, 12, 102}, {NodeId{3}, 13, 103}}};
     for (const formats::LoggedVoter& voter : voters.members) {
-      rows.push_back({.server = voter.id,
-                      .data_path = "/data",
-                      .log_path = "/data",
-                      .state = ServerReport::State::serving,
-                      .directory = ServerReport::Directory::own,
-                      .owner = voter.id,
-                      .incarnation = voter.incarnation,
-                      .end = log_with({led(1, 1, 50, 1000), led(2, 51, 90, 3000)}),
-                      .voter_sets = {voters}});
+      reports.push_back({.server = voter.id,
+                         .data_path = "/data",
+                         .log_path = "/data",
+                         .state = ServerReport::State::serving,
+                         .directory = ServerReport::Directory::own,
+                         .owner = voter.id,
+                         .incarnation = voter.incarnation,
+                         .end = log_with({led(1, 1, 50, 1000), led(2, 51, 90, 3000)}),
+                         .voter_sets = {voters}});
     }
-    rows[2].state = ServerReport::State::stopped;
-    rows[2].end = log_with({led(1, 1, 60, 1000)});
-    rows[2].rules = {.steps = {rule_step(20, writes, "sasl:bob", "/pay"), rule_step(55, revoked, "digest:alice")},
-                     .through = 60};
+    reports[2].state = ServerReport::State::stopped;
+    reports[2].end = log_with({led(1, 1, 60, 1000)});
+    reports[2].rules = {.steps = {rule_step(20, writes, "sasl:bob", "/pay"), rule_step(55, revoked, "digest:alice")},
+                        .through = 60};
   }
 
-  [[nodiscard]] Advice ask() const { return advise(rows, next_step(rows, said), {.said = said}); }
+  [[nodiscard]] Advice ask() const { return advise(reports, next_step(reports, said), {.said = said}); }
 
-  ServerReports rows;
+  ServerReports reports;
   Statements said{.mounts_checked = {NodeId{1}, NodeId{2}, NodeId{3}}};
 };
 
@@ -144,7 +144,7 @@ TEST_F(Fork, the_choice_and_the_step_after_it_list_the_lost_rules) {
   EXPECT_TRUE(ask().loss.starts_with("The writes after zxid 0x32 that are only in the data of server 3")) << ask().loss;
   EXPECT_TRUE(ask().loss.ends_with("quorate access revoke digest:alice")) << ask().loss;
   EXPECT_FALSE(ask().loss.contains("bob") || ask().loss.contains("Not all")) << ask().loss;
-  rows[2].rules->after = 52;
+  reports[2].rules->after = 52;
   EXPECT_TRUE(ask().loss.contains("Not all of their changes of access rules are known")) << ask().loss;
 }
 
@@ -157,39 +157,39 @@ TEST_F(Fork, rules_that_the_doctor_cannot_read_are_fetched_first) {
 
 TEST_F(Fork, rules_are_fetched_from_a_log_and_not_from_data_that_was_restored_from_it) {
   said.kept = NodeId{3};
-  const Step step = next_step(rows, said);
-  rows[0].origin = rows[0].end;
-  EXPECT_TRUE(advise(rows, step, {.said = said}).instructions.front().command.ends_with("--json > server-2.json"));
+  const Step step = next_step(reports, said);
+  reports[0].origin = reports[0].end;
+  EXPECT_TRUE(advise(reports, step, {.said = said}).instructions.front().command.ends_with("--json > server-2.json"));
 }
 
 TEST_F(Fork, a_side_with_a_quorum_is_started_and_keeps_its_sessions) {
-  rows[0].state = rows[1].state = ServerReport::State::stopped;
+  reports[0].state = reports[1].state = ServerReport::State::stopped;
   said.kept = NodeId{1};
   EXPECT_EQ(ask().id, "start");
-  EXPECT_EQ(next_step(rows, said).servers, (std::vector{NodeId{1}, NodeId{2}}));
+  EXPECT_EQ(next_step(reports, said).servers, (std::vector{NodeId{1}, NodeId{2}}));
 }
 
 TEST_F(Fork, data_of_another_history_is_no_source) {
-  rows[2].aside = rows[0].end;
-  rows[2].state = ServerReport::State::waiting;
-  rows[2].idle_timeouts = 60;
-  rows[0] = {.server = NodeId{1}};
-  rows[1] = {.server = NodeId{2}};
+  reports[2].aside = reports[0].end;
+  reports[2].state = ServerReport::State::waiting;
+  reports[2].idle_timeouts = 60;
+  reports[0] = {.server = NodeId{1}};
+  reports[1] = {.server = NodeId{2}};
   said.gone = {NodeId{1}, NodeId{2}};
   said.backup = backup_at(2, 55, 3000);
-  EXPECT_EQ(next_step(rows, said).source.value_or(Source{}).end, rows[2].end);
+  EXPECT_EQ(next_step(reports, said).source.value_or(Source{}).end, reports[2].end);
   EXPECT_TRUE(ask().reason.contains("Keep it: it has another history")) << ask().reason;
 }
 
 TEST_F(Fork, a_server_that_stopped_as_diverged_with_the_same_log_is_no_side) {
-  rows[2].end = rows[0].end;
-  rows[2].damage = ServerReport::Damage::diverged;
+  reports[2].end = reports[0].end;
+  reports[2].damage = ServerReport::Damage::diverged;
   EXPECT_EQ(ask().id, "set_aside");
   EXPECT_EQ(ask().loss, "");
 }
 
 TEST_F(Fork, no_grant_is_repeated_on_a_guess) {
-  rows[2].end.cluster = 8;
+  reports[2].end.cluster = 8;
   said.kept = NodeId{1};
   EXPECT_TRUE(ask().loss.contains("revoke digest:alice") && !ask().loss.contains("bob")) << ask().loss;
 }
@@ -219,14 +219,14 @@ TEST_F(Fork, changes_that_cancel_out_are_not_repeated) {
   EXPECT_EQ(net_steps_after(steps, 1), (RuleSteps{steps[1], steps[3]}));
 }
 
-TEST_F(Fork, a_row_has_room_for_its_newest_rules_and_says_which_are_missing) {
-  formats::RuleLog& rules = rows[2].rules.emplace();
+TEST_F(Fork, a_report_has_room_for_its_newest_rules_and_says_which_are_missing) {
+  formats::RuleLog& rules = reports[2].rules.emplace();
   for (rules.through = 1; rules.through < 5000; ++rules.through) {
     rules.steps.push_back(rule_step(rules.through, revoked, "sasl:somebody"));
   }
-  fit_into_row(rules);
+  fit_into_report(rules);
   EXPECT_EQ(rules.steps.front().zxid, rules.after + 1);
-  EXPECT_EQ(formats::decode_row(Blob::adopt(formats::encode_row(rows[2]))).value(), rows[2]);
+  EXPECT_EQ(formats::decode_report(Blob::adopt(formats::encode_report(reports[2]))).value(), reports[2]);
 }
 
 }  // namespace

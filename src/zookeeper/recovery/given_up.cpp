@@ -9,31 +9,34 @@ namespace quorate::recovery {
 namespace {
 
 // Returns nothing if `kept` has all of the server's writes.
-std::optional<GivenUp> given_up_on(const ServerReport& row, const DataEnd& kept) {
-  const DataEnd own = host::history_of(row);
+std::optional<GivenUp> given_up_on(const ServerReport& report, const DataEnd& kept) {
+  const DataEnd own = host::history_of(report);
   // The comparison recognizes a journal or restored data by the time of its last entry, which may be unknown. So the
   // case in which this server holds the kept data itself is checked separately.
-  const bool is_source = (row.is_restored() || own.term == Term{}) && with_journal(row.end, row.journal) == kept;
+  const bool is_source =
+      (report.is_restored() || own.term == Term{}) && with_journal(report.end, report.journal) == kept;
   if (own.index == Index{} || is_source || host::contains(kept, own)) {
     return std::nullopt;
   }
-  const bool has_started_from_kept = own.cluster != kept.cluster && row.origin && host::contains(kept, *row.origin);
-  return GivenUp{.servers = {row.server},
+  const bool has_started_from_kept =
+      own.cluster != kept.cluster && report.origin && host::contains(kept, *report.origin);
+  return GivenUp{.servers = {report.server},
                  .end = own,
                  .is_certain = !covers(kept, own),
-                 .is_serving = row.state == ServerReport::State::serving,
-                 .after_zxid = has_started_from_kept ? row.origin->zxid : host::last_shared_zxid(kept, own),
-                 .rules = row.rules};
+                 .is_serving = report.state == ServerReport::State::serving,
+                 .after_zxid = has_started_from_kept ? report.origin->zxid : host::last_shared_zxid(kept, own),
+                 .rules = report.rules};
 }
 
 }  // namespace
 
-std::vector<GivenUp> find_given_up(const ServerReports& rows, const std::vector<NodeId>& servers, const DataEnd& kept,
-                                   const std::optional<DataEnd>& origin) {
+std::vector<GivenUp> find_given_up(const ServerReports& reports, const std::vector<NodeId>& servers,
+                                   const DataEnd& kept, const std::optional<DataEnd>& origin) {
   std::vector<GivenUp> all;
   for (const NodeId id : servers) {
-    const ServerReport& row = row_at(rows, id);
-    std::optional<GivenUp> found = given_up_on(row, origin && origin->cluster == row.end.cluster ? *origin : kept);
+    const ServerReport& report = report_at(reports, id);
+    std::optional<GivenUp> found =
+        given_up_on(report, origin && origin->cluster == report.end.cluster ? *origin : kept);
     if (!found) {
       continue;
     }

@@ -19,11 +19,11 @@ struct GivenUp {
   bool is_serving = false;
   // Its writes up to this zxid are kept. It is 0 if that is unknown, or if the two have nothing in common.
   std::uint64_t after_zxid = 0;
-  std::optional<formats::RuleLog> rules{};  // It is not set if no row of these servers has them.
+  std::optional<formats::RuleLog> rules{};  // It is not set if no report of these servers has them.
 };
 
 // Compares the data of `servers` with `kept`, whose cluster was started from `origin` if that is set.
-[[nodiscard]] std::vector<GivenUp> find_given_up(const ServerReports& rows, const std::vector<NodeId>& servers,
+[[nodiscard]] std::vector<GivenUp> find_given_up(const ServerReports& reports, const std::vector<NodeId>& servers,
                                                  const DataEnd& kept, const std::optional<DataEnd>& origin);
 
 }  // namespace quorate::recovery

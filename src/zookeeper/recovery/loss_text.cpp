@@ -15,14 +15,14 @@ std::string cluster_name(const DataEnd& data) {
   return hex_digits(data.cluster).substr(0, 8);
 }
 
-std::vector<GivenUp> given_up_for_side(const ServerReports& rows, const std::vector<Side>& sides, const Side& kept) {
+std::vector<GivenUp> given_up_for_side(const ServerReports& reports, const std::vector<Side>& sides, const Side& kept) {
   std::vector<NodeId> others;
   for (const Side& side : sides) {
     if (side.best != kept.best) {
       others.insert(others.end(), side.servers.begin(), side.servers.end());
     }
   }
-  return find_given_up(rows, others, host::history_of(row_at(rows, kept.best)), kept.origin);
+  return find_given_up(reports, others, host::history_of(report_at(reports, kept.best)), kept.origin);
 }
 
 std::string describe_rules_of(const GivenUp& lost) {
@@ -65,12 +65,12 @@ std::string describe_given_up(const std::vector<GivenUp>& all) {
   return text;
 }
 
-// Returns what the rows or the backup show of writes that the source lacks, or an empty text.
-std::string find_trace_of_loss(const ServerReports& rows, const Source& source, const Invocation& call) {
-  for (const ServerReport& row : rows) {
-    if ((row.end.cluster == source.end.cluster && row.journal.last_zxid > source.end.zxid) ||
-        is_behind(source.end, row.aside.value_or(DataEnd{}))) {
-      return fmt::format("the files of server {} show later ones", raw(row.server));
+// Returns what the reports or the backup show of writes that the source lacks, or an empty text.
+std::string find_trace_of_loss(const ServerReports& reports, const Source& source, const Invocation& call) {
+  for (const ServerReport& report : reports) {
+    if ((report.end.cluster == source.end.cluster && report.journal.last_zxid > source.end.zxid) ||
+        is_behind(source.end, report.aside.value_or(DataEnd{}))) {
+      return fmt::format("the files of server {} show later ones", raw(report.server));
     }
   }
   const DataEnd backup = call.said.backup.value_or(DataEnd{});
@@ -81,14 +81,14 @@ std::string find_trace_of_loss(const ServerReports& rows, const Source& source, 
 }
 
 // Returns why the cluster has probably gone on beyond the source, or an empty text.
-std::string find_sign_of_loss(const ServerReports& rows, const Step& step, const Source& source) {
-  if (std::string outdated = describe_outdated(rows); !outdated.empty()) {
+std::string find_sign_of_loss(const ServerReports& reports, const Step& step, const Source& source) {
+  if (std::string outdated = describe_outdated(reports); !outdated.empty()) {
     return outdated;
   }
   if (source.kind != Source::Kind::directory) {
     return "this data is an earlier state of the cluster";
   }
-  const ServerReport& holder = row_at(rows, source.server);
+  const ServerReport& holder = report_at(reports, source.server);
   if (holder.is_file_copy || holder.is_restored()) {
     return fmt::format("the cluster may have run on since this data was {}", holder.is_restored() ? "saved" : "copied");
   }
@@ -100,13 +100,13 @@ std::string find_sign_of_loss(const ServerReports& rows, const Step& step, const
 }
 
 // Says how likely it is that the cluster has acknowledged writes after the source's end.
-std::string describe_later_writes(const ServerReports& rows, const Step& step, const Source& source,
+std::string describe_later_writes(const ServerReports& reports, const Step& step, const Source& source,
                                   const Invocation& call) {
   const DataEnd& end = source.end;
   Index known = end.index;
-  for (const ServerReport& row : rows) {
-    if (row.end.cluster == end.cluster && !host::have_forked(end, host::history_of(row))) {
-      known = std::max({known, row.lost_through, row.end.index});
+  for (const ServerReport& report : reports) {
+    if (report.end.cluster == end.cluster && !host::have_forked(end, host::history_of(report))) {
+      known = std::max({known, report.lost_through, report.end.index});
     }
   }
   if (step.abort && end.index < step.abort->entry) {
@@ -115,22 +115,22 @@ std::string describe_later_writes(const ServerReports& rows, const Step& step, c
   if (known > end.index) {
     return fmt::format("The log went at least up to entry {}.", raw(known));
   }
-  std::string sign = find_trace_of_loss(rows, source, call);
+  std::string sign = find_trace_of_loss(reports, source, call);
   if (sign.empty() && !step.witnesses.empty()) {
     return fmt::format(
         "No such write was acknowledged, unless a disk was set back, because there was no quorum without {}.",
         host::servers_named(step.witnesses));
   }
-  sign = sign.empty() ? find_sign_of_loss(rows, step, source) : sign;
+  sign = sign.empty() ? find_sign_of_loss(reports, step, source) : sign;
   return sign.empty() ? "Whether there were such writes cannot be told." : "Expect such writes, because " + sign + ".";
 }
 
 // A backup is matched to a history by the times at which each leader wrote. The kept data may lack some of those
 // times, so they are completed from the other servers that share its history.
-host::Kinship compare_with_backup(const ServerReports& rows, DataEnd kept, const DataEnd& backup) {
-  for (const ServerReport& row : rows) {
-    if (host::contains(kept, row.end) || host::contains(row.end, kept)) {
-      add_times(kept.ancestry.lineage, row.end.ancestry.lineage);
+host::Kinship compare_with_backup(const ServerReports& reports, DataEnd kept, const DataEnd& backup) {
+  for (const ServerReport& report : reports) {
+    if (host::contains(kept, report.end) || host::contains(report.end, kept)) {
+      add_times(kept.ancestry.lineage, report.end.ancestry.lineage);
     }
   }
   return host::compare(kept, backup);
@@ -153,41 +153,41 @@ std::string describe_backup_rules(const Invocation& call) {
 
 }  // namespace
 
-std::vector<GivenUp> given_up_by(const ServerReports& rows, const Step& step) {
+std::vector<GivenUp> given_up_by(const ServerReports& reports, const Step& step) {
   const Side kept = step.sides.empty() ? Side{} : step.sides.front();
   if (step.source) {
     // The step of an abort says itself which entries it leaves out.
-    return step.abort ? std::vector<GivenUp>() : find_given_up(rows, step.servers, step.source->end, kept.origin);
+    return step.abort ? std::vector<GivenUp>() : find_given_up(reports, step.servers, step.source->end, kept.origin);
   }
-  return step.kind == Step::Kind::set_aside ? find_given_up(rows, step.servers, kept.end, kept.origin)
+  return step.kind == Step::Kind::set_aside ? find_given_up(reports, step.servers, kept.end, kept.origin)
                                             : std::vector<GivenUp>();
 }
 
-std::string describe_loss(const ServerReports& rows, const Step& step, const Invocation& call) {
+std::string describe_loss(const ServerReports& reports, const Step& step, const Invocation& call) {
   std::string loss;
   if (step.kind == Step::Kind::choose) {
     loss = "Nothing yet. The step after it gives up the history that you do not keep.";
     for (const Side& side : step.sides) {
-      const std::string lost = describe_given_up(given_up_for_side(rows, step.sides, side));
+      const std::string lost = describe_given_up(given_up_for_side(reports, step.sides, side));
       loss += fmt::format("\nWith --keep {}: {}{}", raw(side.best), lost.empty() ? "No write." : "", lost);
     }
     return loss;
   }
   if (step.source) {
     loss = fmt::format("All sessions, and any write after {}, including changes of access rules. {}",
-                       describe_end(step.source->end), describe_later_writes(rows, step, *step.source, call));
+                       describe_end(step.source->end), describe_later_writes(reports, step, *step.source, call));
     loss +=
         " Known locks stay for their session timeouts. A lost write may have granted another, so keep clients that "
         "rely on locks away for maxSessionTimeout after the old cluster has stopped serving.";
   }
-  if (const std::string lost = describe_given_up(given_up_by(rows, step)); !lost.empty()) {
+  if (const std::string lost = describe_given_up(given_up_by(reports, step)); !lost.empty()) {
     append_item(loss, lost, "\n");
   }
   return loss;
 }
 
-std::string describe_unused_backup(const ServerReports& rows, const Step& step, const Invocation& call) {
-  const std::vector<Side> sides = step.sides.empty() ? find_sides(rows) : step.sides;
+std::string describe_unused_backup(const ServerReports& reports, const Step& step, const Invocation& call) {
+  const std::vector<Side> sides = step.sides.empty() ? find_sides(reports) : step.sides;
   const Side side = sides.empty() ? Side{} : sides.front();
   const DataEnd kept = step.source ? step.source->end : side.end;
   if (!call.said.backup || kept.cluster == 0 || (step.source && step.source->kind == Source::Kind::backup)) {
@@ -201,7 +201,7 @@ std::string describe_unused_backup(const ServerReports& rows, const Step& step, 
       : step.source ? "the data that this step keeps"
                     : fmt::format("the data of {}", host::servers_named(side.servers));
   std::string text = fmt::format("The backup ends at {}. ", describe_end(backup));
-  const host::Kinship kinship = compare_with_backup(rows, rival, backup);
+  const host::Kinship kinship = compare_with_backup(reports, rival, backup);
   if (kinship == host::Kinship::equal || kinship == host::Kinship::contains) {
     return text + fmt::format("It is not needed, because {} has all of its writes.", data);
   }
@@ -225,11 +225,11 @@ std::string describe_unused_backup(const ServerReports& rows, const Step& step, 
          describe_backup_rules(call);
 }
 
-std::string describe_outdated(const ServerReports& rows) {
+std::string describe_outdated(const ServerReports& reports) {
   std::vector<NodeId> servers;
-  for (const ServerReport& row : rows) {
-    if (is_outdated_directory(row, rows)) {
-      servers.push_back(row.server);
+  for (const ServerReport& report : reports) {
+    if (is_outdated_directory(report, reports)) {
+      servers.push_back(report.server);
     }
   }
   return servers.empty()

@@ -12,15 +12,16 @@
 namespace quorate::recovery {
 
 // Returns the data on the servers that the step gives up.
-[[nodiscard]] std::vector<GivenUp> given_up_by(const ServerReports& rows, const Step& step);
+[[nodiscard]] std::vector<GivenUp> given_up_by(const ServerReports& reports, const Step& step);
 
 // Returns an empty text if the step loses nothing.
-[[nodiscard]] std::string describe_loss(const ServerReports& rows, const Step& step, const Invocation& call);
+[[nodiscard]] std::string describe_loss(const ServerReports& reports, const Step& step, const Invocation& call);
 
 // Returns an empty text if no backup was named, or if the step goes on from it.
-[[nodiscard]] std::string describe_unused_backup(const ServerReports& rows, const Step& step, const Invocation& call);
+[[nodiscard]] std::string describe_unused_backup(const ServerReports& reports, const Step& step,
+                                                 const Invocation& call);
 
-// Names the servers that have a newer data directory than their rows show, or returns an empty text.
-[[nodiscard]] std::string describe_outdated(const ServerReports& rows);
+// Names the servers that have a newer data directory than their reports show, or returns an empty text.
+[[nodiscard]] std::string describe_outdated(const ServerReports& reports);
 
 }  // namespace quorate::recovery

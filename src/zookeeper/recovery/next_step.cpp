@@ -52,11 +52,11 @@ class Diagnosis {
   // Returns a step for the servers that pass the test, or nothing if none does.
   [[nodiscard]] std::optional<Step> step_for(Kind kind, const Test& test) const;
   [[nodiscard]] bool is_serving() const { return !sides_.empty() && sides_.front().is_serving; }
-  [[nodiscard]] bool is_kept(const ServerReport& row) const {
-    return !sides_.empty() && has_id(sides_.front().servers, row.server);
+  [[nodiscard]] bool is_kept(const ServerReport& report) const {
+    return !sides_.empty() && has_id(sides_.front().servers, report.server);
   }
   // Whether the server can run as the member that the newest log names.
-  [[nodiscard]] bool is_member(const ServerReport& row) const;
+  [[nodiscard]] bool is_member(const ServerReport& report) const;
   [[nodiscard]] bool is_logged_quorum(const std::vector<NodeId>& servers) const;
   [[nodiscard]] bool can_start_copies() const;
   [[nodiscard]] bool is_outvoting_barred() const;
@@ -69,7 +69,7 @@ class Diagnosis {
 
   const ServerReports& listed_;
   const Statements& said_;
-  ServerReports rows_;  // The servers that are not gone.
+  ServerReports reports_;  // The servers that are not gone.
   std::vector<Side> sides_;
   std::vector<Side> observer_choice_;  // See split_at_observers().
   std::optional<Source> source_;
@@ -77,29 +77,31 @@ class Diagnosis {
 };
 
 Diagnosis::Diagnosis(const ServerReports& listed, const Statements& said)
-    : listed_(listed), said_(said), rows_(listed) {
+    : listed_(listed), said_(said), reports_(listed) {
   // A server that answers is not gone, whatever the operator has said.
-  std::erase_if(rows_, [&said](const ServerReport& row) { return !row.is_running() && has_id(said.gone, row.server); });
-  sides_ = find_sides(rows_);
+  std::erase_if(reports_, [&said](const ServerReport& report) {
+    return !report.is_running() && has_id(said.gone, report.server);
+  });
+  sides_ = find_sides(reports_);
   std::ranges::rotate(
       sides_, std::ranges::find_if(sides_, [&said](const Side& side) { return has_id(side.servers, said.kept); }));
-  source_ = find_best_source(rows_, sides_.empty() ? nullptr : &sides_.front(), said.backup);
+  source_ = find_best_source(reports_, sides_.empty() ? nullptr : &sides_.front(), said.backup);
   if (sides_.size() == 1) {
-    observer_choice_ = split_at_observers(rows_, sides_.front());
+    observer_choice_ = split_at_observers(reports_, sides_.front());
   }
   if (!observer_choice_.empty() && has_id(observer_choice_.back().servers, said.kept)) {
-    source_ = find_best_source(rows_, &observer_choice_.back(), said.backup);
+    source_ = find_best_source(reports_, &observer_choice_.back(), said.backup);
   }
   const ServerReport* newest = nullptr;
-  for (const ServerReport& row : rows_) {
-    if (is_kept(row) && !row.voter_sets.empty() && (newest == nullptr || is_behind(newest->end, row.end))) {
-      newest = &row;
-      voter_sets_ = row.voter_sets;
+  for (const ServerReport& report : reports_) {
+    if (is_kept(report) && !report.voter_sets.empty() && (newest == nullptr || is_behind(newest->end, report.end))) {
+      newest = &report;
+      voter_sets_ = report.voter_sets;
     }
     // The operator may prefer a restored backup to newer data. An observer's data is restored on a voter.
     const bool keeps_observer = has_id(where([](const ServerReport& each) { return !each.is_voter; }), said.kept);
-    if ((row.server == said.kept || keeps_observer) && row.is_restored() && is_kept(row)) {
-      source_ = Source{.server = row.server, .end = row.end};
+    if ((report.server == said.kept || keeps_observer) && report.is_restored() && is_kept(report)) {
+      source_ = Source{.server = report.server, .end = report.end};
     }
   }
 }
@@ -134,8 +136,8 @@ Step Diagnosis::apply_rules() const {
 
 // Returns a step if servers keep aborting at one entry. Once a server holds rescued data, the ordinary rules apply.
 std::optional<Step> Diagnosis::escape_abort() const {
-  const std::optional<formats::Abort> abort = find_repeated_abort(rows_);
-  if (!abort || is_serving() || sides_.size() != 1 || std::ranges::any_of(rows_, &ServerReport::is_restored)) {
+  const std::optional<formats::Abort> abort = find_repeated_abort(reports_);
+  if (!abort || is_serving() || sides_.size() != 1 || std::ranges::any_of(reports_, &ServerReport::is_restored)) {
     return std::nullopt;
   }
   std::optional<Step> step = step_at(*abort);
@@ -146,23 +148,28 @@ std::optional<Step> Diagnosis::escape_abort() const {
 }
 
 std::optional<Step> Diagnosis::step_at(const formats::Abort& abort) const {
-  const auto is_stuck = [&](const ServerReport& row) { return is_stuck_at(row, abort); };
-  const auto may_get_past = [&](const ServerReport& row) { return is_member(row) && !is_stuck(row); };
+  const auto is_stuck = [&](const ServerReport& report) { return is_stuck_at(report, abort); };
+  const auto may_get_past = [&](const ServerReport& report) { return is_member(report) && !is_stuck(report); };
   if (std::optional<Step> step = look()) {
     return step;
   }
-  const auto is_loading = [&](const ServerReport& row) { return row.state == State::loading && !is_stuck(row); };
-  if (is_logged_quorum(where(may_get_past)) || std::ranges::any_of(rows_, is_loading)) {
+  const auto is_loading = [&](const ServerReport& report) {
+    return report.state == State::loading && !is_stuck(report);
+  };
+  if (is_logged_quorum(where(may_get_past)) || std::ranges::any_of(reports_, is_loading)) {
     return std::nullopt;
   }
-  if (std::ranges::any_of(rows_, [&](const ServerReport& row) { return is_kept(row) && has_applied(row, abort); })) {
+  if (std::ranges::any_of(reports_,
+                          [&](const ServerReport& report) { return is_kept(report) && has_applied(report, abort); })) {
     return step_for(Kind::read_log, is_stuck);
   }
   // A stopped server is started to see whether it can apply the entry, because it may then have acknowledged later
   // writes. If the aborts come during a change of the members, the cluster can still take writes, so the servers are
   // stopped before their logs are compared.
   const bool is_applying = abort.work == formats::Abort::Work::applying;
-  const auto is_untried = [&](const ServerReport& row) { return may_get_past(row) && row.state == State::stopped; };
+  const auto is_untried = [&](const ServerReport& report) {
+    return may_get_past(report) && report.state == State::stopped;
+  };
   std::optional<Step> step = remove_obstacle();
   if (!step) {
     step = is_applying ? step_for(Kind::start, is_untried) : step_for(Kind::stop, &ServerReport::is_running);
@@ -173,39 +180,40 @@ std::optional<Step> Diagnosis::step_at(const formats::Abort& abort) const {
     return step;
   }
   const bool replays_entry = is_applying && source_ && source_->kind != Source::Kind::backup;
-  return go_on(replays_entry ? source_before(rows_, abort) : source_);
+  return go_on(replays_entry ? source_before(reports_, abort) : source_);
 }
 
 // Elections, repairs and resyncs all show progress within ten election timeouts. A server with unusable data is left
 // out while there is no leader, because it exits after a while, and a supervisor keeps starting it.
 std::optional<Step> Diagnosis::wait() const {
   constexpr std::uint64_t patience_timeouts = 10;
-  const bool has_progress = std::ranges::any_of(rows_, [this](const ServerReport& row) {
-    return row.state == State::loading || (row.is_running() && row.idle_timeouts < patience_timeouts &&
-                                           (row.damage != Damage::unusable || is_serving()));
+  const bool has_progress = std::ranges::any_of(reports_, [this](const ServerReport& report) {
+    return report.state == State::loading || (report.is_running() && report.idle_timeouts < patience_timeouts &&
+                                              (report.damage != Damage::unusable || is_serving()));
   });
-  return step_for(Kind::wait, [=](const ServerReport& row) {
-    return has_progress && row.is_running() && row.state != State::serving;
+  return step_for(Kind::wait, [=](const ServerReport& report) {
+    return has_progress && report.is_running() && report.state != State::serving;
   });
 }
 
 std::optional<Step> Diagnosis::remove_obstacle() const {
-  return step_for(Kind::remove_cause, [](const ServerReport& row) { return !row.obstacle.empty(); });
+  return step_for(Kind::remove_cause, [](const ServerReport& report) { return !report.obstacle.empty(); });
 }
 
 // A member with its own directory keeps Raft's guarantees. Any other server could help to elect older data. So could
 // voters that lack an observer's commits, if that observer answers too late.
 std::optional<Step> Diagnosis::start_members() const {
   // After an abort, the unseen servers may be stuck at the same entry. The next step would then undo the start.
-  const bool has_aborted = std::ranges::any_of(rows_, [](const ServerReport& row) { return row.abort.count > 0; });
+  const bool has_aborted =
+      std::ranges::any_of(reports_, [](const ServerReport& report) { return report.abort.count > 0; });
   if (!observer_choice_.empty() || (has_aborted && look())) {
     return std::nullopt;
   }
   const bool is_replacing = !is_serving() && source_ && source_->kind == Source::Kind::directory &&
-                            row_at(rows_, source_->server).is_restored();
+                            report_at(reports_, source_->server).is_restored();
   const bool starts_copies = can_start_copies();
-  return step_for(Kind::start, [&](const ServerReport& row) {
-    return row.state == State::stopped && is_member(row) && (starts_copies || !row.is_file_copy) &&
+  return step_for(Kind::start, [&](const ServerReport& report) {
+    return report.state == State::stopped && is_member(report) && (starts_copies || !report.is_file_copy) &&
            sides_.size() == 1 && !is_replacing;
   });
 }
@@ -215,18 +223,21 @@ std::optional<Step> Diagnosis::start_members() const {
 std::optional<Step> Diagnosis::start_newest_first() const {
   const ServerReport* newest = nullptr;
   std::vector<NodeId> reverted;
-  for (const ServerReport& holder : rows_) {
-    const auto lacks_it = [&holder](const ServerReport& row) { return lacks_commit_of(row, holder); };
-    const auto would_elect = [&](const ServerReport& row) {
-      return row.is_voter && is_member(row) && row.damage == Damage::none && !row.is_file_copy && lacks_it(row);
+  for (const ServerReport& holder : reports_) {
+    const auto lacks_it = [&holder](const ServerReport& report) { return lacks_commit_of(report, holder); };
+    const auto would_elect = [&](const ServerReport& report) {
+      return report.is_voter && is_member(report) && report.damage == Damage::none && !report.is_file_copy &&
+             lacks_it(report);
     };
-    const auto answers_for_it = [&](const ServerReport& row) {
-      return row.is_running() && is_member(row) && !lacks_it(row);
+    const auto answers_for_it = [&](const ServerReport& report) {
+      return report.is_running() && is_member(report) && !lacks_it(report);
     };
     const bool is_at_risk = holder.state == State::stopped && is_member(holder) && !lacks_it(holder) &&
                             is_logged_quorum(where(would_elect)) && where(answers_for_it).empty();
     // Only a voter can pass the writes on, so it is preferred to an observer.
-    const auto rank = [](const ServerReport& row) { return std::tuple(row.is_voter, row.end.term, row.end.index); };
+    const auto rank = [](const ServerReport& report) {
+      return std::tuple(report.is_voter, report.end.term, report.end.index);
+    };
     if (is_at_risk && (newest == nullptr || rank(holder) > rank(*newest))) {
       newest = &holder;
       reverted = where(would_elect);
@@ -241,49 +252,50 @@ std::optional<Step> Diagnosis::start_newest_first() const {
 // Copied directories vote as soon as all voters answer, and then elect the most up-to-date log. Returns whether
 // all voters can answer, and no observer, journal, backup or data that was set aside has later writes than that log.
 bool Diagnosis::can_start_copies() const {
-  if (!source_ || voter_sets_.empty() || is_serving() || std::ranges::any_of(rows_, &ServerReport::is_restored) ||
-      std::ranges::count(rows_, State::not_seen, &ServerReport::state) > 0) {
+  if (!source_ || voter_sets_.empty() || is_serving() || std::ranges::any_of(reports_, &ServerReport::is_restored) ||
+      std::ranges::count(reports_, State::not_seen, &ServerReport::state) > 0) {
     return false;
   }
-  const std::vector<NodeId> intact =
-      where([this](const ServerReport& row) { return row.is_voter && is_member(row) && row.damage == Damage::none; });
+  const std::vector<NodeId> intact = where([this](const ServerReport& report) {
+    return report.is_voter && is_member(report) && report.damage == Damage::none;
+  });
   const auto is_intact = [&intact](NodeId id) { return has_id(intact, id); };
-  const auto is_missing = [&](const ServerReport& row) { return row.is_voter && !is_intact(row.server); };
+  const auto is_missing = [&](const ServerReport& report) { return report.is_voter && !is_intact(report.server); };
   const auto are_all_intact = [&](const formats::LoggedVoters& voters) {
     return std::ranges::all_of(voters.members, is_intact, &formats::LoggedVoter::id);
   };
   const auto has_every_write = [&](const ServerReport& holder) {
-    const auto has_later_journal = [&holder](const ServerReport& row) {
-      return row.end.cluster == holder.end.cluster && row.journal.last_zxid > holder.end.zxid;
+    const auto has_later_journal = [&holder](const ServerReport& report) {
+      return report.end.cluster == holder.end.cluster && report.journal.last_zxid > holder.end.zxid;
     };
     return is_intact(holder.server) && covers(holder.end, source_->end) &&
-           std::ranges::none_of(rows_, has_later_journal);
+           std::ranges::none_of(reports_, has_later_journal);
   };
   return std::ranges::none_of(listed_, is_missing) && std::ranges::all_of(voter_sets_, are_all_intact) &&
-         std::ranges::any_of(rows_, has_every_write);
+         std::ranges::any_of(reports_, has_every_write);
 }
 
 std::optional<Step> Diagnosis::look() const {
-  return step_for(Kind::look, [](const ServerReport& row) { return row.state == State::not_seen; });
+  return step_for(Kind::look, [](const ServerReport& report) { return report.state == State::not_seen; });
 }
 
 std::optional<Step> Diagnosis::check_network() const {
   const std::vector<NodeId> running = where(&ServerReport::is_running);
-  return step_for(Kind::check_network, [&running](const ServerReport& row) {
-    return row.idle_timeouts > 0 && std::ranges::find_first_of(row.unheard, running) != row.unheard.end();
+  return step_for(Kind::check_network, [&running](const ServerReport& report) {
+    return report.idle_timeouts > 0 && std::ranges::find_first_of(report.unheard, running) != report.unheard.end();
   });
 }
 
 // If a quorum of intact members runs, giving up data cannot be the remedy.
 std::optional<Step> Diagnosis::trust_quorum() const {
-  const auto runs_whole = [this](const ServerReport& row) {
-    return row.is_running() && is_member(row) && row.damage == Damage::none;
+  const auto runs_whole = [this](const ServerReport& report) {
+    return report.is_running() && is_member(report) && report.damage == Damage::none;
   };
   // A copy is sure to vote only if all voters answer.
   const bool do_all_answer =
-      std::ranges::all_of(listed_, [&](const ServerReport& row) { return !row.is_voter || runs_whole(row); });
-  const auto is_intact = [&](const ServerReport& row) {
-    return runs_whole(row) && (do_all_answer || !row.is_file_copy);
+      std::ranges::all_of(listed_, [&](const ServerReport& report) { return !report.is_voter || runs_whole(report); });
+  const auto is_intact = [&](const ServerReport& report) {
+    return runs_whole(report) && (do_all_answer || !report.is_file_copy);
   };
   return is_logged_quorum(where(is_intact)) && !is_outvoting_barred() && !is_serving() && sides_.size() == 1
              ? step_for(Kind::read_log, is_intact)
@@ -299,13 +311,13 @@ bool Diagnosis::is_logged_quorum(const std::vector<NodeId>& servers) const {
 
 // Returns the copies among the intact voters, if those voters would be a quorum once the copies are trusted.
 std::vector<NodeId> Diagnosis::find_copies_to_trust() const {
-  const auto is_whole = [this](const ServerReport& row) {
-    return row.is_voter && is_member(row) && row.damage == Damage::none;
+  const auto is_whole = [this](const ServerReport& report) {
+    return report.is_voter && is_member(report) && report.damage == Damage::none;
   };
-  const auto is_copy = [&](const ServerReport& row) { return is_whole(row) && row.is_file_copy; };
-  const auto is_original = [&](const ServerReport& row) { return is_whole(row) && !row.is_file_copy; };
+  const auto is_copy = [&](const ServerReport& report) { return is_whole(report) && report.is_file_copy; };
+  const auto is_original = [&](const ServerReport& report) { return is_whole(report) && !report.is_file_copy; };
   const bool would_help = is_logged_quorum(where(is_whole)) && !is_logged_quorum(where(is_original));
-  return would_help && !is_serving() && sides_.size() == 1 && std::ranges::none_of(rows_, &ServerReport::is_restored)
+  return would_help && !is_serving() && sides_.size() == 1 && std::ranges::none_of(reports_, &ServerReport::is_restored)
              ? where(is_copy)
              : std::vector<NodeId>();
 }
@@ -318,11 +330,13 @@ bool Diagnosis::is_outvoting_barred() const {
     return false;
   }
   const raft::VoterSet voters(quorums.voters, quorums.groups);
-  return std::ranges::any_of(rows_, [&](const ServerReport& holder) {
+  return std::ranges::any_of(reports_, [&](const ServerReport& holder) {
     return holder.is_running() && holder.directory == Directory::own && is_kept(holder) &&
-           std::ranges::none_of(rows_, [&](const ServerReport& row) {
-             return voters.has_weight(row.server) && row.is_running() && is_member(row) && row.damage == Damage::none &&
-                    (voters.contains(holder.server) ? covers(row.end, holder.end) : !lacks_commit_of(row, holder));
+           std::ranges::none_of(reports_, [&](const ServerReport& report) {
+             return voters.has_weight(report.server) && report.is_running() && is_member(report) &&
+                    report.damage == Damage::none &&
+                    (voters.contains(holder.server) ? covers(report.end, holder.end)
+                                                    : !lacks_commit_of(report, holder));
            });
   });
 }
@@ -330,16 +344,16 @@ bool Diagnosis::is_outvoting_barred() const {
 // Whether the servers were used as standalone servers before they were listed together. Each then has a
 // cluster of its own, or the id 1 that a server without myid gets. Checking the mounts would not help.
 bool Diagnosis::has_only_run_apart() const {
-  const auto is_apart = [](const ServerReport& row) {
-    return row.damage == Damage::none && !row.origin && !row.aside && row.voter_sets.size() == 1 &&
-           row.voter_sets.front().members.size() == 1;
+  const auto is_apart = [](const ServerReport& report) {
+    return report.damage == Damage::none && !report.origin && !report.aside && report.voter_sets.size() == 1 &&
+           report.voter_sets.front().members.size() == 1;
   };
   const std::vector<NodeId> apart = where(is_apart);
-  const auto is_explained = [&](const ServerReport& row) {
-    return is_apart(row) || row.is_empty() || row.state == State::serving;
+  const auto is_explained = [&](const ServerReport& report) {
+    return is_apart(report) || report.is_empty() || report.state == State::serving;
   };
-  return !apart.empty() && std::ranges::all_of(rows_, is_explained) &&
-         (sides_.size() > 1 || (apart.size() == 1 && row_at(rows_, apart.front()).directory == Directory::copy));
+  return !apart.empty() && std::ranges::all_of(reports_, is_explained) &&
+         (sides_.size() > 1 || (apart.size() == 1 && report_at(reports_, apart.front()).directory == Directory::copy));
 }
 
 // Any directory may hide a better one. Only the members of a serving cluster are known to be current.
@@ -348,9 +362,9 @@ std::optional<Step> Diagnosis::check_mounts() const {
     return std::nullopt;
   }
   const bool is_settled = is_serving() && (sides_.size() == 1 || sides_.front().origin);
-  return step_for(Kind::check_mounts, [&](const ServerReport& row) {
-    return !has_id(said_.mounts_checked, row.server) &&
-           !(is_settled && is_kept(row) && (row.state == State::serving || is_member(row)));
+  return step_for(Kind::check_mounts, [&](const ServerReport& report) {
+    return !has_id(said_.mounts_checked, report.server) &&
+           !(is_settled && is_kept(report) && (report.state == State::serving || is_member(report)));
   });
 }
 
@@ -370,39 +384,41 @@ std::optional<Step> Diagnosis::rejoin() const {
   if (!is_serving()) {
     return std::nullopt;
   }
-  std::optional<Step> step = step_for(Kind::set_aside, [this](const ServerReport& row) {
-    return !row.is_empty() && !(is_kept(row) && (row.state == State::serving || is_member(row)));
+  std::optional<Step> step = step_for(Kind::set_aside, [this](const ServerReport& report) {
+    return !report.is_empty() && !(is_kept(report) && (report.state == State::serving || is_member(report)));
   });
   if (step) {
     step->sides = sides_;
     return step;
   }
-  step = step_for(Kind::start, [](const ServerReport& row) { return row.state == State::stopped; });
-  step = step ? step : step_for(Kind::read_log, [](const ServerReport& row) { return row.state == State::waiting; });
+  step = step_for(Kind::start, [](const ServerReport& report) { return report.state == State::stopped; });
+  step =
+      step ? step : step_for(Kind::read_log, [](const ServerReport& report) { return report.state == State::waiting; });
   return step.value_or(Step{});
 }
 
 // If the chosen side has a quorum of intact members, it needs no new cluster, and its sessions go on.
 std::optional<Step> Diagnosis::start_kept_side() const {
-  const auto is_intact = [this](const ServerReport& row) {
-    return is_member(row) && row.damage == Damage::none && !row.is_file_copy;
+  const auto is_intact = [this](const ServerReport& report) {
+    return is_member(report) && report.damage == Damage::none && !report.is_file_copy;
   };
-  const auto has_source = [&](const ServerReport& row) {
-    return row.is_voter && is_intact(row) && source_ && covers(row.end, source_->end);
+  const auto has_source = [&](const ServerReport& report) {
+    return report.is_voter && is_intact(report) && source_ && covers(report.end, source_->end);
   };
   const bool can_serve = sides_.size() > 1 && std::ranges::none_of(sides_, &Side::is_serving) &&
-                         std::ranges::none_of(rows_, &ServerReport::is_restored) &&
-                         is_logged_quorum(where(is_intact)) && std::ranges::any_of(rows_, has_source);
-  return step_for(Kind::start,
-                  [&](const ServerReport& row) { return can_serve && is_intact(row) && row.state == State::stopped; });
+                         std::ranges::none_of(reports_, &ServerReport::is_restored) &&
+                         is_logged_quorum(where(is_intact)) && std::ranges::any_of(reports_, has_source);
+  return step_for(Kind::start, [&](const ServerReport& report) {
+    return can_serve && is_intact(report) && report.state == State::stopped;
+  });
 }
 
 std::optional<Step> Diagnosis::list_members() const {
   for (const formats::LoggedVoters& voters : voter_sets_) {
     Step step{.kind = Kind::list_members};
     for (const formats::LoggedVoter& voter : voters.members) {
-      const auto is_seen = [&voter](const ServerReport& row) {
-        return row.server == voter.id || (host::holds_directory_of(row, voter) && !row.is_file_copy);
+      const auto is_seen = [&voter](const ServerReport& report) {
+        return report.server == voter.id || (host::holds_directory_of(report, voter) && !report.is_file_copy);
       };
       if (!has_id(said_.gone, voter.id) && std::ranges::none_of(listed_, is_seen)) {
         step.servers.push_back(voter.id);
@@ -421,14 +437,14 @@ std::optional<Step> Diagnosis::start_source() const {
   if (!source_ || source_->kind != Source::Kind::directory || !has_listed_quorum()) {
     return std::nullopt;
   }
-  const ServerReport& holder = row_at(rows_, source_->server);
+  const ServerReport& holder = report_at(reports_, source_->server);
   const bool is_ready = holder.is_voter && holder.directory == Directory::restored &&
-                        std::ranges::all_of(rows_, [&](const ServerReport& row) {
-                          return row.is_empty() || (row.directory == Directory::restored &&
-                                                    row.damage == Damage::none && row.end == source_->end);
+                        std::ranges::all_of(reports_, [&](const ServerReport& report) {
+                          return report.is_empty() || (report.directory == Directory::restored &&
+                                                       report.damage == Damage::none && report.end == source_->end);
                         });
   std::optional<Step> step =
-      step_for(Kind::start, [&](const ServerReport& row) { return is_ready && row.state == State::stopped; });
+      step_for(Kind::start, [&](const ServerReport& report) { return is_ready && report.state == State::stopped; });
   if (step) {
     step->source = source_;
   }
@@ -451,11 +467,11 @@ Step Diagnosis::go_on(const std::optional<Source>& source) const {
   // Members that run together can do all of it by themselves.
   const bool is_own_log =
       source->kind == Source::Kind::directory && !source->has_journal && step.target == source->server;
-  const bool can_follow = std::ranges::all_of(rows_, [this](const ServerReport& row) {
-    return row.is_running() && is_member(row) && row.acceptance != ServerReport::Acceptance::pending;
+  const bool can_follow = std::ranges::all_of(reports_, [this](const ServerReport& report) {
+    return report.is_running() && is_member(report) && report.acceptance != ServerReport::Acceptance::pending;
   });
-  if (is_own_log && can_follow && has_listed_quorum() && !row_at(rows_, step.target).abort.is_repeated() &&
-      row_at(rows_, step.target).acceptance == ServerReport::Acceptance::possible) {
+  if (is_own_log && can_follow && has_listed_quorum() && !report_at(reports_, step.target).abort.is_repeated() &&
+      report_at(reports_, step.target).acceptance == ServerReport::Acceptance::possible) {
     step.kind = Kind::accept_loss;
   }
   return step;
@@ -463,9 +479,9 @@ Step Diagnosis::go_on(const std::optional<Source>& source) const {
 
 std::vector<NodeId> Diagnosis::where(const Test& test) const {
   std::vector<NodeId> ids;
-  for (const ServerReport& row : rows_) {
-    if (test(row)) {
-      ids.push_back(row.server);
+  for (const ServerReport& report : reports_) {
+    if (test(report)) {
+      ids.push_back(report.server);
     }
   }
   return ids;
@@ -476,40 +492,40 @@ std::optional<Step> Diagnosis::step_for(Kind kind, const Test& test) const {
   return servers.empty() ? std::nullopt : std::optional(Step{.kind = kind, .servers = std::move(servers)});
 }
 
-bool Diagnosis::is_member(const ServerReport& row) const {
-  const auto is_replacement = [&row](const formats::LoggedVoter& voter) {
-    return voter.id == row.server && voter.incarnation != row.incarnation;
+bool Diagnosis::is_member(const ServerReport& report) const {
+  const auto is_replacement = [&report](const formats::LoggedVoter& voter) {
+    return voter.id == report.server && voter.incarnation != report.incarnation;
   };
-  return is_kept(row) && row.directory == Directory::own && row.damage <= Damage::log &&
+  return is_kept(report) && report.directory == Directory::own && report.damage <= Damage::log &&
          (voter_sets_.empty() || std::ranges::none_of(voter_sets_.front().members, is_replacement));
 }
 
 // Whether these servers can start a cluster, whichever file decides.
 bool Diagnosis::is_listed_quorum(const std::vector<NodeId>& servers) const {
   QuorumSystem listed;
-  for (const ServerReport& row : listed_) {
-    if (row.is_voter) {
-      listed.voters.push_back(row.server);
+  for (const ServerReport& report : listed_) {
+    if (report.is_voter) {
+      listed.voters.push_back(report.server);
     }
   }
-  return !rows_.empty() && std::ranges::all_of(rows_, [&](const ServerReport& row) {
-    listed.groups = row.listed_groups;
+  return !reports_.empty() && std::ranges::all_of(reports_, [&](const ServerReport& report) {
+    listed.groups = report.listed_groups;
     return listed.is_quorum(servers);
   });
 }
 
 std::vector<NodeId> Diagnosis::find_gone_quorum() const {
   std::vector<NodeId> gone = said_.gone;
-  std::erase_if(gone, [this](NodeId id) { return std::ranges::count(rows_, id, &ServerReport::server) > 0; });
+  std::erase_if(gone, [this](NodeId id) { return std::ranges::count(reports_, id, &ServerReport::server) > 0; });
   const auto is_quorum = [&gone](const formats::LoggedVoters& voters) { return voters.quorums().is_quorum(gone); };
   return is_listed_quorum(gone) || std::ranges::any_of(voter_sets_, is_quorum) ? gone : std::vector<NodeId>();
 }
 
 // Returns the intact members whose logs the source covers, if every quorum has included one of them.
 std::vector<NodeId> Diagnosis::find_witnesses(const Source& source) const {
-  const std::vector<NodeId> intact = where([&](const ServerReport& row) {
-    return row.is_voter && is_member(row) && row.damage == Damage::none && !row.is_file_copy &&
-           covers(source.end, row.end);
+  const std::vector<NodeId> intact = where([&](const ServerReport& report) {
+    return report.is_voter && is_member(report) && report.damage == Damage::none && !report.is_file_copy &&
+           covers(source.end, report.end);
   });
   const auto meets = [&intact](const formats::LoggedVoters& voters) {
     return voters.quorums().meets_every_quorum(intact);
@@ -520,14 +536,14 @@ std::vector<NodeId> Diagnosis::find_witnesses(const Source& source) const {
 
 }  // namespace
 
-Step next_step(const ServerReports& rows, const Statements& said) {
+Step next_step(const ServerReports& reports, const Statements& said) {
   Statements meant = said;
   // While the old cluster serves, the operator is asked to choose instead.
-  if (said.kept == NodeId{} && std::ranges::count(rows, State::serving, &ServerReport::state) == 0) {
-    const auto restored = std::ranges::find_if(rows, is_set_back_on_purpose);
-    meant.kept = restored == rows.end() ? NodeId{} : restored->server;
+  if (said.kept == NodeId{} && std::ranges::count(reports, State::serving, &ServerReport::state) == 0) {
+    const auto restored = std::ranges::find_if(reports, is_set_back_on_purpose);
+    meant.kept = restored == reports.end() ? NodeId{} : restored->server;
   }
-  return Diagnosis(rows, meant).first_step();
+  return Diagnosis(reports, meant).first_step();
 }
 
 }  // namespace quorate::recovery

@@ -1,7 +1,8 @@
 #pragma once
 
-// Decides the one next step of `quorate doctor` from the rows of all listed servers. The function is pure and
-// keeps no state, so an operator who was interrupted simply asks again. The step is the first of these that applies:
+// Decides the one next step of `quorate doctor` from the reports of all listed servers. The function is pure
+// and keeps no state, so an operator who was interrupted simply asks again. The step is the first of these that
+// applies:
 //
 // 1. Wait, while the cluster makes progress. Starts that end in the same abort are no progress.
 // 2. Remove a cause, or find out more.
@@ -18,7 +19,7 @@ namespace quorate::recovery {
 // What the operator has told the doctor.
 struct Statements {
   std::vector<NodeId> gone{};            // These servers and their data will never return.
-  std::vector<NodeId> mounts_checked{};  // These have no other data than their rows show.
+  std::vector<NodeId> mounts_checked{};  // These have no other data than their reports show.
   std::optional<DataEnd> backup{};
   NodeId kept{};  // Where the servers' data conflicts, that of this server is to be kept.
 };
@@ -27,9 +28,9 @@ struct Step {
   enum class Kind : std::uint8_t {
     none,
     wait,
-    remove_cause,  // The rows of `servers` name an obstacle.
+    remove_cause,  // The reports of `servers` name an obstacle.
     start,
-    look,           // Get the rows of `servers` on their hosts, or declare them gone.
+    look,           // Get the reports of `servers` on their hosts, or declare them gone.
     check_network,  // `servers` run, but do not reach another running server.
     read_log,       // Nothing is wrong with the data of `servers`.
     check_mounts,
@@ -65,6 +66,6 @@ struct Step {
   std::vector<NodeId> reverted{};
 };
 
-[[nodiscard]] Step next_step(const ServerReports& rows, const Statements& said);
+[[nodiscard]] Step next_step(const ServerReports& reports, const Statements& said);
 
 }  // namespace quorate::recovery

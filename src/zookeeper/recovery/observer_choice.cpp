@@ -8,23 +8,23 @@
 namespace quorate::recovery {
 namespace {
 
-void add_to_side(Side& side, const ServerReport& row) {
-  if (side.servers.empty() || is_behind(side.end, row.end)) {
-    side.best = row.server;
-    side.end = row.end;
+void add_to_side(Side& side, const ServerReport& report) {
+  if (side.servers.empty() || is_behind(side.end, report.end)) {
+    side.best = report.server;
+    side.end = report.end;
   }
-  side.servers.push_back(row.server);
+  side.servers.push_back(report.server);
 }
 
 // Each voter goes by the members in its own log, which may be older than those in an observer's.
-bool can_elect_among(const ServerReports& rows, std::vector<NodeId> voters) {
-  std::erase_if(voters, [&rows](NodeId id) {
-    const ServerReport& row = row_at(rows, id);
-    return row.directory != ServerReport::Directory::own || row.damage != ServerReport::Damage::none;
+bool can_elect_among(const ServerReports& reports, std::vector<NodeId> voters) {
+  std::erase_if(voters, [&reports](NodeId id) {
+    const ServerReport& report = report_at(reports, id);
+    return report.directory != ServerReport::Directory::own || report.damage != ServerReport::Damage::none;
   });
   const auto has_quorum = [&voters](const formats::LoggedVoters& set) { return set.quorums().is_quorum(voters); };
   return std::ranges::any_of(voters, [&](NodeId id) {
-    const std::vector<formats::LoggedVoters>& sets = row_at(rows, id).voter_sets;
+    const std::vector<formats::LoggedVoters>& sets = report_at(reports, id).voter_sets;
     return !sets.empty() && std::ranges::all_of(sets, has_quorum);
   });
 }
@@ -32,7 +32,7 @@ bool can_elect_among(const ServerReports& rows, std::vector<NodeId> voters) {
 }  // namespace
 
 bool lacks_commit_of(const ServerReport& voter, const ServerReport& observer) {
-  // A row of 0.6.0 has no ancestry, but says how far a running server has applied its log.
+  // A report of 0.6.0 has no ancestry, but says how far a running server has applied its log.
   const formats::Ancestry ancestry = host::history_of(observer).ancestry;
   const Index committed = std::min(std::max(ancestry.committed, observer.applied), observer.end.index);
   Term term = committed == observer.end.index ? observer.end.term : Term{};
@@ -42,26 +42,26 @@ bool lacks_commit_of(const ServerReport& voter, const ServerReport& observer) {
   return voter.end.index < committed || voter.end.term < term;
 }
 
-std::vector<Side> split_at_observers(const ServerReports& rows, const Side& side) {
+std::vector<Side> split_at_observers(const ServerReports& reports, const Side& side) {
   // Restored data shows that the operator has already chosen.
-  if (side.is_serving || std::ranges::any_of(rows, &ServerReport::is_restored)) {
+  if (side.is_serving || std::ranges::any_of(reports, &ServerReport::is_restored)) {
     return {};
   }
   Side voters;
   for (const NodeId id : side.servers) {
-    if (const ServerReport& row = row_at(rows, id); row.is_voter) {
-      add_to_side(voters, row);
+    if (const ServerReport& report = report_at(reports, id); report.is_voter) {
+      add_to_side(voters, report);
     }
   }
   Side observers;
   for (const NodeId id : side.servers) {
-    const ServerReport& row = row_at(rows, id);
-    const auto is_behind_it = [&](NodeId voter) { return lacks_commit_of(row_at(rows, voter), row); };
-    if (!row.is_voter && std::ranges::all_of(voters.servers, is_behind_it)) {
-      add_to_side(observers, row);
+    const ServerReport& report = report_at(reports, id);
+    const auto is_behind_it = [&](NodeId voter) { return lacks_commit_of(report_at(reports, voter), report); };
+    if (!report.is_voter && std::ranges::all_of(voters.servers, is_behind_it)) {
+      add_to_side(observers, report);
     }
   }
-  if (observers.servers.empty() || !can_elect_among(rows, voters.servers)) {
+  if (observers.servers.empty() || !can_elect_among(reports, voters.servers)) {
     return {};
   }
   return {std::move(observers), std::move(voters)};

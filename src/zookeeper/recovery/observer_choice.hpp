@@ -13,6 +13,6 @@ namespace quorate::recovery {
 
 // If the voters of `side` could elect a leader, but all of them lack entries that observers have committed, returns
 // those observers and the voters as two sides, in that order. Otherwise the result is empty.
-[[nodiscard]] std::vector<Side> split_at_observers(const ServerReports& rows, const Side& side);
+[[nodiscard]] std::vector<Side> split_at_observers(const ServerReports& reports, const Side& side);
 
 }  // namespace quorate::recovery

@@ -13,19 +13,19 @@ class ObserverAhead : public ::testing::Test {
   ObserverAhead() {
     const formats::LoggedVoters voters{.members = {{NodeId{1}, 11, 101}, {NodeId{2}, 12, 102}, {NodeId{3}, 13, 103}}};
     for (std::uint64_t id = 1; id <= 4; ++id) {
-      rows.push_back({.server = NodeId{id},
-                      .data_path = "/data",
-                      .log_path = "/data",
-                      .state = ServerReport::State::waiting,
-                      .idle_timeouts = 60,
-                      .directory = ServerReport::Directory::own,
-                      .owner = NodeId{id},
-                      .incarnation = 10 + id,
-                      .end = end_at(id == 4 ? 60 : 50),
-                      .voter_sets = {voters}});
+      reports.push_back({.server = NodeId{id},
+                         .data_path = "/data",
+                         .log_path = "/data",
+                         .state = ServerReport::State::waiting,
+                         .idle_timeouts = 60,
+                         .directory = ServerReport::Directory::own,
+                         .owner = NodeId{id},
+                         .incarnation = 10 + id,
+                         .end = end_at(id == 4 ? 60 : 50),
+                         .voter_sets = {voters}});
       said.mounts_checked.push_back(NodeId{id});
     }
-    rows[3].is_voter = false;
+    reports[3].is_voter = false;
   }
 
   static DataEnd end_at(std::uint64_t last) {
@@ -36,14 +36,14 @@ class ObserverAhead : public ::testing::Test {
             .zxid = last,
             .ancestry = {.lineage = {only}, .committed = Index{last}}};
   }
-  [[nodiscard]] Advice ask() const { return advise(rows, next_step(rows, said), {.said = said}); }
+  [[nodiscard]] Advice ask() const { return advise(reports, next_step(reports, said), {.said = said}); }
   void stop_all() {
-    for (ServerReport& row : rows) {
-      row.state = ServerReport::State::stopped;
+    for (ServerReport& report : reports) {
+      report.state = ServerReport::State::stopped;
     }
   }
 
-  ServerReports rows;
+  ServerReports reports;
   Statements said;
 };
 
@@ -59,7 +59,7 @@ TEST_F(ObserverAhead, both_histories_are_offered_and_the_observers_comes_first) 
 TEST_F(ObserverAhead, either_choice_starts_a_new_cluster_and_stops_the_observer_last) {
   for (const NodeId kept : {NodeId{4}, NodeId{1}}) {
     said.kept = kept;
-    const Step step = next_step(rows, said);
+    const Step step = next_step(reports, said);
     ASSERT_EQ(step.kind, Step::Kind::go_on);
     EXPECT_EQ(step.source.value_or(Source{}).server, kept);
     std::string steps;
@@ -76,36 +76,36 @@ TEST_F(ObserverAhead, stopped_voters_are_not_started) {
   EXPECT_EQ(ask().id, "choose");
 }
 
-TEST_F(ObserverAhead, a_row_without_an_ancestry_is_judged_by_what_was_applied) {
-  rows[3].end.ancestry = {};
-  rows[3].applied = Index{60};
+TEST_F(ObserverAhead, a_report_without_an_ancestry_is_judged_by_what_was_applied) {
+  reports[3].end.ancestry = {};
+  reports[3].applied = Index{60};
   EXPECT_EQ(ask().id, "choose");
 }
 
 TEST_F(ObserverAhead, uncommitted_entries_are_no_reason_to_give_anything_up) {
-  rows[3].end.ancestry.committed = Index{50};
+  reports[3].end.ancestry.committed = Index{50};
   EXPECT_EQ(ask().id, "read_log");
   stop_all();
   EXPECT_EQ(ask().id, "start");
 }
 
 TEST_F(ObserverAhead, a_voter_with_the_writes_is_simply_started) {
-  rows[2].end = end_at(60);
-  rows[2].state = ServerReport::State::stopped;
+  reports[2].end = end_at(60);
+  reports[2].state = ServerReport::State::stopped;
   EXPECT_EQ(ask().id, "start");
 }
 
 TEST_F(ObserverAhead, the_voter_with_the_writes_starts_before_a_reverted_quorum) {
-  rows[2].end = end_at(60);
+  reports[2].end = end_at(60);
   stop_all();
   EXPECT_EQ(ask().instructions.at(0).text, "Start server 3.");
   EXPECT_TRUE(ask().reason.starts_with("The disks of servers 1, 2 may have gone back in time")) << ask().reason;
-  rows[2].state = ServerReport::State::waiting;
+  reports[2].state = ServerReport::State::waiting;
   EXPECT_EQ(ask().instructions.at(0).text, "Start servers 1, 2, 4.");
 }
 
 TEST_F(ObserverAhead, a_lagging_minority_starts_with_the_others) {
-  rows[1].end = rows[2].end = end_at(60);
+  reports[1].end = reports[2].end = end_at(60);
   stop_all();
   EXPECT_EQ(ask().instructions.at(0).text, "Start servers 1, 2, 3, 4.");
   EXPECT_FALSE(ask().reason.contains("set back")) << ask().reason;
@@ -113,7 +113,7 @@ TEST_F(ObserverAhead, a_lagging_minority_starts_with_the_others) {
 
 TEST_F(ObserverAhead, a_start_beside_an_unseen_server_says_what_it_assumes) {
   stop_all();
-  rows[3] = {.server = NodeId{4}, .is_voter = false, .state = ServerReport::State::not_seen};
+  reports[3] = {.server = NodeId{4}, .is_voter = false, .state = ServerReport::State::not_seen};
   EXPECT_TRUE(ask().reason.contains("assumes that no disk was set back")) << ask().reason;
   said.gone = {NodeId{4}};
   EXPECT_FALSE(ask().reason.contains("set back")) << ask().reason;

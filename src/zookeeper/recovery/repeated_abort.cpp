@@ -6,40 +6,40 @@ namespace quorate::recovery {
 
 namespace {
 
-std::uint64_t zxid_of_entry(const ServerReport& row, Index entry) {
-  return row.end.zxid - raw(row.end.index) + raw(entry);
+std::uint64_t zxid_of_entry(const ServerReport& report, Index entry) {
+  return report.end.zxid - raw(report.end.index) + raw(entry);
 }
 
 }  // namespace
 
-std::optional<formats::Abort> find_repeated_abort(const ServerReports& rows) {
+std::optional<formats::Abort> find_repeated_abort(const ServerReports& reports) {
   std::optional<formats::Abort> found;
-  for (const ServerReport& row : rows) {
-    if (row.is_voter && is_stuck_at(row, row.abort) && (!found || row.abort.entry > found->entry)) {
-      found = row.abort;
+  for (const ServerReport& report : reports) {
+    if (report.is_voter && is_stuck_at(report, report.abort) && (!found || report.abort.entry > found->entry)) {
+      found = report.abort;
     }
   }
   return found;
 }
 
-bool is_stuck_at(const ServerReport& row, const formats::Abort& abort) {
-  return row.abort.is_repeated() && row.abort.is_at(abort) && row.directory == ServerReport::Directory::own &&
-         row.damage <= ServerReport::Damage::log && row.end.index >= abort.entry && !has_applied(row, abort);
+bool is_stuck_at(const ServerReport& report, const formats::Abort& abort) {
+  return report.abort.is_repeated() && report.abort.is_at(abort) && report.directory == ServerReport::Directory::own &&
+         report.damage <= ServerReport::Damage::log && report.end.index >= abort.entry && !has_applied(report, abort);
 }
 
 // A journal holds only entries that were applied.
-bool has_applied(const ServerReport& row, const formats::Abort& abort) {
+bool has_applied(const ServerReport& report, const formats::Abort& abort) {
   return abort.work == formats::Abort::Work::applying &&
-         (row.applied >= abort.entry || row.journal.last_zxid >= zxid_of_entry(row, abort.entry));
+         (report.applied >= abort.entry || report.journal.last_zxid >= zxid_of_entry(report, abort.entry));
 }
 
 // Each stuck server has all entries before the fatal entry. The most up-to-date log is chosen, because `rescue` keeps
 // the whole log if the fatal entry turns out to be harmless.
-Source source_before(const ServerReports& rows, const formats::Abort& abort) {
+Source source_before(const ServerReports& reports, const formats::Abort& abort) {
   const ServerReport* best = nullptr;
-  for (const ServerReport& row : rows) {
-    if (row.is_voter && is_stuck_at(row, abort) && (best == nullptr || is_behind(best->end, row.end))) {
-      best = &row;
+  for (const ServerReport& report : reports) {
+    if (report.is_voter && is_stuck_at(report, abort) && (best == nullptr || is_behind(best->end, report.end))) {
+      best = &report;
     }
   }
   ensure(best != nullptr, "a voter is stuck at the entry");

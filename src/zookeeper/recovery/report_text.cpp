@@ -22,10 +22,10 @@ std::string_view directory_word(ServerReport::Directory directory) {
   return directory == ServerReport::Directory::copy ? "foreign" : directory_names.at(std::to_underlying(directory));
 }
 
-std::vector<std::string> voters_of(const ServerReport& row) {
+std::vector<std::string> voters_of(const ServerReport& report) {
   std::vector<std::string> ids;
   for (const formats::LoggedVoter& voter :
-       row.voter_sets.empty() ? std::vector<formats::LoggedVoter>() : row.voter_sets.front().members) {
+       report.voter_sets.empty() ? std::vector<formats::LoggedVoter>() : report.voter_sets.front().members) {
     ids.push_back(std::to_string(raw(voter.id)));
   }
   return ids;
@@ -35,7 +35,7 @@ std::string zxid_text(std::uint64_t zxid) {
   return zxid == 0 ? "" : fmt::format("0x{:x}", zxid);
 }
 
-std::string notes_of(const ServerReport& row, const ServerReports& rows) {
+std::string notes_of(const ServerReport& report, const ServerReports& reports) {
   constexpr auto damage_notes = std::to_array<std::string_view>(
       {"", "damaged log", "cannot start with this damage", "diverged from the leader", "dataLogDir holds an old log"});
   std::string notes;
@@ -44,21 +44,23 @@ std::string notes_of(const ServerReport& row, const ServerReports& rows) {
       append_item(notes, text, "; ");
     }
   };
-  note(!row.is_voter, "observer");
-  note(row.directory == ServerReport::Directory::empty && !row.aside, "its volume may not be mounted");
-  note(row.directory == ServerReport::Directory::unfinished, "a restore was interrupted");
-  note(row.directory == ServerReport::Directory::copy, fmt::format("written by server {}", raw(row.owner)));
-  note(row.directory == ServerReport::Directory::own && row.is_file_copy, "copied directory");
-  note(is_outdated_directory(row, rows), "outdated: it has a newer directory below a mount or at another path");
-  note(row.damage != ServerReport::Damage::none, damage_notes.at(std::to_underlying(row.damage)));
-  note(row.lost_through > row.end.index, fmt::format("it had entries up to {}", raw(row.lost_through)));
-  note(row.acceptance == ServerReport::Acceptance::pending, "an acceptance of the loss is pending");
-  const Index aside = row.aside.value_or(DataEnd{}).index;
-  note(row.aside.has_value(), aside == Index{} ? "has damaged/" : fmt::format("damaged/ ends at entry {}", raw(aside)));
-  note(row.abort.count > 0,
+  note(!report.is_voter, "observer");
+  note(report.directory == ServerReport::Directory::empty && !report.aside, "its volume may not be mounted");
+  note(report.directory == ServerReport::Directory::unfinished, "a restore was interrupted");
+  note(report.directory == ServerReport::Directory::copy, fmt::format("written by server {}", raw(report.owner)));
+  note(report.directory == ServerReport::Directory::own && report.is_file_copy, "copied directory");
+  note(is_outdated_directory(report, reports), "outdated: it has a newer directory below a mount or at another path");
+  note(report.damage != ServerReport::Damage::none, damage_notes.at(std::to_underlying(report.damage)));
+  note(report.lost_through > report.end.index, fmt::format("it had entries up to {}", raw(report.lost_through)));
+  note(report.acceptance == ServerReport::Acceptance::pending, "an acceptance of the loss is pending");
+  const Index aside = report.aside.value_or(DataEnd{}).index;
+  note(report.aside.has_value(),
+       aside == Index{} ? "has damaged/" : fmt::format("damaged/ ends at entry {}", raw(aside)));
+  note(report.abort.count > 0,
        fmt::format("aborted {} at entry {}",
-                   row.abort.is_repeated() ? fmt::format("{} times", row.abort.count) : "once", raw(row.abort.entry)));
-  note(!row.obstacle.empty(), "see below");
+                   report.abort.is_repeated() ? fmt::format("{} times", report.abort.count) : "once",
+                   raw(report.abort.entry)));
+  note(!report.obstacle.empty(), "see below");
   return notes;
 }
 
@@ -78,39 +80,39 @@ std::string describe_end(const DataEnd& end) {
   return fmt::format("entry {} (zxid 0x{:x}{})", raw(end.index), end.zxid, time);
 }
 
-std::vector<std::vector<std::string>> table_of(const ServerReports& rows) {
+std::vector<std::vector<std::string>> table_of(const ServerReports& reports) {
   std::vector<std::vector<std::string>> table{
       {"SERVER", "STATE", "DIRECTORY", "CLUSTER", "VOTERS", "TERM", "ENTRY", "ZXID", "JOURNAL", "NOTES"}};
   const auto number = [](std::uint64_t value) { return value == 0 ? "" : std::to_string(value); };
-  for (const ServerReport& row : rows) {
-    const bool is_seen = row.state != ServerReport::State::not_seen;
-    table.push_back({std::to_string(raw(row.server)),
-                     std::string(is_seen ? state_names.at(std::to_underlying(row.state)) : "not seen"),
-                     std::string(is_seen ? directory_word(row.directory) : ""),
-                     row.end.cluster == 0 ? "" : hex_digits(row.end.cluster).substr(0, 8),
-                     fmt::format("{}", fmt::join(voters_of(row), ",")), number(raw(row.end.term)),
-                     number(raw(row.end.index)), zxid_text(row.end.zxid), zxid_text(row.journal.last_zxid),
-                     notes_of(row, rows)});
+  for (const ServerReport& report : reports) {
+    const bool is_seen = report.state != ServerReport::State::not_seen;
+    table.push_back({std::to_string(raw(report.server)),
+                     std::string(is_seen ? state_names.at(std::to_underlying(report.state)) : "not seen"),
+                     std::string(is_seen ? directory_word(report.directory) : ""),
+                     report.end.cluster == 0 ? "" : hex_digits(report.end.cluster).substr(0, 8),
+                     fmt::format("{}", fmt::join(voters_of(report), ",")), number(raw(report.end.term)),
+                     number(raw(report.end.index)), zxid_text(report.end.zxid), zxid_text(report.journal.last_zxid),
+                     notes_of(report, reports)});
   }
   return table;
 }
 
-void write_rows(JsonWriter& json, const ServerReports& rows) {
+void write_reports(JsonWriter& json, const ServerReports& reports) {
   json.key("rows").begin_array();
-  for (const ServerReport& row : rows) {
+  for (const ServerReport& report : reports) {
     json.begin_object();
-    json.field("server", std::to_string(raw(row.server))).field("host", row.host).field("voter", row.is_voter);
-    json.field("state", state_names.at(std::to_underlying(row.state)));
-    json.field("directory", directory_names.at(std::to_underlying(row.directory)));
-    json.text_or_null("cluster", row.end.cluster == 0 ? "" : hex_digits(row.end.cluster));
-    json.field("voters", voters_of(row));
-    json.field("term", std::to_string(raw(row.end.term))).field("entry", std::to_string(raw(row.end.index)));
-    json.text_or_null("zxid", zxid_text(row.end.zxid));
-    json.field("damage", damage_names.at(std::to_underlying(row.damage)));
-    json.text_or_null("journal_zxid", zxid_text(row.journal.last_zxid));
-    json.field("has_set_aside", row.aside.has_value());
-    json.field("acceptance_pending", row.acceptance == ServerReport::Acceptance::pending);
-    json.field("notes", notes_of(row, rows)).field("encoded", bytes_to_hex(formats::encode_row(row))).end();
+    json.field("server", std::to_string(raw(report.server))).field("host", report.host).field("voter", report.is_voter);
+    json.field("state", state_names.at(std::to_underlying(report.state)));
+    json.field("directory", directory_names.at(std::to_underlying(report.directory)));
+    json.text_or_null("cluster", report.end.cluster == 0 ? "" : hex_digits(report.end.cluster));
+    json.field("voters", voters_of(report));
+    json.field("term", std::to_string(raw(report.end.term))).field("entry", std::to_string(raw(report.end.index)));
+    json.text_or_null("zxid", zxid_text(report.end.zxid));
+    json.field("damage", damage_names.at(std::to_underlying(report.damage)));
+    json.text_or_null("journal_zxid", zxid_text(report.journal.last_zxid));
+    json.field("has_set_aside", report.aside.has_value());
+    json.field("acceptance_pending", report.acceptance == ServerReport::Acceptance::pending);
+    json.field("notes", notes_of(report, reports)).field("encoded", bytes_to_hex(formats::encode_report(report))).end();
   }
   json.end();
 }

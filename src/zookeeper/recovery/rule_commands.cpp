@@ -27,8 +27,8 @@ struct RuleSpan {
   std::size_t last = 0;
 };
 
-// Returns the last step of each rule that passes the test, in their order. A row from a file may hold malformed steps,
-// which are left out.
+// Returns the last step of each rule that passes the test, in their order. A report from a file may hold malformed
+// steps, which are left out.
 RuleSteps last_steps(const RuleSteps& steps, const auto& is_wanted) {
   std::map<std::tuple<RuleKind, std::string_view, std::string_view, std::string_view>, RuleSpan> spans;
   for (std::size_t at = 0; at < steps.size(); ++at) {

@@ -132,17 +132,18 @@ formats::RuleLog read_journal_rules(storage::Disk& disk, const storage::Paths& p
                             {.high = identity.cluster_high, .low = identity.cluster_low});
 }
 
-formats::RuleLog read_rules_of(const Environment& environment, const formats::ServerReport& row) {
-  const storage::Paths paths{.data = row.data_path, .log = row.log_path};
+formats::RuleLog read_rules_of(const Environment& environment, const formats::ServerReport& report) {
+  const storage::Paths paths{.data = report.data_path, .log = report.log_path};
   formats::RuleLog rules = read_journal_rules(environment.disk, paths);
   storage::DataDirectory directory(wire::content_format, environment.disk, paths);
-  if (row.is_running()) {
+  if (report.is_running()) {
     // Its journal follows within a second, unless it keeps none.
-    rules.through = rules.through == 0 ? 0 : std::max(rules.through, row.end.zxid);
-  } else if (row.abort.count == 0 && !row.is_restored() && directory.read_or_infer_identity(NodeId{}).value_or(false)) {
+    rules.through = rules.through == 0 ? 0 : std::max(rules.through, report.end.zxid);
+  } else if (report.abort.count == 0 && !report.is_restored() &&
+             directory.read_or_infer_identity(NodeId{}).value_or(false)) {
     merge_rules(rules, read_logged_rules(environment, directory, rules));
   }
-  fit_into_row(rules);
+  fit_into_report(rules);
   return rules;
 }
 
@@ -168,7 +169,7 @@ void merge_rules(formats::RuleLog& log, const formats::RuleLog& more) {
   log.through = std::max(log.through, more.through);
 }
 
-void fit_into_row(formats::RuleLog& log) {
+void fit_into_report(formats::RuleLog& log) {
   constexpr std::size_t bytes_max = 16U << 10;
   std::size_t bytes = bytes_of_steps(log.steps);
   std::uint64_t dropped = 0;

@@ -24,11 +24,11 @@ namespace quorate::recovery {
 
 // Returns the value of ServerReport::rules. If a stopped server's log has changes that its journal lacks, this replays
 // the log, which takes as much memory as the server does.
-[[nodiscard]] formats::RuleLog read_rules_of(const Environment& environment, const formats::ServerReport& row);
+[[nodiscard]] formats::RuleLog read_rules_of(const Environment& environment, const formats::ServerReport& report);
 
 // Adds the steps of `more` to `log`. If the two ranges do not touch, the later one remains.
 void merge_rules(formats::RuleLog& log, const formats::RuleLog& more);
-// Drops the oldest steps until the log fits into a row.
-void fit_into_row(formats::RuleLog& log);
+// Drops the oldest steps until the log fits into a report.
+void fit_into_report(formats::RuleLog& log);
 
 }  // namespace quorate::recovery

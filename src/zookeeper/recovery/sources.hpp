@@ -1,6 +1,6 @@
 #pragma once
 
-// Compares the data that the rows show: which servers share one history, and which source has the most of it.
+// Compares the data that the reports show: which servers share one history, and which source has the most of it.
 
 #include <optional>
 #include <string>
@@ -38,20 +38,20 @@ struct Side {
 
 // Returns the sides, with the one that is most worth keeping first. Data from which another side was started, and which
 // has nothing more, is no side.
-[[nodiscard]] std::vector<Side> find_sides(const ServerReports& rows);
+[[nodiscard]] std::vector<Side> find_sides(const ServerReports& reports);
 
 // Returns the source with the most writes among the directories of `side`, their journals, the data that is set aside,
 // and the backup. Data that has forked from the side does not count. If there is no side, data of any cluster counts.
-[[nodiscard]] std::optional<Source> find_best_source(const ServerReports& rows, const Side* side,
+[[nodiscard]] std::optional<Source> find_best_source(const ServerReports& reports, const Side* side,
                                                      const std::optional<DataEnd>& backup);
 
-// Whether the row holds a restore to a point in time, or one that has replaced newer data of the same cluster.
-[[nodiscard]] bool is_set_back_on_purpose(const ServerReport& row);
+// Whether the report holds a restore to a point in time, or one that has replaced newer data of the same cluster.
+[[nodiscard]] bool is_set_back_on_purpose(const ServerReport& report);
 
-// Whether a later log shows that the server has run on another data directory than the one in its row.
-[[nodiscard]] bool is_outdated_directory(const ServerReport& row, const ServerReports& rows);
+// Whether a later log shows that the server has run on another data directory than the one in its report.
+[[nodiscard]] bool is_outdated_directory(const ServerReport& report, const ServerReports& reports);
 
-[[nodiscard]] const ServerReport& row_at(const ServerReports& rows, NodeId server);
+[[nodiscard]] const ServerReport& report_at(const ServerReports& reports, NodeId server);
 [[nodiscard]] bool has_id(const std::vector<NodeId>& ids, NodeId id);
 
 }  // namespace quorate::recovery

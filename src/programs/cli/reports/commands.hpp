@@ -36,7 +36,7 @@ struct ReportOptions {
   std::vector<std::int64_t> mounts_checked{};
   std::optional<std::int64_t> kept{};
   std::string backup{};
-  std::vector<std::string> row_files{};
+  std::vector<std::string> report_files{};
   std::string doctor_command{};  // The command with the flags that name the cluster, for the next call.
   // Flags of `quorate top`.
   std::vector<std::string> groups{};  // The lists chosen with --by. Empty for the default lists.

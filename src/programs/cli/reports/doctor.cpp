@@ -1,4 +1,4 @@
-// quorate doctor: prints the rows, the findings and the next step. The most severe finding determines the exit code.
+// quorate doctor: prints the reports, the findings and the next step. The most severe finding determines the exit code.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -103,17 +103,17 @@ void print_advice(const recovery::Advice& advice) {
   }
 }
 
-// Returns the server's answer with the rows and the step that this command has found.
+// Returns the server's answer with the reports and the step that this command has found.
 ApiAnswer complete_answer(Examination& found, const recovery::Advice& advice, const server::ConfigReading* local) {
   if (found.answer.is_null()) {
     const bool lacks_times = storage::lacks_creation_times(local->config.data_directory);
     found.answer =
-        parse_answer(admin::doctor_json(local->config.node, net::wall_now(), found.rows, lacks_times).finish());
+        parse_answer(admin::doctor_json(local->config.node, net::wall_now(), found.reports, lacks_times).finish());
     found.answer["unreachable"] = Json::array();  // No member was asked for its records.
   }
-  if (!found.rows.empty()) {
+  if (!found.reports.empty()) {
     JsonWriter json;
-    recovery::write_rows(json, found.rows);
+    recovery::write_reports(json, found.reports);
     recovery::write_advice(json, advice);
     found.answer.update(parse_answer(json.finish()));
   }
@@ -143,13 +143,14 @@ int run_doctor(const ReportOptions& options, const server::ConfigReading* local)
   if (std::ranges::count(options.ignored, "client_refused") == 0) {
     try_members_as_client(options.connection, *found);
   }
-  const formats::ServerReports& rows = found->rows;
+  const formats::ServerReports& reports = found->reports;
   const recovery::Advice advice =
-      rows.empty() ? recovery::Advice{}
-                   : recovery::advise(rows, recovery::next_step(rows, found->invocation.said), found->invocation);
+      reports.empty()
+          ? recovery::Advice{}
+          : recovery::advise(reports, recovery::next_step(reports, found->invocation.said), found->invocation);
   const auto print = [&](const Json& json) {
-    if (!rows.empty()) {
-      print_table(recovery::table_of(rows));
+    if (!reports.empty()) {
+      print_table(recovery::table_of(reports));
       print_line("");
     }
     print_findings(json);

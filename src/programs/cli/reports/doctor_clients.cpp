@@ -47,14 +47,14 @@ void try_session(zk::Options options, ClientTrial& trial) {
 }
 
 // From this machine, an address may lead to another server, so the logins are sent only after it has named itself.
-ClientTrial try_address(const zk::Options& options, const formats::ServerReport& row, std::string_view address) {
-  ClientTrial trial{.server = std::to_string(raw(row.server)), .address = std::string(address)};
+ClientTrial try_address(const zk::Options& options, const formats::ServerReport& report, std::string_view address) {
+  ClientTrial trial{.server = std::to_string(raw(report.server)), .address = std::string(address)};
   const auto tls = client::TlsConnector::open(options.tls);
   const auto places = tls ? client::resolve_servers(address, *tls) : std::unexpected(tls.error());
   for (const client::Destination& place : places.value_or(std::vector<client::Destination>())) {
     const std::string said = ask_word(place, "clid", &trial.why);
-    if (said.contains(hex_digits(row.end.cluster)) &&
-        (trimmed(value_after(said, "serverId=")) == trial.server || row.host.empty())) {
+    if (said.contains(hex_digits(report.end.cluster)) &&
+        (trimmed(value_after(said, "serverId=")) == trial.server || report.host.empty())) {
       trial.is_direct = !place.address.is_loopback();
       try_session(options, trial);
       return trial;
@@ -67,8 +67,8 @@ ClientTrial try_address(const zk::Options& options, const formats::ServerReport&
 }
 
 // Behind NAT or a tunnel, only the addresses that the user has named may work.
-ClientTrial try_member(const ClusterTarget& target, const formats::ServerReport& row, const std::string& address) {
-  ClientTrial own = try_address(target.client_options(), row, address);
+ClientTrial try_member(const ClusterTarget& target, const formats::ServerReport& report, const std::string& address) {
+  ClientTrial own = try_address(target.client_options(), report, address);
   const std::string named =
       target.admin_ports().empty() && target.source() == ClusterTarget::Source::named ? target.hosts() : "";
   const std::vector<std::string_view> others = split_nonempty(named, ',');
@@ -76,7 +76,7 @@ ClientTrial try_member(const ClusterTarget& target, const formats::ServerReport&
     return own;
   }
   for (const std::string_view other : others) {
-    if (ClientTrial trial = try_address(target.client_options(), row, other);
+    if (ClientTrial trial = try_address(target.client_options(), report, other);
         trial.outcome == ClientTrial::Outcome::admitted) {
       trial.is_direct = false;
       return trial;
@@ -96,14 +96,14 @@ bool is_known_unhealthy(const Json& answer, const std::string& server) {
 
 std::vector<ClientTrial> try_members(const ClusterTarget& target, const Examination& found) {
   std::vector<std::future<ClientTrial>> running;
-  for (const formats::ServerReport& row : found.rows) {
-    const std::string server = std::to_string(raw(row.server));
+  for (const formats::ServerReport& report : found.reports) {
+    const std::string server = std::to_string(raw(report.server));
     for (const Json& ports : member_of(found.answer, "client_ports")) {
       const std::string address = text_at(ports, target.client_options().tls.enabled ? "tls" : "plain");
       if (text_at(ports, "server") == server && !address.empty() &&
-          row.state == formats::ServerReport::State::serving && !is_known_unhealthy(found.answer, server)) {
-        running.push_back(
-            std::async(std::launch::async, [&target, &row, address] { return try_member(target, row, address); }));
+          report.state == formats::ServerReport::State::serving && !is_known_unhealthy(found.answer, server)) {
+        running.push_back(std::async(std::launch::async,
+                                     [&target, &report, address] { return try_member(target, report, address); }));
         break;
       }
     }
@@ -114,19 +114,19 @@ std::vector<ClientTrial> try_members(const ClusterTarget& target, const Examinat
 }
 
 // If the operator has to choose between histories, the step lists the changes of rules in each.
-void add_served_rules(const std::vector<ClientTrial>& trials, formats::ServerReports& rows) {
-  if (recovery::find_sides(rows).size() < 2) {
+void add_served_rules(const std::vector<ClientTrial>& trials, formats::ServerReports& reports) {
+  if (recovery::find_sides(reports).size() < 2) {
     return;
   }
-  for (formats::ServerReport& row : rows) {
-    const auto trial = std::ranges::find(trials, std::to_string(raw(row.server)), &ClientTrial::server);
-    const bool has_rules = row.rules && row.rules->through != 0;
+  for (formats::ServerReport& report : reports) {
+    const auto trial = std::ranges::find(trials, std::to_string(raw(report.server)), &ClientTrial::server);
+    const bool has_rules = report.rules && report.rules->through != 0;
     if (has_rules || trial == trials.end() || trial->outcome != ClientTrial::Outcome::admitted) {
       continue;
     }
     const zk::Result<zk::Client> client = zk::Client::connect(trial->options);
     if (const auto found = client ? past::read_rule_history(*client) : std::unexpected(client.error())) {
-      recovery::fit_into_row(row.rules.emplace(recovery::rule_log_of(*found, row.end.zxid)));
+      recovery::fit_into_report(report.rules.emplace(recovery::rule_log_of(*found, report.end.zxid)));
     }
   }
 }
@@ -156,7 +156,7 @@ void try_members_as_client(const ConnectionOptions& connection, Examination& fou
     return;
   }
   const std::vector<ClientTrial> trials = try_members(*target, found);
-  add_served_rules(trials, found.rows);
+  add_served_rules(trials, found.reports);
   const bool has_way_in = std::ranges::count(trials, admitted, &ClientTrial::outcome) > 0;
   Json& findings = found.answer["findings"];
   for (const ClientTrial& trial : trials) {

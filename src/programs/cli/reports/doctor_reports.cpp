@@ -26,17 +26,18 @@ namespace {
 using formats::ServerReport;
 using formats::ServerReports;
 
-// Returns no rows if any is malformed.
-ServerReports rows_in(const Json& answer) {
-  ServerReports rows;
+// Returns no reports if any is malformed.
+ServerReports reports_in(const Json& answer) {
+  ServerReports reports;
   for (const Json& each : member_of(answer, "rows")) {
-    Result<ServerReport> row = formats::decode_row(Blob::copy(hex_to_bytes(text_at(each, "encoded")).value_or("")));
-    if (!row) {
+    Result<ServerReport> report =
+        formats::decode_report(Blob::copy(hex_to_bytes(text_at(each, "encoded")).value_or("")));
+    if (!report) {
       return {};
     }
-    rows.push_back(std::move(*row));
+    reports.push_back(std::move(*report));
   }
-  return rows;
+  return reports;
 }
 
 // Whether both lists have a server in common. A port or a file may belong to another cluster.
@@ -46,13 +47,13 @@ bool share_a_server(const ServerReports& one, const ServerReports& other) {
          }) != one.end();
 }
 
-void add_unseen(ServerReports& rows, const ServerReports& more) {
-  for (ServerReport& row : rows) {
-    const auto found = std::ranges::find(more, row.server, &ServerReport::server);
-    if (found != more.end() && row.state == ServerReport::State::not_seen) {
-      host::fill_row(row, *found);
-    } else if (found != more.end() && !row.rules && found->incarnation == row.incarnation) {
-      row.rules = found->rules;
+void add_unseen(ServerReports& reports, const ServerReports& more) {
+  for (ServerReport& report : reports) {
+    const auto found = std::ranges::find(more, report.server, &ServerReport::server);
+    if (found != more.end() && report.state == ServerReport::State::not_seen) {
+      host::fill_report(report, *found);
+    } else if (found != more.end() && !report.rules && found->incarnation == report.incarnation) {
+      report.rules = found->rules;
     }
   }
 }
@@ -99,44 +100,45 @@ std::optional<bool> is_serving_clients(const server::Config& config, const Conne
   return answer.contains("Mode: ") ? std::optional(true) : std::nullopt;
 }
 
-ServerReport read_local_row(const server::Config& config, const ConnectionOptions& connection, bool is_running) {
+ServerReport read_local_report(const server::Config& config, const ConnectionOptions& connection, bool is_running) {
   storage::PosixDisk disk;
-  ServerReport row = server::read_row(config, disk);
+  ServerReport report = server::read_report(config, disk);
   if (!is_running) {
     constexpr std::uint64_t free_bytes_min = 1U << 20;
-    for (const std::string& path : {row.data_path, row.log_path}) {
+    for (const std::string& path : {report.data_path, report.log_path}) {
       if (disk.exists(path).value_or(false) && ::access(path.c_str(), W_OK) != 0) {
-        row.obstacle = "this user cannot write to " + path;
+        report.obstacle = "this user cannot write to " + path;
       } else if (disk.free_bytes(path).value_or(free_bytes_min) < free_bytes_min) {
-        row.obstacle = fmt::format("the disk of {} is full", path);
+        report.obstacle = fmt::format("the disk of {} is full", path);
       }
     }
-    return row;
+    return report;
   }
   const std::optional<bool> is_serving = is_serving_clients(config, connection);
-  row.state = is_serving == true ? ServerReport::State::serving : ServerReport::State::waiting;
+  report.state = is_serving == true ? ServerReport::State::serving : ServerReport::State::waiting;
   if (is_serving == true) {  // A log that is being written may look damaged.
-    row.damage = ServerReport::Damage::none;
-    row.lost_through = Index{};
-    row.obstacle.clear();
+    report.damage = ServerReport::Damage::none;
+    report.lost_through = Index{};
+    report.obstacle.clear();
   } else if (!is_serving) {
-    row.obstacle =
+    report.obstacle =
         "its directory is locked, but it answers on no port. It may still be loading, or the doctor may need a login "
         "or the TLS flags";
   }
   // A server writes its identity file at each start, and whenever its log grows.
-  if (struct stat file{}; ::stat((row.data_path + "/identity").c_str(), &file) == 0) {
+  if (struct stat file{}; ::stat((report.data_path + "/identity").c_str(), &file) == 0) {
     const std::int64_t idle_ms = std::abs(raw(net::wall_now()) - std::int64_t{file.st_ctime} * 1000);
-    row.idle_timeouts = static_cast<std::uint64_t>(idle_ms / std::max<std::int64_t>(config.cluster.election_ms, 1000));
+    report.idle_timeouts =
+        static_cast<std::uint64_t>(idle_ms / std::max<std::int64_t>(config.cluster.election_ms, 1000));
   }
-  return row;
+  return report;
 }
 
 // A healthy cluster gives nothing up, so its journals are not read.
-void add_local_rules(ServerReports& rows, NodeId self) {
-  const auto own = std::ranges::find(rows, self, &ServerReport::server);
-  const auto serves = [](const ServerReport& row) { return row.state == ServerReport::State::serving; };
-  if (own != rows.end() && own->end.cluster != 0 && !std::ranges::all_of(rows, serves)) {
+void add_local_rules(ServerReports& reports, NodeId self) {
+  const auto own = std::ranges::find(reports, self, &ServerReport::server);
+  const auto serves = [](const ServerReport& report) { return report.state == ServerReport::State::serving; };
+  if (own != reports.end() && own->end.cluster != 0 && !std::ranges::all_of(reports, serves)) {
     storage::PosixDisk disk;
     own->rules = recovery::read_rules_of({.disk = disk, .now = nullptr, .random = nullptr}, *own);
   }
@@ -147,12 +149,12 @@ Result<void> ask_servers(const ReportOptions& options, const server::Config* loc
   if (local == nullptr) {
     Result<ApiAnswer> answer = ask_any_admin("doctor", options.connection, request);
     found.answer = answer ? std::move(answer->json) : Json();
-    found.rows = rows_in(found.answer);
+    found.reports = reports_in(found.answer);
     return answer ? Result<void>() : std::unexpected(answer.error());
   }
   storage::PosixDisk disk;
   const bool is_running = server::is_in_use(*local, disk);
-  found.rows = host::listed_rows(local->cluster.servers, local->node);
+  found.reports = host::listed_reports(local->cluster.servers, local->node);
   ConnectionOptions connection = options.connection;
   const bool is_named = !connection.admin.empty() || !connection.servers.empty() || connection.up_directory;
   for (const std::string& port : is_named ? std::vector{connection.admin} : admin_ports_of(*local, is_running)) {
@@ -161,11 +163,11 @@ Result<void> ask_servers(const ReportOptions& options, const server::Config* loc
     if (!answer && answer.error().code == ErrorCode::invalid) {
       return std::unexpected(answer.error());
     }
-    ServerReports rows = answer ? rows_in(answer->json) : ServerReports();
-    if (share_a_server(found.rows, rows) &&
-        (!local->cluster.is_alone() || rows.front().data_path == local->data_directory)) {
-      std::erase_if(rows, [&](const ServerReport& row) { return row.server == local->node && !is_running; });
-      add_unseen(found.rows, rows);
+    ServerReports reports = answer ? reports_in(answer->json) : ServerReports();
+    if (share_a_server(found.reports, reports) &&
+        (!local->cluster.is_alone() || reports.front().data_path == local->data_directory)) {
+      std::erase_if(reports, [&](const ServerReport& report) { return report.server == local->node && !is_running; });
+      add_unseen(found.reports, reports);
       found.answer = std::move(answer->json);
       break;
     }
@@ -173,35 +175,35 @@ Result<void> ask_servers(const ReportOptions& options, const server::Config* loc
       report("doctor", answer.error().message);
     }
   }
-  if (recovery::row_at(found.rows, local->node).state == ServerReport::State::not_seen) {
-    add_unseen(found.rows, {read_local_row(*local, options.connection, is_running)});
+  if (recovery::report_at(found.reports, local->node).state == ServerReport::State::not_seen) {
+    add_unseen(found.reports, {read_local_report(*local, options.connection, is_running)});
   }
-  add_local_rules(found.rows, local->node);
+  add_local_rules(found.reports, local->node);
   return {};
 }
 
-// Returns whether `more` comes from a listed host that has lost its server lines, and marks its row as such. A
+// Returns whether `more` comes from a listed host that has lost its server lines, and marks its report as such. A
 // standalone server needs no myid, so its number may be wrong.
-bool place_standalone(const std::string& file, const ServerReports& rows, ServerReports& more) {
-  if (rows.size() < 2 || more.size() != 1 || !more.front().host.empty()) {
+bool place_standalone(const std::string& file, const ServerReports& reports, ServerReports& more) {
+  if (reports.size() < 2 || more.size() != 1 || !more.front().host.empty()) {
     return false;
   }
-  ServerReport& row = more.front();
-  ServerReports unseen = rows;
+  ServerReport& report = more.front();
+  ServerReports unseen = reports;
   std::erase_if(unseen, [](const ServerReport& each) { return each.state != ServerReport::State::not_seen; });
   for (const ServerReport& each : unseen) {
     if (unseen.size() == 1 || file.ends_with(fmt::format("server-{}.json", raw(each.server)))) {
-      row.server = each.server;
+      report.server = each.server;
     }
   }
-  row.obstacle = fmt::format(
+  report.obstacle = fmt::format(
       "{} has no server lines, so it can run only standalone, as a second cluster. Stop it if it runs, add the lines, "
       "and keep its data",
-      row.config_file);
-  return std::ranges::count(unseen, row.server, &ServerReport::server) > 0;
+      report.config_file);
+  return std::ranges::count(unseen, report.server, &ServerReport::server) > 0;
 }
 
-Result<void> add_rows_of_file(const std::string& file, ServerReports& rows) {
+Result<void> add_reports_of_file(const std::string& file, ServerReports& reports) {
   constexpr std::size_t file_bytes_max = 32U << 20;
   constexpr std::int64_t age_ms_max = 3'600'000;
   const Result<std::string> text = read_text_file(file, file_bytes_max);
@@ -209,36 +211,36 @@ Result<void> add_rows_of_file(const std::string& file, ServerReports& rows) {
     return failure(ErrorCode::invalid, "--rows: " + text.error().message);
   }
   const Json answer = parse_answer(*text);
-  ServerReports more = rows_in(answer);
-  if (!place_standalone(file, rows, more) && !share_a_server(rows, more)) {
+  ServerReports more = reports_in(answer);
+  if (!place_standalone(file, reports, more) && !share_a_server(reports, more)) {
     return failure(ErrorCode::invalid,
                    fmt::format("--rows: {} is not the output of quorate doctor --json for these servers", file));
   }
   if (parse_number<std::int64_t>(text_at(answer, "time_ms")).value_or(0) < raw(net::wall_now()) - age_ms_max) {
     return failure(ErrorCode::invalid, fmt::format("--rows: {} is more than an hour old; make it again", file));
   }
-  add_unseen(rows, more);
+  add_unseen(reports, more);
   return {};
 }
 
-Result<recovery::Invocation> read_invocation(const ReportOptions& options, const ServerReports& rows) {
+Result<recovery::Invocation> read_invocation(const ReportOptions& options, const ServerReports& reports) {
   const auto id_of = [](std::int64_t number) { return node_id(static_cast<std::uint64_t>(number)); };
   recovery::Statements said{.kept = options.kept ? id_of(*options.kept) : NodeId{}};
   std::ranges::transform(options.gone, std::back_inserter(said.gone), id_of);
   std::ranges::transform(options.mounts_checked, std::back_inserter(said.mounts_checked), id_of);
-  if (options.kept && std::ranges::count(rows, said.kept, &ServerReport::server) == 0) {
+  if (options.kept && std::ranges::count(reports, said.kept, &ServerReport::server) == 0) {
     return failure(ErrorCode::invalid, fmt::format("--keep: server {} is not listed", *options.kept));
   }
-  for (const ServerReport& row : rows) {
-    if (row.state != ServerReport::State::not_seen && recovery::has_id(said.gone, row.server)) {
+  for (const ServerReport& report : reports) {
+    if (report.state != ServerReport::State::not_seen && recovery::has_id(said.gone, report.server)) {
       return failure(ErrorCode::invalid,
-                     fmt::format("--gone: server {} is not gone, because the doctor sees it", raw(row.server)));
+                     fmt::format("--gone: server {} is not gone, because the doctor sees it", raw(report.server)));
     }
   }
   recovery::Invocation call{.command = options.doctor_command,
                             .said = std::move(said),
                             .backup_file = options.backup,
-                            .row_files = options.row_files};
+                            .report_files = options.report_files};
   if (!options.backup.empty()) {
     Result<server::BackupFacts> backup = server::check_backup(options.backup, [](std::size_t) {});
     if (!backup) {
@@ -255,10 +257,10 @@ Result<recovery::Invocation> read_invocation(const ReportOptions& options, const
 Result<Examination> examine(const ReportOptions& options, const server::Config* local) {
   Examination found;
   Result<void> done = ask_servers(options, local, found);
-  for (const std::string& file : options.row_files) {
-    done = done ? add_rows_of_file(file, found.rows) : done;
+  for (const std::string& file : options.report_files) {
+    done = done ? add_reports_of_file(file, found.reports) : done;
   }
-  Result<recovery::Invocation> call = done ? read_invocation(options, found.rows) : std::unexpected(done.error());
+  Result<recovery::Invocation> call = done ? read_invocation(options, found.reports) : std::unexpected(done.error());
   if (!call) {
     return std::unexpected(call.error());
   }

@@ -1,6 +1,6 @@
 #pragma once
 
-// Collects the rows for `quorate doctor`: from a running server, from this host's data directory, and from the
+// Collects the reports for `quorate doctor`: from a running server, from this host's data directory, and from the
 // operator's files.
 
 #include "programs/cli/reports/api.hpp"
@@ -10,8 +10,8 @@
 namespace quorate::cli::reports {
 
 struct Examination {
-  Json answer;                  // The answer of GET doctor, or null if no server was reached.
-  formats::ServerReports rows;  // It is empty if the server runs an older release.
+  Json answer;                     // The answer of GET doctor, or null if no server was reached.
+  formats::ServerReports reports;  // It is empty if the server runs an older release.
   recovery::Invocation invocation;
 };
 

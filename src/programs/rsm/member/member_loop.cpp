@@ -246,7 +246,7 @@ Result<host::RestartReason> MemberLoop::report_end() const {
     const char* const advice = storage::is_environmental(*failure) ? ": " : "; check the disk. ";
     return error(Code::failed, fmt::format("a write to the disk has failed{}{}", advice, failure->message));
   }
-  return member_.sequel();
+  return member_.restart_reason();
 }
 
 MonoTime MemberLoop::deadline(MonoTime now) const {

@@ -170,11 +170,11 @@ Result<void> Runner::serve() {
     if (loop.load()) {
       announce({});
     }
-    const Result<host::RestartReason> sequel = loop.run();
-    if (!sequel || *sequel == host::RestartReason::none) {
-      return sequel ? Result<void>() : std::unexpected(sequel.error());
+    const Result<host::RestartReason> restart_reason = loop.run();
+    if (!restart_reason || *restart_reason == host::RestartReason::none) {
+      return restart_reason ? Result<void>() : std::unexpected(restart_reason.error());
     }
-    settings_.start.begins_anew = *sequel == host::RestartReason::begin_anew;
+    settings_.start.begins_anew = *restart_reason == host::RestartReason::begin_anew;
   }
 }
 

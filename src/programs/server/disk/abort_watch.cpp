@@ -24,11 +24,11 @@ std::array<struct sigaction, NSIG> former_actions{};
 
 }  // namespace
 
-AbortWatch::AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::ReportExchange* rows,
-                       Post post)
+AbortWatch::AbortWatch(const node::Node& node, const storage::DataDirectory& directory,
+                       host::ReportExchange* report_exchange, Post post)
     : node_(node),
       directory_(directory),
-      rows_(rows),
+      report_exchange_(report_exchange),
       post_(std::move(post)),
       path_(directory.paths().data + "/" + host::abort_file_name),
       own_{.incarnation = directory.identity().incarnation_high,
@@ -119,11 +119,11 @@ void AbortWatch::forget() {
 }
 
 void AbortWatch::publish() {
-  if (rows_ == nullptr) {
+  if (report_exchange_ == nullptr) {
     return;
   }
-  if (formats::ServerReport row = rows_->own(); std::exchange(row.abort, earlier_) != earlier_) {
-    rows_->set_own(std::move(row));
+  if (formats::ServerReport report = report_exchange_->own(); std::exchange(report.abort, earlier_) != earlier_) {
+    report_exchange_->set_own(std::move(report));
   }
 }
 

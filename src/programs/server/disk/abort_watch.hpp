@@ -20,8 +20,10 @@ class AbortWatch {
   // Runs a task on a thread that may wait for the disk.
   using Post = std::function<void(std::function<void()> task)>;
 
-  // Create the AbortWatch on the thread that runs `node`, before the node applies an entry. `rows` may be null.
-  AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::ReportExchange* rows, Post post);
+  // Create the AbortWatch on the thread that runs `node`, before the node applies an entry. `report_exchange` may be
+  // null.
+  AbortWatch(const node::Node& node, const storage::DataDirectory& directory, host::ReportExchange* report_exchange,
+             Post post);
   ~AbortWatch();
   AbortWatch(const AbortWatch&) = delete;
   AbortWatch& operator=(const AbortWatch&) = delete;
@@ -42,7 +44,7 @@ class AbortWatch {
 
   const node::Node& node_;
   const storage::DataDirectory& directory_;
-  host::ReportExchange* rows_;
+  host::ReportExchange* report_exchange_;
   const Post post_;
   const std::string path_;
   const host::AbortRecord own_;  // This record describes the running process, and names no abort.

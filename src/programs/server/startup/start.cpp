@@ -136,7 +136,8 @@ StartFailure with_exit_code(host::StartFailure failure) {
     case stopped:
       return {.code = ExitCode::stopped, .message = std::move(failure.message)};
     case new_lines:
-      return {.code = ExitCode::stopped, .message = std::move(failure.message), .sequel = RestartReason::new_lines};
+      return {
+          .code = ExitCode::stopped, .message = std::move(failure.message), .restart_reason = RestartReason::new_lines};
     case unusable:
       return {.code = ExitCode::data_directory, .message = std::move(failure.message)};
     case damaged:
@@ -250,12 +251,12 @@ StartForecast dry_run(const Config& config, storage::Disk& disk, bool reads_log)
           .ends_trial = forecast.plan && forecast.plan->action == storage::Action::end_trial};
 }
 
-formats::ServerReport read_row(const Config& config, storage::Disk& disk) {
-  formats::ServerReport row = host::read_row(start_options(config), disk);
+formats::ServerReport read_report(const Config& config, storage::Disk& disk) {
+  formats::ServerReport report = host::read_report(start_options(config), disk);
   if (const std::optional<Error> refusal = refuse_place(config, disk)) {
-    row.obstacle = refusal->message;
+    report.obstacle = refusal->message;
   }
-  return row;
+  return report;
 }
 
 // The lock is released at once, because holding it would keep a server from starting.

@@ -32,7 +32,7 @@ using host::RestartReason;
 struct StartFailure {
   ExitCode code = ExitCode::unexpected;
   std::string message;
-  RestartReason sequel = RestartReason::none;
+  RestartReason restart_reason = RestartReason::none;
 };
 
 inline std::unexpected<StartFailure> start_failure(ExitCode code, std::string message) {
@@ -72,8 +72,8 @@ struct StartForecast {
 // Predicts open_data(), without taking a lock or changing anything. With `reads_log` it also reads the snapshot and the
 // log, which is reliable only while no server writes them.
 [[nodiscard]] StartForecast dry_run(const Config& config, storage::Disk& disk, bool reads_log);
-// Reads the data directory for `quorate doctor`. See host::read_row().
-[[nodiscard]] formats::ServerReport read_row(const Config& config, storage::Disk& disk);
+// Reads the data directory for `quorate doctor`. See host::read_report().
+[[nodiscard]] formats::ServerReport read_report(const Config& config, storage::Disk& disk);
 // Whether a server or a command holds the data directory's lock.
 [[nodiscard]] bool is_in_use(const Config& config, storage::Disk& disk);
 

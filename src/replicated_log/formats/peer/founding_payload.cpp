@@ -200,7 +200,7 @@ std::optional<paxos::RestoreState> decode_restore_state(ByteView bytes) {
 
 std::uint16_t first_version_with(const paxos::FoundingMessage& message) {
   if (std::holds_alternative<paxos::ReportNote>(message.content)) {
-    return row_note_version;
+    return report_note_version;
   }
   return std::holds_alternative<paxos::LossNote>(message.content) ? loss_note_version : std::uint16_t{1};
 }

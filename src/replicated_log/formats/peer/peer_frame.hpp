@@ -80,7 +80,7 @@ inline constexpr std::uint16_t early_commit_version = 5;
 // The first version that has the loss note among the bootstrap messages.
 inline constexpr std::uint16_t loss_note_version = 6;
 // The first protocol version that has paxos::ReportNote.
-inline constexpr std::uint16_t row_note_version = 8;
+inline constexpr std::uint16_t report_note_version = 8;
 // The first version in which followers count acknowledgements and confirm reads themselves.
 inline constexpr std::uint16_t shortcuts_version = 9;
 // The first protocol version with Standing.

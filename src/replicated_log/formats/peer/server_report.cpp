@@ -34,52 +34,52 @@ void pass_end(auto& io, Is<DataEnd> auto& end) {
   io.number(end.time_ms);
 }
 
-void pass_row(auto& io, Is<ServerReport> auto& row) {
-  io.server(row.server);
-  io.flag(row.is_voter);
-  io.fixed(row.address);
-  for (auto* text : {&row.host, &row.config_file, &row.data_path, &row.log_path, &row.obstacle}) {
+void pass_report(auto& io, Is<ServerReport> auto& report) {
+  io.server(report.server);
+  io.flag(report.is_voter);
+  io.fixed(report.address);
+  for (auto* text : {&report.host, &report.config_file, &report.data_path, &report.log_path, &report.obstacle}) {
     pass_text(io, *text);
   }
-  pass_choice(io, row.state, ServerReport::State::serving);
-  io.number(row.idle_timeouts);
-  io.list(row.unheard, 1, [](auto& to, auto& id) { to.server(id); });
-  pass_choice(io, row.directory, ServerReport::Directory::copy);
-  io.number(row.owner);
-  io.fixed(row.incarnation);
-  io.flag(row.is_file_copy);
-  pass_end(io, row.end);
-  pass_choice(io, row.damage, ServerReport::Damage::old_log);
-  io.number(row.lost_through);
-  io.list(row.voter_sets, 1, [](auto& outer, auto& voters) {
+  pass_choice(io, report.state, ServerReport::State::serving);
+  io.number(report.idle_timeouts);
+  io.list(report.unheard, 1, [](auto& to, auto& id) { to.server(id); });
+  pass_choice(io, report.directory, ServerReport::Directory::copy);
+  io.number(report.owner);
+  io.fixed(report.incarnation);
+  io.flag(report.is_file_copy);
+  pass_end(io, report.end);
+  pass_choice(io, report.damage, ServerReport::Damage::old_log);
+  io.number(report.lost_through);
+  io.list(report.voter_sets, 1, [](auto& outer, auto& voters) {
     outer.list(voters.members, 1, [](auto& to, auto& voter) {
       to.server(voter.id);
       to.fixed(voter.incarnation);
       to.fixed(voter.address);
     });
   });
-  for (auto* end : {&row.origin, &row.aside}) {
+  for (auto* end : {&report.origin, &report.aside}) {
     io.maybe(*end, [](auto& to, auto& known) { pass_end(to, known); });
   }
-  io.flag(row.has_left);
-  io.number(row.journal.first_zxid);
-  io.number(row.journal.last_zxid);
-  io.number(row.journal.time_ms);
-  pass_choice(io, row.acceptance, ServerReport::Acceptance::pending);
+  io.flag(report.has_left);
+  io.number(report.journal.first_zxid);
+  io.number(report.journal.last_zxid);
+  io.number(report.journal.time_ms);
+  pass_choice(io, report.acceptance, ServerReport::Acceptance::pending);
 }
 
-void pass_groups(auto& io, Is<ServerReport> auto& row) {
-  io.groups(row.listed_groups);
-  for (auto& voters : row.voter_sets) {
+void pass_groups(auto& io, Is<ServerReport> auto& report) {
+  io.groups(report.listed_groups);
+  for (auto& voters : report.voter_sets) {
     io.groups(voters.groups);
   }
 }
 
-void pass_abort(auto& io, Is<ServerReport> auto& row) {
-  io.number(row.applied);
-  io.number(row.abort.entry);
-  pass_choice(io, row.abort.work, Abort::Work::changing_members);
-  io.number(row.abort.count);
+void pass_abort(auto& io, Is<ServerReport> auto& report) {
+  io.number(report.applied);
+  io.number(report.abort.entry);
+  pass_choice(io, report.abort.work, Abort::Work::changing_members);
+  io.number(report.abort.count);
 }
 
 void pass_ancestry(auto& io, Is<Ancestry> auto& ancestry) {
@@ -102,14 +102,14 @@ void pass_ancestry(auto& io, Is<Ancestry> auto& ancestry) {
   io.number(ancestry.newest_term);
 }
 
-void pass_histories(auto& io, Is<ServerReport> auto& row) {
-  pass_ancestry(io, row.end.ancestry);
-  for (auto* end : {&row.origin, &row.aside}) {
+void pass_histories(auto& io, Is<ServerReport> auto& report) {
+  pass_ancestry(io, report.end.ancestry);
+  for (auto* end : {&report.origin, &report.aside}) {
     if (*end) {
       pass_ancestry(io, (*end)->ancestry);
     }
   }
-  io.maybe(row.rules, [](auto& outer, auto& known) {
+  io.maybe(report.rules, [](auto& outer, auto& known) {
     outer.list(known.steps, 1, [](auto& to, auto& step) {
       to.number(step.zxid);
       pass_text(to, step.change);
@@ -191,30 +191,30 @@ DataEnd with_journal(const DataEnd& data, const JournalReach& journal) {
           .ancestry = {.lineage = data.ancestry.lineage, .committed = last, .newest_term = data.ancestry.newest_term}};
 }
 
-std::string encode_row(const ServerReport& row) {
+std::string encode_report(const ServerReport& report) {
   std::string bytes;
   FieldWriter writer(bytes);
-  pass_row(writer, row);
-  pass_groups(writer, row);
-  pass_abort(writer, row);
-  pass_histories(writer, row);
+  pass_report(writer, report);
+  pass_groups(writer, report);
+  pass_abort(writer, report);
+  pass_histories(writer, report);
   return bytes;
 }
 
-Result<ServerReport> decode_row(const Blob& bytes) {
+Result<ServerReport> decode_report(const Blob& bytes) {
   FieldReader reader(bytes);
-  reader.require(bytes.size() <= server_row_bytes_max);
-  ServerReport row;
-  pass_row(reader, row);
-  if (!reader.finished()) {  // A row of protocol version 8 ends here.
-    pass_groups(reader, row);
+  reader.require(bytes.size() <= server_report_bytes_max);
+  ServerReport report;
+  pass_report(reader, report);
+  if (!reader.finished()) {  // A report of protocol version 8 ends here.
+    pass_groups(reader, report);
   }
-  if (!reader.finished()) {  // A row of 0.6.0 ends here.
-    pass_abort(reader, row);
-    pass_histories(reader, row);
+  if (!reader.finished()) {  // A report of 0.6.0 ends here.
+    pass_abort(reader, report);
+    pass_histories(reader, report);
   }
   (void)reader.rest();
-  return reader.finished() ? Result<ServerReport>(std::move(row))
+  return reader.finished() ? Result<ServerReport>(std::move(report))
                            : failure(ErrorCode::corrupt, "a server's row is malformed");
 }
 

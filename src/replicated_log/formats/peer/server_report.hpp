@@ -1,7 +1,7 @@
 #pragma once
 
-// A row says what one server does and what its data directory holds. Servers send their rows to each other, and
-// `quorate doctor` derives its advice from the rows of all listed servers.
+// A report says what one server does and what its data directory holds. Servers send their reports to each other, and
+// `quorate doctor` derives its advice from the reports of all listed servers.
 
 #include <cstdint>
 #include <optional>
@@ -16,9 +16,9 @@
 
 namespace quorate::formats {
 
-// What identifies the history that leads up to a last entry. A row of 0.6.0 has none of it.
+// What identifies the history that leads up to a last entry. A report of 0.6.0 has none of it.
 struct Ancestry {
-  static constexpr std::size_t leaderships_max = 128;  // In a row, which has up to three lineages.
+  static constexpr std::size_t leaderships_max = 128;  // In a report, which has up to three lineages.
 
   Lineage lineage{};
   Index committed{};   // The entries up to here are known to be committed.
@@ -184,10 +184,10 @@ struct ServerReport {
 };
 using ServerReports = std::vector<ServerReport>;
 
-inline constexpr std::size_t server_row_bytes_max = 48U << 10;
+inline constexpr std::size_t server_report_bytes_max = 48U << 10;
 
-[[nodiscard]] std::string encode_row(const ServerReport& row);
+[[nodiscard]] std::string encode_report(const ServerReport& report);
 // It ignores bytes after the last field, which a later release may add. Error: corrupt.
-Result<ServerReport> decode_row(const Blob& bytes);
+Result<ServerReport> decode_report(const Blob& bytes);
 
 }  // namespace quorate::formats

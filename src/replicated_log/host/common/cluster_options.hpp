@@ -40,9 +40,9 @@ struct ClusterOptions {
   std::int64_t election_ms = 1000;                  // The election timeout, T_el.
   std::shared_ptr<const ServerLineSource> watcher;  // Supplies updates of `servers`. Null if the list is fixed.
   bool trusts_empty = true;                         // db.autocreate
-  std::shared_ptr<ReportExchange> rows = nullptr;   // Null in a library member, which exchanges no rows.
-  QuorumGroups groups = {};                         // The group and weight lines.
-  std::int64_t leader_return_ms = 0;                // leaderReturnDelay
+  std::shared_ptr<ReportExchange> report_exchange = nullptr;  // Null in a library member, which exchanges no reports.
+  QuorumGroups groups = {};                                   // The group and weight lines.
+  std::int64_t leader_return_ms = 0;                          // leaderReturnDelay
 
   [[nodiscard]] bool is_alone() const { return servers.empty(); }
   // Null if no line has this id.

@@ -68,7 +68,7 @@ bool has_replaced_tail(const DataEnd& log, const DataEnd& data) {
 
 // Whether terms or times show that `log` and the committed entries of `data` are not one history, because neither goes
 // back along a log. Uncommitted entries of `log` count only if `data` knows no later term, which could have replaced
-// them. This needs no lineage in `data`, so it also judges backups, journals and rows of 0.6.0.
+// them. This needs no lineage in `data`, so it also judges backups, journals and reports of 0.6.0.
 bool is_out_of_order(const DataEnd& log, const DataEnd& data) {
   const bool is_binding = data.term != Term{} && log.term >= std::max(data.ancestry.newest_term, data.term);
   if (is_binding && log.term > data.term && log.index <= data.ancestry.committed) {
@@ -134,17 +134,17 @@ std::uint64_t last_shared_zxid(const formats::DataEnd& one, const formats::DataE
   return shared == Index{} ? 0 : one.zxid - raw(one.index) + raw(shared);
 }
 
-formats::DataEnd history_of(const formats::ServerReport& row) {
+formats::DataEnd history_of(const formats::ServerReport& report) {
   using Damage = formats::ServerReport::Damage;
-  formats::DataEnd end = row.end;
+  formats::DataEnd end = report.end;
   Index& committed = end.ancestry.committed;
-  if (row.damage == Damage::diverged) {  // The server has judged by a commit that its files may not show.
+  if (report.damage == Damage::diverged) {  // The server has judged by a commit that its files may not show.
     committed = end.index;
   } else if (const std::uint64_t base = end.zxid - raw(end.index);
-             row.damage == Damage::none && !row.is_restored() && row.journal.last_zxid > base) {
-    committed = std::max(committed, std::min(end.index, Index{row.journal.last_zxid - base}));
+             report.damage == Damage::none && !report.is_restored() && report.journal.last_zxid > base) {
+    committed = std::max(committed, std::min(end.index, Index{report.journal.last_zxid - base}));
   }
-  return with_journal(end, row.journal);
+  return with_journal(end, report.journal);
 }
 
 formats::Ancestry make_ancestry(formats::Lineage lineage, Index committed, Term newest_term) {

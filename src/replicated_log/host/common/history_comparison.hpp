@@ -26,9 +26,9 @@ enum class Kinship : std::uint8_t { equal, contains, is_contained, forked, unkno
 [[nodiscard]] std::uint64_t last_shared_zxid(const formats::DataEnd& one, const formats::DataEnd& other);
 
 // Returns all that a server holds: its log, and what its journal adds to it or shows to be committed.
-[[nodiscard]] formats::DataEnd history_of(const formats::ServerReport& row);
+[[nodiscard]] formats::DataEnd history_of(const formats::ServerReport& report);
 
-// Returns an ancestry with as much of `lineage` as a row has room for.
+// Returns an ancestry with as much of `lineage` as a report has room for.
 [[nodiscard]] formats::Ancestry make_ancestry(formats::Lineage lineage, Index committed, Term newest_term);
 
 }  // namespace quorate::host

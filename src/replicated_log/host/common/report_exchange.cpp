@@ -7,19 +7,19 @@
 
 namespace quorate::host {
 
-ServerReports listed_rows(std::span<const formats::ServerLine> lines, NodeId self) {
-  ServerReports rows;
+ServerReports listed_reports(std::span<const formats::ServerLine> lines, NodeId self) {
+  ServerReports reports;
   for (const formats::ServerLine& line : lines) {
     const NodeId id = node_id(line.id);
-    rows.push_back({.server = id,
-                    .is_voter = !line.observer,
-                    .host = line.addresses.front().host,
-                    .address = node::listed_address(lines, id)});
+    reports.push_back({.server = id,
+                       .is_voter = !line.observer,
+                       .host = line.addresses.front().host,
+                       .address = node::listed_address(lines, id)});
   }
-  return rows.empty() ? ServerReports{{.server = self}} : rows;
+  return reports.empty() ? ServerReports{{.server = self}} : reports;
 }
 
-void fill_row(ServerReport& listed, ServerReport reported) {
+void fill_report(ServerReport& listed, ServerReport reported) {
   reported.server = listed.server;
   reported.is_voter = listed.is_voter;
   reported.host = listed.host;
@@ -52,11 +52,11 @@ std::vector<formats::LoggedVoters> voter_sets_of(const raft::Configuration& newe
 ReportExchange::ReportExchange(NodeId self, std::int64_t election_ms, Observer observer)
     : timeout_us_(std::max<std::int64_t>(election_ms, 1000) * 1000),
       observer_(std::move(observer)),
-      listed_(listed_rows({}, self)),
+      listed_(listed_reports({}, self)),
       own_{.server = self, .state = ServerReport::State::loading} {}
 
 void ReportExchange::set_listed(std::span<const formats::ServerLine> lines) {
-  listed_ = listed_rows(lines, own_.server);
+  listed_ = listed_reports(lines, own_.server);
   publish();
 }
 
@@ -66,37 +66,37 @@ void ReportExchange::set_journal_end(std::uint64_t zxid) {
   }
 }
 
-void ReportExchange::set_own(ServerReport row) {
+void ReportExchange::set_own(ServerReport report) {
   const auto stage_of = [](const ServerReport& each) {
     return std::tuple(each.state, each.directory, each.incarnation, each.acceptance);
   };
   // Elections that lead nowhere also add entries, so only growth within a term counts.
-  const bool is_catching_up =
-      row.state != ServerReport::State::serving && row.end.term == own_.end.term && row.end.index > own_.end.index;
-  if (stage_of(row) != stage_of(own_) || is_catching_up) {
+  const bool is_catching_up = report.state != ServerReport::State::serving && report.end.term == own_.end.term &&
+                              report.end.index > own_.end.index;
+  if (stage_of(report) != stage_of(own_) || is_catching_up) {
     progress_.reset();
   }
-  row.idle_timeouts = progress_ ? own_.idle_timeouts : 0;
-  own_ = std::move(row);
+  report.idle_timeouts = progress_ ? own_.idle_timeouts : 0;
+  own_ = std::move(report);
   publish();
 }
 
-ServerReports ReportExchange::rows() const {
-  ServerReports rows = listed_;
-  for (ServerReport& row : rows) {
-    if (const auto heard = heard_.find(row.server); heard != heard_.end()) {
-      fill_row(row, heard->second.row);
-    } else if (row.server == own_.server) {
-      fill_row(row, own_);
+ServerReports ReportExchange::reports() const {
+  ServerReports reports = listed_;
+  for (ServerReport& report : reports) {
+    if (const auto heard = heard_.find(report.server); heard != heard_.end()) {
+      fill_report(report, heard->second.report);
+    } else if (report.server == own_.server) {
+      fill_report(report, own_);
     }
   }
-  return rows;
+  return reports;
 }
 
 void ReportExchange::ask_all() {
   heard_.clear();
-  for (const ServerReport& row : listed_) {
-    due_[row.server] = true;
+  for (const ServerReport& report : listed_) {
+    due_[report.server] = true;
   }
   publish();
 }
@@ -114,8 +114,8 @@ void ReportExchange::hear(NodeId from, const paxos::FoundingMessage& message, Mo
   if (note == nullptr) {
     return;
   }
-  if (Result<ServerReport> row = formats::decode_row(note->bytes)) {
-    heard_[from] = {.row = std::move(*row), .at = now};
+  if (Result<ServerReport> report = formats::decode_report(note->bytes)) {
+    heard_[from] = {.report = std::move(*report), .at = now};
     publish();
   }
 }
@@ -129,20 +129,20 @@ void ReportExchange::tick(MonoTime now) {
   }
   next_round_ = after_ms(now, round_ms);
   std::erase_if(heard_, [oldest = after_ms(now, -silent_ms_max)](const auto& each) { return each.second.at < oldest; });
-  // A server that has missed a round may have been stopped, so no decision may rest on its row.
+  // A server that has missed a round may have been stopped, so no decision may rest on its report.
   constexpr std::int64_t late_ms = 1200;
   for (auto& [id, heard] : heard_) {
     if (after_ms(heard.at, late_ms) < now) {
-      heard.row.idle_timeouts = 0;
+      heard.report.idle_timeouts = 0;
     }
   }
   own_.idle_timeouts = static_cast<std::uint64_t>(elapsed_us(*progress_, now) / timeout_us_);
   own_.unheard.clear();
-  for (const ServerReport& row : listed_) {
-    if (own_.state != ServerReport::State::serving && row.server != own_.server) {
-      due_[row.server] = true;
-      if (!heard_.contains(row.server)) {
-        own_.unheard.push_back(row.server);
+  for (const ServerReport& report : listed_) {
+    if (own_.state != ServerReport::State::serving && report.server != own_.server) {
+      due_[report.server] = true;
+      if (!heard_.contains(report.server)) {
+        own_.unheard.push_back(report.server);
       }
     }
   }
@@ -153,7 +153,7 @@ std::vector<paxos::FoundingEnvelope> ReportExchange::take_outgoing(paxos::Incarn
   due_.erase(own_.server);
   std::vector<paxos::FoundingEnvelope> outgoing;
   for (const auto& [to, wants_reply] : std::exchange(due_, {})) {
-    const paxos::ReportNote note{.bytes = Blob::adopt(formats::encode_row(own_)), .wants_reply = wants_reply};
+    const paxos::ReportNote note{.bytes = Blob::adopt(formats::encode_report(own_)), .wants_reply = wants_reply};
     outgoing.push_back({.to = to, .message = {.sender = sender, .content = note}});
   }
   return outgoing;
@@ -161,7 +161,7 @@ std::vector<paxos::FoundingEnvelope> ReportExchange::take_outgoing(paxos::Incarn
 
 void ReportExchange::publish() const {
   if (observer_) {
-    observer_(rows());
+    observer_(reports());
   }
 }
 

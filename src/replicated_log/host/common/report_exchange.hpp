@@ -1,8 +1,8 @@
 #pragma once
 
-// ReportExchange keeps this server's row of the diagnosis, and the latest rows of the other listed servers. It
+// ReportExchange keeps this server's report, and the latest reports of the other listed servers. It
 // spans the stages of a start and the running member. A server that is not serving asks the others
-// once a second, so a healthy cluster exchanges rows only when `quorate doctor` asks for them.
+// once a second, so a healthy cluster exchanges reports only when `quorate doctor` asks for them.
 
 #include <functional>
 #include <map>
@@ -21,31 +21,31 @@ using formats::DataEnd;
 using formats::ServerReport;
 using formats::ServerReports;
 
-// Returns a row for each server line, as of a server that was not seen. Without lines, there is one for `self`.
-[[nodiscard]] ServerReports listed_rows(std::span<const formats::ServerLine> lines, NodeId self);
-// Replaces a row of listed_rows() with one that the server has reported, but keeps what the server line says.
-void fill_row(ServerReport& listed, ServerReport reported);
+// Returns a report for each server line, as of a server that was not seen. Without lines, there is one for `self`.
+[[nodiscard]] ServerReports listed_reports(std::span<const formats::ServerLine> lines, NodeId self);
+// Replaces a report of listed_reports() with one that the server has reported, but keeps what the server line says.
+void fill_report(ServerReport& listed, ServerReport reported);
 // Returns ServerReport::voter_sets for a log with these two configurations.
 [[nodiscard]] std::vector<formats::LoggedVoters> voter_sets_of(const raft::Configuration& newest,
                                                                const raft::Configuration& committed);
 
 class ReportExchange {
  public:
-  // It is called on the server's thread whenever the rows may have changed.
+  // It is called on the server's thread whenever the reports may have changed.
   using Observer = std::function<void(const ServerReports&)>;
 
   ReportExchange(NodeId self, std::int64_t election_ms, Observer observer = nullptr);
 
   void set_listed(std::span<const formats::ServerLine> lines);
-  // Replaces this server's row. A change of its state or data counts as progress.
-  void set_own(ServerReport row);
+  // Replaces this server's report. A change of its state or data counts as progress.
+  void set_own(ServerReport report);
   // Sets the end of the journal, unless a start has found that it goes beyond a damaged log.
   void set_journal_end(std::uint64_t zxid);
   [[nodiscard]] const ServerReport& own() const { return own_; }
-  // Returns a row for each listed server. One that has been silent for a few seconds is not seen.
-  [[nodiscard]] ServerReports rows() const;
+  // Returns a report for each listed server. One that has been silent for a few seconds is not seen.
+  [[nodiscard]] ServerReports reports() const;
 
-  // Forgets the other servers' rows, and asks for new ones with the next take_outgoing().
+  // Forgets the other servers' reports, and asks for new ones with the next take_outgoing().
   void ask_all();
   // Call this with every bootstrap message.
   void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
@@ -56,7 +56,7 @@ class ReportExchange {
 
  private:
   struct Heard {
-    ServerReport row;
+    ServerReport report;
     MonoTime at{};
   };
 
@@ -67,7 +67,7 @@ class ReportExchange {
   ServerReports listed_;
   ServerReport own_;
   std::map<NodeId, Heard> heard_;
-  std::map<NodeId, bool> due_;  // The servers that get this one's row next, and whether they are asked for theirs.
+  std::map<NodeId, bool> due_;  // The servers that get this one's report next, and whether they are asked for theirs.
   std::optional<MonoTime> progress_;
   MonoTime next_round_{};
 };

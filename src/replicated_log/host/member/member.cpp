@@ -27,7 +27,7 @@ Member::Member(const Parts& parts, const PeerOptions& options, const paxos::Clus
       application_(parts.application),
       observer_(parts.observer),
       logger_(options.logger),
-      rows_(options.cluster.rows),
+      report_exchange_(options.cluster.report_exchange),
       is_initial_member_(paxos::find_seat(paxos::seats_of(cluster), options.node) != nullptr),
       preferred_(node_.core(), options.cluster.leader_return_ms) {
   if (parts.transport != nullptr) {
@@ -146,16 +146,16 @@ void Member::end_turn(Wakeup wakeup) {
   move_leadership();
   const bool is_quiet = wakeup == Wakeup::timeout || now_ >= idle_from_;
   storage_.end_turn(is_quiet && !has_work_ && !application_.has_work());
-  if (rows_ && rows_->own().state != ServerReport::State::serving && node_.is_serving() &&
+  if (report_exchange_ && report_exchange_->own().state != ServerReport::State::serving && node_.is_serving() &&
       (!peers_ || peers_->is_led(now_))) {
-    update_row();
+    update_report();
   }
   if (!next_tick_) {
     next_tick_ = after_ms(now_, tick_interval_ms);
   } else if (now_ >= *next_tick_) {
     next_tick_ = after_ms(now_, tick_interval_ms);
     storage_.tick(now_);
-    watch_rows();
+    watch_reports();
     if (peers_) {
       peers_->tick(now_);
     }
@@ -163,48 +163,49 @@ void Member::end_turn(Wakeup wakeup) {
   }
 }
 
-// ---- The rows of the diagnosis.
+// ---- The servers' reports.
 
-void Member::update_row() {
-  ServerReport row = updated_row(rows_->own(), node_, storage_, !peers_ || peers_->is_led(now_));
-  row.listed_groups = peers_ ? peers_->listed_groups() : QuorumGroups();
-  rows_->set_own(std::move(row));
+void Member::update_report() {
+  ServerReport report = updated_report(report_exchange_->own(), node_, storage_, !peers_ || peers_->is_led(now_));
+  report.listed_groups = peers_ ? peers_->listed_groups() : QuorumGroups();
+  report_exchange_->set_own(std::move(report));
 }
 
-void Member::watch_rows() {
+void Member::watch_reports() {
   constexpr std::uint64_t idle_timeouts_to_warn = 10;
-  if (!rows_) {
+  if (!report_exchange_) {
     return;
   }
-  update_row();
-  const std::uint64_t idle_before = rows_->own().idle_timeouts;
-  rows_->tick(now_);
-  if (const NodeId holder = find_bypassed_data(node_.core(), *rows_); is_initial_member_ && holder != NodeId{}) {
+  update_report();
+  const std::uint64_t idle_before = report_exchange_->own().idle_timeouts;
+  report_exchange_->tick(now_);
+  if (const NodeId holder = find_bypassed_data(node_.core(), *report_exchange_);
+      is_initial_member_ && holder != NodeId{}) {
     node_.halt_for_other_history(
         fmt::format("its weight has let it start an empty cluster without server {}, which holds the data of another "
                     "cluster. Its own volume may be lost or not mounted",
                     raw(holder)));
   }
-  if (rows_->own().state != ServerReport::State::waiting || storage_.loss().must_restart()) {
+  if (report_exchange_->own().state != ServerReport::State::waiting || storage_.loss().must_restart()) {
     return;
   }
-  if (idle_before < idle_timeouts_to_warn && rows_->own().idle_timeouts >= idle_timeouts_to_warn) {
+  if (idle_before < idle_timeouts_to_warn && report_exchange_->own().idle_timeouts >= idle_timeouts_to_warn) {
     logger_.warning(
         "this server still serves no clients. Change no data, check that all servers run with their volumes mounted, "
         "and run quorate doctor");
   }
-  if (find_copy_founder(rows_->rows()) == node_.core().self()) {
+  if (find_copy_founder(report_exchange_->reports()) == node_.core().self()) {
     storage_.loss().start_anew();
   }
 }
 
-void Member::ask_for_rows() {
-  if (rows_) {
-    update_row();
-    rows_->ask_all();
+void Member::ask_for_reports() {
+  if (report_exchange_) {
+    update_report();
+    report_exchange_->ask_all();
   }
   if (peers_) {
-    peers_->send_rows();
+    peers_->send_reports();
   }
 }
 
@@ -241,7 +242,7 @@ void Member::move_leadership() {
 
 bool Member::is_over() {
   if (disk_failure() || divergence_ || storage_.must_reload() || application_.has_failed() ||
-      sequel() != RestartReason::none) {
+      restart_reason() != RestartReason::none) {
     return true;
   }
   return is_stopping_ && !is_handing_over();
@@ -308,7 +309,7 @@ void Member::seal_log() {
   }
 }
 
-RestartReason Member::sequel() const {
+RestartReason Member::restart_reason() const {
   if (is_stopping_) {
     return RestartReason::none;
   }

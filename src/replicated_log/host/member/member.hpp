@@ -77,8 +77,8 @@ class Member {
   // Records the election priority that a follower has announced, and whether it is ready to lead.
   void note_priority(NodeId peer, unsigned priority, bool is_ready);
 
-  // Updates this member's row, and asks the other listed servers for theirs.
-  void ask_for_rows();
+  // Updates this member's report, and asks the other listed servers for theirs.
+  void ask_for_reports();
 
   // Asks the member to stop. A leader first transfers its leadership, so that writes pause only briefly and not for an
   // election timeout. If no transfer succeeds within three election timeouts, it stops anyway.
@@ -90,7 +90,7 @@ class Member {
 
   // ---- How the member has ended. These results are final after finish().
 
-  [[nodiscard]] RestartReason sequel() const;
+  [[nodiscard]] RestartReason restart_reason() const;
   // Returns the write or flush that has failed. The data on disk is then uncertain, and the process must stop.
   [[nodiscard]] const std::optional<Error>& disk_failure() const;
   [[nodiscard]] const std::optional<node::Divergence>& divergence() const { return divergence_; }
@@ -108,8 +108,8 @@ class Member {
   void advance_snapshot();
   void end_turn(Wakeup wakeup);
   void move_leadership();
-  void update_row();
-  void watch_rows();
+  void update_report();
+  void watch_reports();
   void finish_application();
   void seal_log();
   [[nodiscard]] bool is_state_wrong() const { return node_.has_diverged() || application_.has_failed(); }
@@ -121,7 +121,7 @@ class Member {
   MemberApplication& application_;
   MemberObserver& observer_;
   const Logger logger_;
-  const std::shared_ptr<ReportExchange> rows_;
+  const std::shared_ptr<ReportExchange> report_exchange_;
   const bool is_initial_member_;
   std::unique_ptr<PeerService> peers_;
   node::PreferredLeader preferred_;

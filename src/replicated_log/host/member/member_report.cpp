@@ -22,56 +22,56 @@ formats::Ancestry present_ancestry(const node::Node& node, const formats::Ancest
 
 }  // namespace
 
-ServerReport updated_row(ServerReport row, const node::Node& node, StorageService& storage, bool is_led) {
+ServerReport updated_report(ServerReport report, const node::Node& node, StorageService& storage, bool is_led) {
   using enum ServerReport::State;
   const raft::Core& core = node.core();
-  row.state = waiting;
+  report.state = waiting;
   if (is_led && node.is_serving() && !node.is_forming()) {
-    row.state = serving;
+    report.state = serving;
   } else if (core.is_receiving_snapshot() && core.leader() != NodeId{}) {
-    row.state = loading;
+    report.state = loading;
   }
-  row.obstacle = storage.log().is_disk_full() && row.state != serving ? "its disk is full" : "";
-  row.is_file_copy = row.is_file_copy && row.state != serving && core.doubts_copy();
+  report.obstacle = storage.log().is_disk_full() && report.state != serving ? "its disk is full" : "";
+  report.is_file_copy = report.is_file_copy && report.state != serving && core.doubts_copy();
 
-  row.applied = node.applied();
+  report.applied = node.applied();
   const raft::LogId last = core.log().last();
-  row.end.term = last.term;
-  row.end.index = last.index;
-  row.end.zxid = static_cast<std::uint64_t>(raw(node.snapshot_header().zxid_base)) + raw(last.index);
-  row.end.time_ms =
+  report.end.term = last.term;
+  report.end.index = last.index;
+  report.end.zxid = static_cast<std::uint64_t>(raw(node.snapshot_header().zxid_base)) + raw(last.index);
+  report.end.time_ms =
       static_cast<std::uint64_t>(raw(core.log().size() > 0 ? core.log().at(last.index).time : core.newest_time()));
-  row.end.ancestry = present_ancestry(node, row.end.ancestry);
-  row.voter_sets = voter_sets_of(core.configuration(), core.configuration_at(core.commit_index()).configuration);
+  report.end.ancestry = present_ancestry(node, report.end.ancestry);
+  report.voter_sets = voter_sets_of(core.configuration(), core.configuration_at(core.commit_index()).configuration);
 
-  row.damage = core.repair().is_active() ? ServerReport::Damage::log : ServerReport::Damage::none;
-  row.acceptance = ServerReport::Acceptance::none;
-  if (row.damage == ServerReport::Damage::none) {
-    row.lost_through = Index{};
+  report.damage = core.repair().is_active() ? ServerReport::Damage::log : ServerReport::Damage::none;
+  report.acceptance = ServerReport::Acceptance::none;
+  if (report.damage == ServerReport::Damage::none) {
+    report.lost_through = Index{};
   } else if (storage.loss().is_accepted()) {
-    row.acceptance = ServerReport::Acceptance::pending;
+    report.acceptance = ServerReport::Acceptance::pending;
   } else if (!is_led && !storage.loss().refusal()) {
-    row.acceptance = ServerReport::Acceptance::possible;
+    report.acceptance = ServerReport::Acceptance::possible;
   }
   if (!is_led && node.gate().is_on_shorter_fork()) {
-    row.damage = ServerReport::Damage::diverged;
+    report.damage = ServerReport::Damage::diverged;
   }
-  return row;
+  return report;
 }
 
-NodeId find_bypassed_data(const raft::Core& core, const ReportExchange& rows) {
+NodeId find_bypassed_data(const raft::Core& core, const ReportExchange& exchange) {
   const raft::Configuration& configuration = core.configuration();
   // A restored or rescued cluster is meant to replace the other one.
-  if (configuration.groups.empty() || rows.own().origin ||
+  if (configuration.groups.empty() || exchange.own().origin ||
       !raft::incoming_quorums(configuration).is_quorum_alone(core.self())) {
     return NodeId{};
   }
-  for (const ServerReport& row : rows.rows()) {
-    const raft::Member* const member = raft::find_member(configuration, row.server);
-    const bool has_other_data = row.directory >= ServerReport::Directory::restored && row.end.cluster != 0 &&
-                                row.end.cluster != rows.own().end.cluster;
-    if (row.is_voter && has_other_data && member != nullptr && raft::is_awaited(*member)) {
-      return row.server;
+  for (const ServerReport& report : exchange.reports()) {
+    const raft::Member* const member = raft::find_member(configuration, report.server);
+    const bool has_other_data = report.directory >= ServerReport::Directory::restored && report.end.cluster != 0 &&
+                                report.end.cluster != exchange.own().end.cluster;
+    if (report.is_voter && has_other_data && member != nullptr && raft::is_awaited(*member)) {
+      return report.server;
     }
   }
   return NodeId{};

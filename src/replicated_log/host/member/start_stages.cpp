@@ -23,12 +23,12 @@ storage::Identity without_cluster(storage::Identity identity) {
 
 Result<void> BootstrapStage::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
   for (const auto& [from, message] : received) {
-    desk_.receive(from, message);
+    founding_.receive(from, message);
   }
-  if (Result<void> turned = desk_.turn(now); !turned) {
+  if (Result<void> turned = founding_.turn(now); !turned) {
     return turned;
   }
-  desk_.take_outgoing(outgoing);
+  founding_.take_outgoing(outgoing);
   log_standing(now);
   return {};
 }
@@ -37,9 +37,9 @@ Result<void> BootstrapStage::turn(Received received, MonoTime now, std::vector<p
 void BootstrapStage::log_standing(MonoTime now) {
   constexpr std::int64_t line_interval_ms = 1000;
   constexpr std::int64_t repetition_interval_ms = 30'000;
-  const paxos::Report report = desk_.report();
+  const paxos::Report report = founding_.report();
   std::string text = describe(report);
-  if (options_.cluster.rows &&
+  if (options_.cluster.report_exchange &&
       (report.standing != paxos::Standing::member || report.objection != paxos::Objection::none)) {
     text += ". If this lasts, run quorate doctor";
   }
@@ -81,12 +81,13 @@ Result<void> ClusterSearch::turn(Received received, MonoTime now, std::vector<pa
     may_be_empty_ = may_be_empty(options_.cluster, directory_.disk(), directory_.paths());
   }
   holder_ = NodeId{};
-  for (const ServerReport& row : options_.cluster.rows ? options_.cluster.rows->rows() : ServerReports()) {
-    if (row.directory > ServerReport::Directory::empty) {
-      holder_ = row.server;
+  for (const ServerReport& report :
+       options_.cluster.report_exchange ? options_.cluster.report_exchange->reports() : ServerReports()) {
+    if (report.directory > ServerReport::Directory::empty) {
+      holder_ = report.server;
     }
   }
-  desk_.restrain(
+  founding_.restrain(
       {.bars_bootstrap = !may_be_empty_ || holder_ != NodeId{}, .awaits_all = !may_be_empty_ && !has_had_data_});
   return BootstrapStage::turn(received, now, outgoing);
 }
@@ -120,13 +121,13 @@ SecondClusterCheck::SecondClusterCheck(const PeerOptions& options, storage::Data
       began_(now) {
   // Tell the others that our cluster has a leader, since this server could lead at once. Another sole voter that is
   // running the same check then does not start.
-  desk_.set_led(true);
+  founding_.set_led(true);
 }
 
 // The stage remembers that another cluster has reported a leader, even if its servers stop answering afterwards.
 Result<void> SecondClusterCheck::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
   Result<void> turned = BootstrapStage::turn(received, now, outgoing);
-  has_met_other_leader_ = has_met_other_leader_ || desk_.report().is_other_led;
+  has_met_other_leader_ = has_met_other_leader_ || founding_.report().is_other_led;
   return turned;
 }
 
@@ -136,7 +137,7 @@ bool SecondClusterCheck::is_over(MonoTime now) const {
   constexpr std::int64_t answer_wait_ms = 1000;
   constexpr std::int64_t election_wait_ms_min = 10'000;
   constexpr std::int64_t election_timeouts = 10;
-  const paxos::Report report = desk_.report();
+  const paxos::Report report = founding_.report();
   if (report.objection != paxos::Objection::two_clusters) {
     return report.silent.empty() || now >= after_ms(began_, answer_wait_ms);
   }
@@ -145,7 +146,7 @@ bool SecondClusterCheck::is_over(MonoTime now) const {
 }
 
 bool SecondClusterCheck::has_found_member() const {
-  return std::ranges::any_of(desk_.report().told, [this](const auto& each) { return each.second == cluster_; });
+  return std::ranges::any_of(founding_.report().told, [this](const auto& each) { return each.second == cluster_; });
 }
 
 LeaderWait::LeaderWait(const ClusterOptions& cluster, const storage::Identity& identity, MonoTime now)
@@ -186,11 +187,11 @@ Result<void> CopyWait::turn(Received received, MonoTime now, std::vector<paxos::
     survey_.hear(from, message, now);
   }
   outgoing = survey_.ask(now);
-  const ReportExchange* const exchange = options_.cluster.rows.get();
-  const ServerReports rows = exchange != nullptr ? exchange->rows() : ServerReports();
-  if (survey_.is_led() || (exchange != nullptr && is_copy_superseded(exchange->own(), rows))) {
+  const ReportExchange* const exchange = options_.cluster.report_exchange.get();
+  const ServerReports reports = exchange != nullptr ? exchange->reports() : ServerReports();
+  if (survey_.is_led() || (exchange != nullptr && is_copy_superseded(exchange->own(), reports))) {
     fate_ = CopyFate::set_aside;
-  } else if (find_copy_founder(rows) == options_.node) {
+  } else if (find_copy_founder(reports) == options_.node) {
     fate_ = CopyFate::starts_cluster;
   }
   return {};

@@ -39,13 +39,13 @@ class BootstrapStage : public StartStage {
  protected:
   // `options` and `directory` must outlive the stage.
   BootstrapStage(const PeerOptions& options, storage::DataDirectory& directory, const paxos::FoundingState& state)
-      : options_(options), directory_(directory), desk_(options, directory, state) {}
+      : options_(options), directory_(directory), founding_(options, directory, state) {}
 
   [[nodiscard]] virtual std::string describe(const paxos::Report& report) const { return paxos::describe(report); }
 
   const PeerOptions& options_;
   storage::DataDirectory& directory_;
-  FoundingDesk desk_;
+  FoundingDesk founding_;
 
  private:
   void log_standing(MonoTime now);
@@ -65,7 +65,7 @@ class ClusterSearch final : public BootstrapStage {
   Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) override;
   [[nodiscard]] bool is_over(MonoTime now) const override;
   // Returns null until the data directory has durably recorded the cluster.
-  [[nodiscard]] const paxos::Cluster* cluster() const { return desk_.cluster(); }
+  [[nodiscard]] const paxos::Cluster* cluster() const { return founding_.cluster(); }
 
  private:
   [[nodiscard]] std::string describe(const paxos::Report& report) const override;

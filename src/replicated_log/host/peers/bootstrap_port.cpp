@@ -13,7 +13,7 @@ BootstrapPort::BootstrapPort(const PeerOptions& options, const storage::Identity
                            .origin = {.address = node::listed_address(options.cluster.servers, options.node)},
                            .logger = options.logger},
             transport),
-      rows_(options.cluster.rows),
+      report_exchange_(options.cluster.report_exchange),
       incarnation_(identity_of(identity).incarnation) {
   port_.set_peers(node::listed_peers(options.cluster.servers, options.node), {}, transport.now());
 }
@@ -30,12 +30,12 @@ void BootstrapPort::receive(MonoTime now, std::vector<PeerPort::FoundingReceived
   port_.take_events(events_);
   port_.take_messages(messages_);
   port_.take_founding(received);
-  if (rows_) {
+  if (report_exchange_) {
     for (const auto& [from, message] : received) {
-      rows_->hear(from, message, now);
+      report_exchange_->hear(from, message, now);
     }
-    rows_->tick(now);
-    send(rows_->take_outgoing(incarnation_));
+    report_exchange_->tick(now);
+    send(report_exchange_->take_outgoing(incarnation_));
   }
 }
 

@@ -26,7 +26,7 @@ class BootstrapPort {
 
  private:
   PeerPort port_;
-  std::shared_ptr<ReportExchange> rows_;
+  std::shared_ptr<ReportExchange> report_exchange_;
   paxos::Incarnation incarnation_;
   std::vector<LinkEvent> events_;
   std::vector<PeerPort::Received> messages_;

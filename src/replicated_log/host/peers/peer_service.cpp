@@ -296,8 +296,8 @@ void PeerService::take_founding(MonoTime now) {
       membership_.on_found(seat);
     }
     loss_.hear(from, message, now);
-    if (options_.cluster.rows) {
-      options_.cluster.rows->hear(from, message, now);
+    if (options_.cluster.report_exchange) {
+      options_.cluster.report_exchange->hear(from, message, now);
     }
     founding_.receive(from, message);
   }
@@ -325,8 +325,8 @@ void PeerService::follow_server_lines(MonoTime now) {
   groups_ = std::move(groups);
   membership_.set_listed(listed_, groups_);
   loss_.set_listed(listed_, groups_);
-  if (options_.cluster.rows) {
-    options_.cluster.rows->set_listed(listed_);
+  if (options_.cluster.report_exchange) {
+    options_.cluster.report_exchange->set_listed(listed_);
   }
   port_.set_listed(node::report_of_lines(listed_, groups_));
   port_.flush();
@@ -371,13 +371,13 @@ void PeerService::tell_withheld_vote(MonoTime now) {
                   "and restart this server. Both ways keep the sessions and the history. Never create that file in a "
                   "backup or an older copy{}",
                   servers_named(awaited), storage::trust_file_name,
-                  options_.cluster.rows ? "; run quorate doctor instead" : ""));
+                  options_.cluster.report_exchange ? "; run quorate doctor instead" : ""));
   }
 }
 
-void PeerService::send_rows() {
-  if (options_.cluster.rows) {
-    for (const paxos::FoundingEnvelope& envelope : options_.cluster.rows->take_outgoing(self_.incarnation)) {
+void PeerService::send_reports() {
+  if (options_.cluster.report_exchange) {
+    for (const paxos::FoundingEnvelope& envelope : options_.cluster.report_exchange->take_outgoing(self_.incarnation)) {
       port_.send(envelope.to, envelope.message);
     }
     port_.flush();
@@ -385,7 +385,7 @@ void PeerService::send_rows() {
 }
 
 void PeerService::answer_founding(MonoTime now) {
-  send_rows();
+  send_reports();
   if (const Result<void> turned = founding_.turn(now); !turned) {
     failed_ = turned.error();
     return;
@@ -468,7 +468,7 @@ void PeerService::tell_other_cluster(MonoTime now) {
   const auto is_successor = [this](const auto& told) { return paxos::is_successor(told.second, self_.cluster); };
   const bool will_follow = !is_led(now) && std::ranges::any_of(report.told, is_successor);
   if (report.objection == paxos::Objection::two_clusters && !will_follow) {
-    options_.logger.error(paxos::describe(report) + (options_.cluster.rows ? ". Run quorate doctor" : ""));
+    options_.logger.error(paxos::describe(report) + (options_.cluster.report_exchange ? ". Run quorate doctor" : ""));
   }
 }
 

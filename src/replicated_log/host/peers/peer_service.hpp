@@ -42,8 +42,8 @@ class PeerService {
   void flush() { port_.flush(); }
 
   // Sends a status frame at once. See PeerPort::send_status().
-  // Sends the rows that the ReportExchange has queued.
-  void send_rows();
+  // Sends the reports that the ReportExchange has queued.
+  void send_reports();
   // Whether this server has been in contact with a leader within the last election timeout.
   [[nodiscard]] bool is_led(MonoTime now) const;
   bool send_status(NodeId to, ByteView payload);

@@ -83,7 +83,7 @@ DataEnd read_end(const StartOptions& options, storage::Disk& disk, const storage
   return inspection ? end_of(directory, inspection->recovery) : DataEnd{};
 }
 
-// The next start installs a complete staged state, so the row shows that in place of the files around it.
+// The next start installs a complete staged state, so the report shows that in place of the files around it.
 std::optional<Origin> find_staged(const StartOptions& options, storage::Disk& disk) {
   for (const char* const folder : {restore_folder, "successor"}) {
     if (StagedState(*options.format, disk, options.paths.data, folder).is_complete().value_or(false)) {
@@ -126,7 +126,7 @@ DataEnd end_of(const storage::DataDirectory& directory, const storage::Recovery&
   return origin_of(directory).value_or(end);
 }
 
-ServerReport blank_row(const StartOptions& options) {
+ServerReport blank_report(const StartOptions& options) {
   const storage::Paths& paths = options.paths;
   return {.server = options.node,
           .config_file = options.config_file,
@@ -136,56 +136,56 @@ ServerReport blank_row(const StartOptions& options) {
           .state = ServerReport::State::stopped};
 }
 
-ServerReport row_of(const StartOptions& options, const storage::DataDirectory& directory,
-                    const storage::Inspection& inspection) {
+ServerReport report_of(const StartOptions& options, const storage::DataDirectory& directory,
+                       const storage::Inspection& inspection) {
   using enum ServerReport::Directory;
   const storage::Findings& findings = inspection.findings;
   const storage::Plan plan = storage::decide(findings, settings_of(options, directory.disk(), /*is_leaving=*/false));
-  ServerReport row = blank_row(options);
-  row.aside = storage::has_set_aside(directory) ? std::optional(DataEnd{}) : std::nullopt;
-  row.damage = damage_of(findings, plan);
-  if (plan.action == storage::Action::refuse && row.damage == ServerReport::Damage::none &&
+  ServerReport report = blank_report(options);
+  report.aside = storage::has_set_aside(directory) ? std::optional(DataEnd{}) : std::nullopt;
+  report.damage = damage_of(findings, plan);
+  if (plan.action == storage::Action::refuse && report.damage == ServerReport::Damage::none &&
       plan.reason != storage::Reason::no_data) {
-    row.obstacle = failure_of(options, directory, inspection, plan, /*is_dry_run=*/true).message;
+    report.obstacle = failure_of(options, directory, inspection, plan, /*is_dry_run=*/true).message;
   }
   if (plan.action == storage::Action::end_trial || findings.directory == storage::DirectoryState::empty ||
       findings.directory == storage::DirectoryState::no_cluster) {
-    row.directory = has_unfinished_restore(directory.disk(), options.paths) ? unfinished : empty;
-    return row;
+    report.directory = has_unfinished_restore(directory.disk(), options.paths) ? unfinished : empty;
+    return report;
   }
-  row.owner = directory.identity().node;
-  row.incarnation = directory.identity().incarnation_high;
-  row.is_file_copy = directory.is_copy();
-  row.end = end_of(directory, inspection.recovery);
-  row.applied = inspection.recovery.log.recovered.snapshot.index;
-  row.abort = abort_of(directory);
-  row.directory = inspection.bootstrap.restore.backup ? restored : own;
-  if (row.directory == restored) {
-    row.origin = row.end;
+  report.owner = directory.identity().node;
+  report.incarnation = directory.identity().incarnation_high;
+  report.is_file_copy = directory.is_copy();
+  report.end = end_of(directory, inspection.recovery);
+  report.applied = inspection.recovery.log.recovered.snapshot.index;
+  report.abort = abort_of(directory);
+  report.directory = inspection.bootstrap.restore.backup ? restored : own;
+  if (report.directory == restored) {
+    report.origin = report.end;
   } else {
     const std::optional<DataEnd> origin = origin_of(directory);
-    row.origin = origin && origin->cluster != row.end.cluster ? origin : std::nullopt;
-    row.voter_sets =
+    report.origin = origin && origin->cluster != report.end.cluster ? origin : std::nullopt;
+    report.voter_sets =
         voter_sets_of(inspection.configuration, committed_configuration(inspection.recovery.log.recovered));
   }
-  row.has_left =
-      row.origin && paxos::is_successor({.high = directory.identity().cluster_high}, {.high = row.origin->cluster});
-  row.directory = findings.directory == storage::DirectoryState::other_server ? copy : row.directory;
+  report.has_left = report.origin &&
+                    paxos::is_successor({.high = directory.identity().cluster_high}, {.high = report.origin->cluster});
+  report.directory = findings.directory == storage::DirectoryState::other_server ? copy : report.directory;
   const Index ceiling = findings.ceiling.index == raft::unknown_index ? Index{} : findings.ceiling.index;
-  row.lost_through =
+  report.lost_through =
       findings.log <= storage::LogState::intact ? Index{} : std::max(ceiling, inspection.recovery.log.last_seen);
-  row.acceptance =
+  report.acceptance =
       findings.log == storage::LogState::accepted ? ServerReport::Acceptance::pending : ServerReport::Acceptance::none;
-  return row;
+  return report;
 }
 
-ServerReport read_row(const StartOptions& options, storage::Disk& disk) {
+ServerReport read_report(const StartOptions& options, storage::Disk& disk) {
   using enum storage::DirectoryState;
-  ServerReport row = blank_row(options);
+  ServerReport report = blank_report(options);
   if (const std::optional<Origin> staged = find_staged(options, disk)) {
-    row.directory = ServerReport::Directory::restored;
-    row.origin = row.end = staged->end;
-    return row;
+    report.directory = ServerReport::Directory::restored;
+    report.origin = report.end = staged->end;
+    return report;
   }
   storage::DataDirectory directory(*options.format, disk, paths_to_open(options, disk));
   Result<storage::Inspection> inspection = inspect_as(options, directory);
@@ -194,21 +194,21 @@ ServerReport read_row(const StartOptions& options, storage::Disk& disk) {
     inspection = inspect_remains(options, directory, std::move(*inspection));
   }
   if (!inspection) {
-    row.obstacle = inspection.error().message;
-    return row;
+    report.obstacle = inspection.error().message;
+    return report;
   }
-  row = row_of(options, directory, *inspection);
+  report = report_of(options, directory, *inspection);
   inspection->recovery = {};  // The entries may take much memory.
   if (state == over_old_log) {
-    row.origin = row.end = read_end(options, disk, {.data = options.paths.data, .log = {}});
+    report.origin = report.end = read_end(options, disk, {.data = options.paths.data, .log = {}});
   }
-  if (row.aside) {
-    row.aside = read_end(options, disk, storage::set_aside_paths(directory.paths()));
+  if (report.aside) {
+    report.aside = read_end(options, disk, storage::set_aside_paths(directory.paths()));
   }
-  if (options.read_journal && !row.is_empty()) {
-    row.journal = options.read_journal(directory, row.end);
+  if (options.read_journal && !report.is_empty()) {
+    report.journal = options.read_journal(directory, report.end);
   }
-  return row;
+  return report;
 }
 
 }  // namespace quorate::host

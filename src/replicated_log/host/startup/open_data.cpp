@@ -63,7 +63,7 @@ class StartDriver {
   Started<void> resync(const storage::Plan& plan);
   Started<void> settle_copy(const storage::Plan& plan);
   Started<void> open_log(storage::Plan plan);
-  void publish_row(const storage::Plan& plan) const;
+  void publish_report(const storage::Plan& plan) const;
   void log(const std::vector<storage::Notice>& notices) const;
 
   const StartOptions& options_;
@@ -86,7 +86,7 @@ Started<OpenedData> StartDriver::run() {
     }
     const storage::Plan plan = storage::decide(inspection_.findings, settings_);
     environment_.note_plan(plan);
-    publish_row(plan);
+    publish_report(plan);
     done = carry_out(plan);
   }
   if (!done) {
@@ -264,22 +264,22 @@ Started<void> StartDriver::settle_copy(const storage::Plan& plan) {
 }
 
 // Tells the other servers what this one holds while it carries out `plan`. An intact member is not read a second time.
-void StartDriver::publish_row(const storage::Plan& plan) const {
+void StartDriver::publish_report(const storage::Plan& plan) const {
   using enum storage::Action;
-  if (options_.cluster.rows == nullptr || plan.action == refuse) {
+  if (options_.cluster.report_exchange == nullptr || plan.action == refuse) {
     return;
   }
-  ServerReport row = blank_row(options_);
-  row.state = ServerReport::State::loading;
+  ServerReport report = blank_report(options_);
+  report.state = ServerReport::State::loading;
   if (plan.action != storage::Action::read_log && plan.action != create && plan.action != set_aside &&
       plan.action != storage::Action::leave_cluster) {
     const bool is_intact = (plan.action == start || plan.action == ask_then_start) &&
                            inspection_.recovery.log.position.last_index != Index{};
-    row = is_intact ? row_of(options_, *directory_, inspection_) : read_row(options_, disk_);
-    row.state = ServerReport::State::waiting;
+    report = is_intact ? report_of(options_, *directory_, inspection_) : read_report(options_, disk_);
+    report.state = ServerReport::State::waiting;
   }
-  options_.cluster.rows->set_listed(options_.cluster.servers);
-  options_.cluster.rows->set_own(std::move(row));
+  options_.cluster.report_exchange->set_listed(options_.cluster.servers);
+  options_.cluster.report_exchange->set_own(std::move(report));
 }
 
 Started<void> StartDriver::open_log(storage::Plan plan) {

@@ -31,7 +31,7 @@ struct StartOptions {
   Logger logger = {};
   storage::NeedsSnapshot needs_snapshot = nullptr;
   bool is_library = false;
-  // These two complete the server's row. The function finds out how far the journal goes beyond the log's
+  // These two complete the server's report. The function finds out how far the journal goes beyond the log's
   // `end`.
   std::string config_file = {};
   formats::JournalReach (*read_journal)(const storage::DataDirectory& directory, const formats::DataEnd& end) = nullptr;

@@ -257,8 +257,8 @@ void Server::stop_for_rescue() {
   (void)host::write_departure(disk_, machine_paths.data, departure);
 }
 
-void Server::ask_for_rows() {
-  process_->member->ask_for_rows();
+void Server::ask_for_reports() {
+  process_->member->ask_for_reports();
   turn();
 }
 

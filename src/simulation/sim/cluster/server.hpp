@@ -104,10 +104,10 @@ class Server : private host::DiskEnvironment,
   void accept_loss();
   // Stops the server, and makes its next start run the code of `quorate rescue` on its data. Requires is_serving().
   void stop_for_rescue();
-  // Makes the server collect what `quorate doctor` needs, which rows() returns a moment later. Both require
+  // Makes the server collect what `quorate doctor` needs, which reports() returns a moment later. Both require
   // is_serving() and Knobs::is_routine.
-  void ask_for_rows();
-  [[nodiscard]] host::ServerReports rows() const { return rows_->rows(); }
+  void ask_for_reports();
+  [[nodiscard]] host::ServerReports reports() const { return report_exchange_->reports(); }
 
   // ---- Faults of disk and clock.
   [[nodiscard]] Disk& disk() { return disk_; }
@@ -358,7 +358,7 @@ class Server : private host::DiskEnvironment,
   bool has_had_flush_lag_ = false;
   bool is_hung_ = false;
   std::int64_t speed_percent_ = 100;
-  std::shared_ptr<host::ReportExchange> rows_;
+  std::shared_ptr<host::ReportExchange> report_exchange_;
   std::unique_ptr<Process> process_;
   // The following fields describe the current incarnation.
   std::unique_ptr<WaitingStart> bootstrap_;

@@ -118,7 +118,8 @@ void Server::start() {
     true_bytes.set_passing(std::nullopt);
     wear_.reach = std::max(wear_.reach, find_reach(format(), true_bytes, machine_paths));
   }
-  rows_ = around_.knobs.is_routine ? std::make_shared<host::ReportExchange>(id_, timing().election_us / 1000) : nullptr;
+  report_exchange_ =
+      around_.knobs.is_routine ? std::make_shared<host::ReportExchange>(id_, timing().election_us / 1000) : nullptr;
   tempt_fate();
   const std::string aside = set_aside_on(disk_);
   MachineStart start;
@@ -230,7 +231,7 @@ host::PeerOptions Server::peer_options() {
   options.versions.highest = around_.knobs.protocol_version(lives_ + raw(id_), version_);
   options.cluster.heartbeat_ms = timing().heartbeat_us / 1000;
   options.cluster.election_ms = timing().election_us / 1000;
-  options.cluster.rows = rows_;
+  options.cluster.report_exchange = report_exchange_;
   options.cluster.allows_single_voter = around_.knobs.allows_single_voter;
   if (around_.knobs.scenario == Scenario::files) {
     options.cluster.watcher = std::make_shared<ReloadedFile>(

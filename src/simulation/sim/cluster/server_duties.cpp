@@ -42,11 +42,12 @@ void Server::end_member() {
   if (const std::optional<node::Divergence> divergence = member.divergence()) {
     return stop_diverged(*divergence);
   }
-  counters_.reloads += member.sequel() == host::RestartReason::reload ? 1U : 0U;
-  if (member.sequel() == host::RestartReason::begin_anew) {
+  counters_.reloads += member.restart_reason() == host::RestartReason::reload ? 1U : 0U;
+  if (member.restart_reason() == host::RestartReason::begin_anew) {
     recalled_ = incarnation_;
     ++counters_.resets;
-  } else if (member.sequel() == host::RestartReason::leave && around_.judges.checks("R-424") && !is_after_loss()) {
+  } else if (member.restart_reason() == host::RestartReason::leave && around_.judges.checks("R-424") &&
+             !is_after_loss()) {
     around_.judges.violate("R-424", fmt::format("server {} leaves, and no loss was accepted", raw(id_)));
   } else if (process_->stop_requested) {
     judge_handover();

@@ -65,11 +65,11 @@ void Machine::end_process() {
   ++lives_;
 }
 
-void Machine::restart(host::RestartReason sequel) {
+void Machine::restart(host::RestartReason restart_reason) {
   end_process();
-  if (sequel != host::RestartReason::none) {
-    options_.begins_anew = sequel == host::RestartReason::begin_anew;
-    options_.cluster.rows = std::make_shared<host::ReportExchange>(id(), options_.cluster.election_ms);
+  if (restart_reason != host::RestartReason::none) {
+    options_.begins_anew = restart_reason == host::RestartReason::begin_anew;
+    options_.cluster.report_exchange = std::make_shared<host::ReportExchange>(id(), options_.cluster.election_ms);
     peers_ = {.node = id(),
               .cluster = options_.cluster,
               .random = [this] { return prng_.next_u64(); },
@@ -167,14 +167,14 @@ void Machine::wait_for_peers(const MachineStart& start) {
       +[](const host::ClusterSearch&, MachineStart&) { return true; });
 }
 
-host::ServerReports Machine::rows() {
+host::ServerReports Machine::reports() {
   if (is_running()) {
-    return options_.cluster.rows->rows();
+    return options_.cluster.report_exchange->reports();
   }
   disk.restart();
-  host::ServerReports rows = host::listed_rows(options_.cluster.servers, id());
-  host::fill_row(rows[raw(id()) - 1], host::read_row(options_, disk));
-  return rows;
+  host::ServerReports reports = host::listed_reports(options_.cluster.servers, id());
+  host::fill_report(reports[raw(id()) - 1], host::read_report(options_, disk));
+  return reports;
 }
 
 }  // namespace quorate::sim::incidents

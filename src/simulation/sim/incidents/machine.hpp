@@ -33,7 +33,7 @@ class Machine {
   [[nodiscard]] bool takes_clients() const { return member_ && member_->takes_clients(); }
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
   // What `quorate doctor --config` sees on this machine.
-  [[nodiscard]] host::ServerReports rows();
+  [[nodiscard]] host::ServerReports reports();
 
   Disk disk;
   std::optional<Disk> hidden;  // A volume that is not mounted, or the directory below the mount.
@@ -47,7 +47,7 @@ class Machine {
     std::optional<StageProcess> process;
   };
 
-  void restart(host::RestartReason sequel);
+  void restart(host::RestartReason restart_reason);
   void open(MachineStart start);
   void wait_for_peers(const MachineStart& start);
   // Runs the stage. When it is over, `note` passes its result to the next attempt, or returns false to exit.

@@ -125,7 +125,7 @@ void MemberProcess::flush_all() {
 
 host::RestartReason MemberProcess::shut_down() {
   member_->finish();
-  return member_->sequel();
+  return member_->restart_reason();
 }
 
 MonoTime MemberProcess::deadline(MonoTime now) const {

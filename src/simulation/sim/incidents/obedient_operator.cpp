@@ -43,21 +43,21 @@ void ObedientOperator::work() {
   std::erase_if(said_.gone, [this](NodeId id) { return !site_.at(id).is_gone; });
   std::string seen;
   for (int count = 0; count < steps_max && !site_.judges.violation(); ++count) {
-    const host::ServerReports rows = gather_rows();
-    const Step step = recovery::next_step(rows, said_);
-    const recovery::Advice advice = recovery::advise(rows, step, {.said = said_, .backup_rules = backup_rules_});
+    const host::ServerReports reports = gather_reports();
+    const Step step = recovery::next_step(reports, said_);
+    const recovery::Advice advice = recovery::advise(reports, step, {.said = said_, .backup_rules = backup_rules_});
     seen = fmt::format("the step is {}: {}", advice.id, advice.reason);
     seen += advice.loss.empty() ? "" : "\nIt loses: " + advice.loss;
-    for (const std::vector<std::string>& line : recovery::table_of(rows)) {
+    for (const std::vector<std::string>& line : recovery::table_of(reports)) {
       seen += fmt::format("\n  {}", fmt::join(line, " | "));
     }
     site_.tell(seen);
     if (step.kind == Step::Kind::none) {
       oracle_.judge_backup(advice.reason);
       // The operator stays for a moment, in case a server that has just started exits again.
-      const bool are_equal = std::ranges::all_of(rows, [&rows](const auto& row) {
-        return !row.is_running() ||
-               row.end.index == std::ranges::find_if(rows, &host::ServerReport::is_running)->end.index;
+      const bool are_equal = std::ranges::all_of(reports, [&reports](const auto& report) {
+        return !report.is_running() ||
+               report.end.index == std::ranges::find_if(reports, &host::ServerReport::is_running)->end.index;
       });
       if (!site_.run(are_equal ? 500 : 15'000, [this] {
             return std::ranges::any_of(site_.machines,
@@ -69,14 +69,14 @@ void ObedientOperator::work() {
     }
     ++steps_[std::string(advice.id)];
     loss_ = advice.loss;
-    follow(step, advice, rows);
+    follow(step, advice, reports);
   }
   if (site_.judges.checks("R-430")) {
     site_.judges.violate("R-430", "the steps do not end; " + seen);
   }
 }
 
-host::ServerReports ObedientOperator::gather_rows() {
+host::ServerReports ObedientOperator::gather_reports() {
   site_.run(300);
   auto host = std::ranges::find_if(site_.machines, &Machine::is_running);
   host = host != site_.machines.end() ? host : std::ranges::find(site_.machines, false, &Machine::is_gone);
@@ -86,25 +86,25 @@ host::ServerReports ObedientOperator::gather_rows() {
     host->disk.replace();
   }
   if (host->member() != nullptr) {
-    host->member()->member().ask_for_rows();
+    host->member()->member().ask_for_reports();
     site_.run(500);
   } else if (host->is_running()) {
     site_.run(2200);  // As the admin port does.
   }
-  host::ServerReports rows = host->rows();
+  host::ServerReports reports = host->reports();
   for (Machine& machine : site_.machines) {
-    host::ServerReport& row = rows[raw(machine.id()) - 1];
+    host::ServerReport& report = reports[raw(machine.id()) - 1];
     if (&machine != &*host && !recovery::has_id(visited_, machine.id())) {
       continue;
     }
-    if (row.state == host::ServerReport::State::not_seen) {
-      row = machine.rows()[raw(machine.id()) - 1];
+    if (report.state == host::ServerReport::State::not_seen) {
+      report = machine.reports()[raw(machine.id()) - 1];
     }
-    if (row.end.cluster != 0) {
-      row.rules = recovery::read_rules_of(site_.environment(machine.disk), row);
+    if (report.end.cluster != 0) {
+      report.rules = recovery::read_rules_of(site_.environment(machine.disk), report);
     }
   }
-  return rows;
+  return reports;
 }
 
 void ObedientOperator::name_backup() {
@@ -125,7 +125,7 @@ bool ObedientOperator::fetch_rules(const recovery::Advice& advice) {
   return visited_.size() > visits;
 }
 
-void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, const host::ServerReports& rows) {
+void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, const host::ServerReports& reports) {
   if (!said_.backup && (step.kind == Step::Kind::name_backup || step.source)) {
     return name_backup();
   }
@@ -176,7 +176,7 @@ void ObedientOperator::follow(const Step& step, const recovery::Advice& advice, 
           site_.at(id).disk.replace();
         }
       }
-      replace_data(step, rows);
+      replace_data(step, reports);
       break;
     default:  // No incident has a cause that the other steps could remove, so only time can help.
       site_.run(10'000, [this] {
@@ -204,12 +204,12 @@ void ObedientOperator::check_mounts(const Step& step) {
   }
 }
 
-void ObedientOperator::replace_data(const Step& step, const host::ServerReports& rows) {
+void ObedientOperator::replace_data(const Step& step, const host::ServerReports& reports) {
   oracle_.note_intervention();
   for (const NodeId id : step.servers) {
     site_.at(id).stop();
   }
-  bool goes_on = !step.source || run_command(site_.at(step.target), [&] { return write_source(step, rows); });
+  bool goes_on = !step.source || run_command(site_.at(step.target), [&] { return write_source(step, reports); });
   for (const NodeId id : step.servers) {
     Machine& machine = site_.at(id);
     goes_on = goes_on &&
@@ -225,11 +225,11 @@ void ObedientOperator::replace_data(const Step& step, const host::ServerReports&
   }
 }
 
-Result<void> ObedientOperator::write_source(const Step& step, const host::ServerReports& rows) {
+Result<void> ObedientOperator::write_source(const Step& step, const host::ServerReports& reports) {
   const Source& source = *step.source;
   Machine& target = site_.at(step.target);
   storage::Paths from = source.kind == Source::Kind::aside ? storage::set_aside_paths(target.paths()) : target.paths();
-  if (source.kind == Source::Kind::directory && recovery::row_at(rows, source.server).is_restored()) {
+  if (source.kind == Source::Kind::directory && recovery::report_at(reports, source.server).is_restored()) {
     from.log = from.data;
   }
   if (source.server != NodeId{} && source.server != step.target) {

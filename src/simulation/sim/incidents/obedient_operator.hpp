@@ -26,13 +26,13 @@ class ObedientOperator {
   [[nodiscard]] const std::map<std::string, std::uint64_t>& steps() const { return steps_; }
 
  private:
-  [[nodiscard]] host::ServerReports gather_rows();
-  void follow(const recovery::Step& step, const recovery::Advice& advice, const host::ServerReports& rows);
+  [[nodiscard]] host::ServerReports gather_reports();
+  void follow(const recovery::Step& step, const recovery::Advice& advice, const host::ServerReports& reports);
   // Returns whether the advice has sent the operator to another host for the changes of rules there.
   bool fetch_rules(const recovery::Advice& advice);
   void check_mounts(const recovery::Step& step);
-  void replace_data(const recovery::Step& step, const host::ServerReports& rows);
-  Result<void> write_source(const recovery::Step& step, const host::ServerReports& rows);
+  void replace_data(const recovery::Step& step, const host::ServerReports& reports);
+  Result<void> write_source(const recovery::Step& step, const host::ServerReports& reports);
   // Runs a command. Returns false if it was interrupted and not repeated, so that the operator asks the doctor again.
   bool run_command(Machine& machine, const std::function<Result<void>()>& command);
   [[nodiscard]] bool has_mishap();
@@ -42,7 +42,7 @@ class ObedientOperator {
   recovery::Statements said_;
   std::vector<formats::RuleStep> backup_rules_;
   std::string loss_;             // What the doctor says that the present step loses.
-  std::vector<NodeId> visited_;  // The machines whose rows the operator passes on.
+  std::vector<NodeId> visited_;  // The machines whose reports the operator passes on.
   std::uint64_t mishaps_left_;
   bool chooses_freely_ = false;
   std::map<std::string, std::uint64_t> steps_;

@@ -129,25 +129,25 @@ std::string RoutineChecker::ask_doctor() {
     return {};
   }
   Server& server = fleet_.at(*asked);
-  server.ask_for_rows();
+  server.ask_for_reports();
   fleet_.wait(answers_us);
-  host::ServerReports rows = server.rows();
-  // A member sends no row to a server that the member's file does not list yet. The real doctor learns from its survey
-  // that such a member serves, but the survey is not simulated.
-  const host::ServerReport own = *std::ranges::find(rows, *asked, &host::ServerReport::server);
-  for (host::ServerReport& row : rows) {
-    const Server& other = fleet_.at(row.server);
+  host::ServerReports reports = server.reports();
+  // A member sends no report to a server that the member's file does not list yet. The real doctor learns from its
+  // survey that such a member serves, but the survey is not simulated.
+  const host::ServerReport own = *std::ranges::find(reports, *asked, &host::ServerReport::server);
+  for (host::ServerReport& report : reports) {
+    const Server& other = fleet_.at(report.server);
     if (other.is_serving() && node::find_line(other.peers().listed(), *asked) == nullptr) {
-      row.state = own.state;
-      row.directory = own.directory;
-      row.end.cluster = own.end.cluster;
+      report.state = own.state;
+      report.directory = own.directory;
+      report.end.cluster = own.end.cluster;
     }
   }
-  const recovery::Step step = recovery::next_step(rows, {});
+  const recovery::Step step = recovery::next_step(reports, {});
   if (step.kind == recovery::Step::Kind::none) {
     return {};
   }
-  const recovery::Advice advice = recovery::advise(rows, step, {});
+  const recovery::Advice advice = recovery::advise(reports, step, {});
   return fmt::format("the doctor on server {} has the step {}: {}", raw(*asked), advice.id, advice.reason);
 }
 

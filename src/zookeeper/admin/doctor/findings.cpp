@@ -64,17 +64,17 @@ void check_members(const Survey& survey, Diagnoses& findings) {
   }
 }
 
-Diagnoses diagnose_rows(const formats::ServerReports& rows) {
+Diagnoses diagnose_reports(const formats::ServerReports& reports) {
   std::vector<NodeId> ailing;
-  for (const formats::ServerReport& row : rows) {
-    if (row.state != formats::ServerReport::State::serving) {
-      ailing.push_back(row.server);
+  for (const formats::ServerReport& report : reports) {
+    if (report.state != formats::ServerReport::State::serving) {
+      ailing.push_back(report.server);
     }
   }
   if (ailing.empty()) {
     return {{note, "not_examined", {}, "No member's admin port has answered.", "Enable it, or name it with --admin."}};
   }
-  const bool is_down = ailing.size() == rows.size();
+  const bool is_down = ailing.size() == reports.size();
   return {{is_down ? critical : warning, is_down ? FindingId("no_quorum") : FindingId("member_unhealthy"), ailing,
            fmt::format("Clients are not known to be served by {}.", servers_text(ailing)), follow_the_step}};
 }
@@ -244,17 +244,17 @@ Diagnoses diagnose(const Survey& survey, const LargeZnodes& large, const HighCou
   return sorted;
 }
 
-JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerReports& rows, bool lacks_creation_times) {
+JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerReports& reports, bool lacks_creation_times) {
   Survey survey{.self = self};
   survey.time_ms = static_cast<std::uint64_t>(raw(now));
-  for (const formats::ServerReport& row : rows) {
-    survey.members.push_back({.server = row.server, .is_voter = row.is_voter});
-    survey.groups = row.voter_sets.empty() ? survey.groups : row.voter_sets.front().groups;
-    survey.members.back().reach = row.is_running() ? MemberAnswer::Reach::up : MemberAnswer::Reach::down;
+  for (const formats::ServerReport& report : reports) {
+    survey.members.push_back({.server = report.server, .is_voter = report.is_voter});
+    survey.groups = report.voter_sets.empty() ? survey.groups : report.voter_sets.front().groups;
+    survey.members.back().reach = report.is_running() ? MemberAnswer::Reach::up : MemberAnswer::Reach::down;
   }
-  Diagnoses findings = diagnose_rows(rows);
+  Diagnoses findings = diagnose_reports(reports);
   if (lacks_creation_times) {
-    Diagnosis finding = missing_creation_times(self, rows.size() > 1);
+    Diagnosis finding = missing_creation_times(self, reports.size() > 1);
     const auto later =
         std::ranges::find_if(findings, [&finding](const Diagnosis& each) { return each.severity > finding.severity; });
     findings.insert(later, std::move(finding));

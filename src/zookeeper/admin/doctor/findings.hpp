@@ -25,7 +25,7 @@ struct Diagnosis {
   std::string problem{};  // This and the next are whole sentences.
   std::string next_step{};
 };
-// No finding advises a change of data, because only the rows of all servers can show whether that is safe.
+// No finding advises a change of data, because only the reports of all servers can show whether that is safe.
 inline constexpr const char* follow_the_step = "Change no data, and follow the step that quorate doctor prints last.";
 
 using Diagnoses = std::vector<Diagnosis>;
@@ -66,8 +66,8 @@ struct OpenTree {
                                  const OpenTree& open = {});
 // The finding for a server whose file system cannot tell a copied directory from the original.
 [[nodiscard]] Diagnosis missing_creation_times(NodeId server, bool has_peers);
-// Returns the findings that the rows and the file system of `self` show, for when no running member can be asked.
-[[nodiscard]] JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerReports& rows,
+// Returns the findings that the reports and the file system of `self` show, for when no running member can be asked.
+[[nodiscard]] JsonWriter doctor_json(NodeId self, WallTime now, const formats::ServerReports& reports,
                                      bool lacks_creation_times = false);
 [[nodiscard]] JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings);
 

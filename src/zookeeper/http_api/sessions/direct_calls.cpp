@@ -28,7 +28,7 @@ void DirectCalls::ask(Key key, Entry& entry) {
                      .names_holder = host_.now() >= call.wait_end()};
   entry.is_asking = host_.post_to_loop([this, key, asked = std::move(query)](MainLoop& loop) {
     find_session_status(loop, host_, asked, [this, key](SessionStatus found) {
-      host_.post([this, key, standing = std::move(found)] { on_standing(key, standing); });
+      host_.post([this, key, status = std::move(found)] { on_status(key, status); });
     });
   });
   if (!entry.is_asking) {
@@ -36,24 +36,24 @@ void DirectCalls::ask(Key key, Entry& entry) {
   }
 }
 
-void DirectCalls::on_standing(Key key, const SessionStatus& standing) {
+void DirectCalls::on_status(Key key, const SessionStatus& status) {
   const auto found = entries_.find(key);
   if (found == entries_.end() || found->second.call->is_answered()) {
     return;
   }
   const std::shared_ptr<GatewayCall> call = found->second.call;
   found->second.is_asking = false;
-  if (standing.state == SessionStatus::State::unknown) {
+  if (status.state == SessionStatus::State::unknown) {
     return;  // The next tick asks again.
   }
-  if (standing.state == SessionStatus::State::cut_off) {
+  if (status.state == SessionStatus::State::cut_off) {
     call->give_up();
-  } else if (standing.state == SessionStatus::State::ended) {
+  } else if (status.state == SessionStatus::State::ended) {
     call->on_session_ended();
-  } else if (call->take_standing(standing) == GatewayCall::Next::use_link) {
+  } else if (call->take_status(status) == GatewayCall::Next::use_link) {
     use_link_(call);
   } else if (!call->is_answered()) {
-    found->second.place = std::make_shared<Place>(Place{.owner = key, .key = standing.key});
+    found->second.place = std::make_shared<Place>(Place{.owner = key, .key = status.key});
     return;
   }
   entries_.erase(found);

@@ -40,7 +40,7 @@ class DirectCalls {
 
   void begin_asking(Key key, Entry& entry);
   void ask(Key key, Entry& entry);
-  void on_standing(Key key, const SessionStatus& standing);
+  void on_status(Key key, const SessionStatus& status);
   void keep_ticking();
   void tick();
   void poll();

@@ -10,7 +10,7 @@ namespace {
 
 std::string link_key_of(const GatewayCall& call) {
   const Caller& caller = call.request().caller();
-  const std::string purpose = call.owns_session() ? "own " + call.sequel_key() : call.token() ? "new" : "shared";
+  const std::string purpose = call.owns_session() ? "own " + call.continuation_key() : call.token() ? "new" : "shared";
   return fmt::format("{} {} {} {} {}", call.request().parameter("session").value_or(purpose), caller.ip,
                      caller.is_super(), caller.identity ? caller.identity->permit : "", caller.login_key());
 }

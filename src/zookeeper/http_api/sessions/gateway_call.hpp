@@ -45,13 +45,13 @@ class GatewayCall {
   // Whether the call takes many steps, in a session that serves no other call meanwhile and that may reconnect.
   [[nodiscard]] virtual bool owns_session() const { return false; }
   // Such a session is kept if the call has left work for a later one with the same key.
-  [[nodiscard]] virtual std::string sequel_key() const { return {}; }
-  [[nodiscard]] virtual bool has_sequel() const { return false; }
-  // Whether the call may do without a link. If so, it first gets its session's standing, and then answers, goes on
+  [[nodiscard]] virtual std::string continuation_key() const { return {}; }
+  [[nodiscard]] virtual bool has_continuation() const { return false; }
+  // Whether the call may do without a link. If so, it first gets its session's status, and then answers, goes on
   // waiting for its place, or asks for a link after all.
   enum class Next : std::uint8_t { stay, use_link };
   [[nodiscard]] virtual bool may_skip_link() const { return false; }
-  [[nodiscard]] virtual Next take_standing(const SessionStatus& /*standing*/) { return Next::use_link; }
+  [[nodiscard]] virtual Next take_status(const SessionStatus& /*status*/) { return Next::use_link; }
   virtual void on_session_ended();
 
   // Answers that the server has not carried the call out, or that the outcome is unknown.

@@ -184,7 +184,7 @@ void GatewayLink::drop_finished_calls(MonoTime now) {
       }
       if (call->is_answered()) {
         call->stop();
-        is_retired_ = is_retired_ || (is_owned_ && !call->has_sequel());
+        is_retired_ = is_retired_ || (is_owned_ && !call->has_continuation());
       }
       return call->is_answered();
     });

@@ -44,18 +44,18 @@ JsonWriter kept_place(const std::string& key) {
 }  // namespace
 
 // Only a link grants a lock, because its resume keeps an earlier request's withdrawal from taking effect afterwards.
-GatewayCall::Next AcquireCall::take_standing(const SessionStatus& standing) {
-  acl_ = request().parameter("acl") == "parent" ? standing.acl : chosen_acl(request());
-  has_had_place_ = has_had_place_ || !standing.key.empty();
-  is_queue_long_ = standing.is_queue_long;
-  lacks_grant_ = standing.lacks_grant;
-  if (standing.state != SessionStatus::State::waiting || (has_joined_ && request().integer("wait_ms") == 0)) {
+GatewayCall::Next AcquireCall::take_status(const SessionStatus& status) {
+  acl_ = request().parameter("acl") == "parent" ? status.acl : chosen_acl(request());
+  has_had_place_ = has_had_place_ || !status.key.empty();
+  is_queue_long_ = status.is_queue_long;
+  lacks_grant_ = status.lacks_grant;
+  if (status.state != SessionStatus::State::waiting || (has_joined_ && request().integer("wait_ms") == 0)) {
     return Next::use_link;
   }
-  if (standing.holder.empty()) {
-    (void)take_slot(standing.key);
+  if (status.holder.empty()) {
+    (void)take_slot(status.key);
   } else {
-    refuse_as_held(standing.holder, standing.key);
+    refuse_as_held(status.holder, status.key);
   }
   return Next::stay;
 }

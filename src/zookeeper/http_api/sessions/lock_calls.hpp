@@ -28,7 +28,7 @@ class AcquireCall final : public GatewayCall {
   void stop() override;
   [[nodiscard]] std::string_view exclusive_key() const override { return subject().path; }
   [[nodiscard]] bool may_skip_link() const override { return true; }
-  [[nodiscard]] Next take_standing(const SessionStatus& standing) override;
+  [[nodiscard]] Next take_status(const SessionStatus& status) override;
 
  private:
   void on_adopted(bool has_place);

@@ -15,8 +15,8 @@ class RemovalCall final : public OperationCall {
   RemovalCall(http_api::Host& host, const ApiCall& request, const std::string& path)
       : OperationCall(host, request, {.operation = "delete", .path = path}) {}
 
-  [[nodiscard]] std::string sequel_key() const override { return subject().path; }
-  [[nodiscard]] bool has_sequel() const override { return is_paused_; }
+  [[nodiscard]] std::string continuation_key() const override { return subject().path; }
+  [[nodiscard]] bool has_continuation() const override { return is_paused_; }
 
  private:
   void run() override;

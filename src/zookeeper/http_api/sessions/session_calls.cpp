@@ -21,14 +21,14 @@ void LeaseCall::start(client::Session& session, const std::function<void()>& /*w
                                }));
 }
 
-GatewayCall::Next LeaseCall::take_standing(const SessionStatus& standing) {
-  if (standing.state != SessionStatus::State::renewed) {
+GatewayCall::Next LeaseCall::take_status(const SessionStatus& status) {
+  if (status.state != SessionStatus::State::renewed) {
     return Next::use_link;
   }
-  const zk::Duration timeout(standing.timeout_ms);
+  const zk::Duration timeout(status.timeout_ms);
   JsonWriter json;
   write_lease(json, token().value_or(SessionToken()).id, timeout,
-              after_us(standing.renewed_at, 2 * timeout.count() * 1000 / 3));
+              after_us(status.renewed_at, 2 * timeout.count() * 1000 / 3));
   reply(json);
   return Next::stay;
 }

@@ -14,7 +14,7 @@ class LeaseCall final : public GatewayCall {
   void start(client::Session& session, const std::function<void()>& wake) override;
   void stop() override { scope_.reset(); }
   [[nodiscard]] bool may_skip_link() const override { return request().parameter("session").has_value(); }
-  [[nodiscard]] Next take_standing(const SessionStatus& standing) override;
+  [[nodiscard]] Next take_status(const SessionStatus& status) override;
 
  private:
   std::optional<client::Scope> scope_;

@@ -81,33 +81,33 @@ zk::Result<zk::Acl> inherited_lock_acl(const tree::Tree& tree, const Caller& cal
   return read_whole_acl(tree, caller, nearest);
 }
 
-SessionStatus standing_in_queue(const tree::Tree& tree, const SessionQuery& query) {
-  SessionStatus standing{.state = SessionStatus::State::needs_link,
-                         .key = place_of(tree, query),
-                         .lacks_grant = !has_lock_grants(tree, query.caller, query.lock)};
+SessionStatus status_in_queue(const tree::Tree& tree, const SessionQuery& query) {
+  SessionStatus status{.state = SessionStatus::State::needs_link,
+                       .key = place_of(tree, query),
+                       .lacks_grant = !has_lock_grants(tree, query.caller, query.lock)};
   const auto readable = [&](const std::string& path) {
     const std::optional<tree::ZnodeView> znode = tree.find(path);
     return znode && query.caller.may(tree, path, znode->acl, tree::permission::read) ? znode : std::nullopt;
   };
-  if (standing.key.empty()) {
+  if (status.key.empty()) {
     constexpr std::int32_t short_queue_znodes_max = 200;
-    standing.acl = inherited_lock_acl(tree, query.caller, query.lock);
+    status.acl = inherited_lock_acl(tree, query.caller, query.lock);
     const std::string last_place = child_path(query.lock, std::string(wire::sequence_digits, '9'));
-    standing.is_queue_long =
+    status.is_queue_long =
         readable(query.lock).value_or(tree::ZnodeView{}).stat.num_children > short_queue_znodes_max &&
         !contender_ahead(tree, last_place, /*wants_first=*/false).empty();
-    return standing;
+    return status;
   }
-  const std::string ahead = contender_ahead(tree, standing.key, query.names_holder);
+  const std::string ahead = contender_ahead(tree, status.key, query.names_holder);
   if (ahead.empty() || !readable(query.lock)) {
-    return standing;
+    return status;
   }
-  standing.state = SessionStatus::State::waiting;
+  status.state = SessionStatus::State::waiting;
   if (query.names_holder) {
     const std::optional<tree::ZnodeView> holder = readable(child_path(query.lock, ahead));
-    standing.holder = holder ? holder_text(holder->data, holder->stat.ephemeral_owner) : "another client";
+    status.holder = holder ? holder_text(holder->data, holder->stat.ephemeral_owner) : "another client";
   }
-  return standing;
+  return status;
 }
 
 // The state of one find_session_status() call, which asks the leader for a renewal and then waits for read barriers.
@@ -123,7 +123,7 @@ struct SessionStatusSearch {
     } else if (session->is_revoked() || replica.logins().is_revoked(session->id)) {
       done({.state = needs_link, .acl = zk::error(zk::Code::session_expired, "the session is revoked")});
     } else if (!query.lock.empty()) {
-      done(standing_in_queue(replica.tree(), query));
+      done(status_in_queue(replica.tree(), query));
     } else if (replica.renewals().is_confirmed(session->id, *round)) {
       done({.state = renewed, .timeout_ms = session->timeout_ms, .renewed_at = asked_at});
     } else if (--barriers_left > 0) {

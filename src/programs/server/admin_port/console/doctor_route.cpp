@@ -107,47 +107,47 @@ admin::OpenTree find_open_tree(const replica::Replica& replica, const Caller& ca
   return open;
 }
 
-void reply_with_rows(const ApiCall& call, JsonWriter json, const formats::ServerReports& rows) {
-  recovery::write_rows(json, rows);
-  recovery::write_advice(json, recovery::advise(rows, recovery::next_step(rows, {}), {}));
+void reply_with_reports(const ApiCall& call, JsonWriter json, const formats::ServerReports& reports) {
+  recovery::write_reports(json, reports);
+  recovery::write_advice(json, recovery::advise(reports, recovery::next_step(reports, {}), {}));
   call.reply(json);
 }
 
-// A server that has no main loop yet knows only the rows.
+// A server that has no main loop yet knows only the reports.
 void reply_while_starting(AdminRouter& router, const ApiCall& call) {
-  const formats::ServerReports rows = router.loop().rows();
-  if (rows.empty()) {
+  const formats::ServerReports reports = router.loop().reports();
+  if (reports.empty()) {
     call.fail(http_api::no_loop);
   } else {
-    reply_with_rows(call, admin::doctor_json(router.config().node, net::wall_now(), rows), rows);
+    reply_with_reports(call, admin::doctor_json(router.config().node, net::wall_now(), reports), reports);
   }
 }
 
-// Gives the other servers a moment to send their rows. A member of an older release has none, but may be known to
+// Gives the other servers a moment to send their reports. A member of an older release has none, but may be known to
 // serve.
-void await_rows(AdminRouter& router, const ApiCall& call, const admin::Survey& survey, const admin::Diagnoses& findings,
-                int looks_left = 10) {
+void await_reports(AdminRouter& router, const ApiCall& call, const admin::Survey& survey,
+                   const admin::Diagnoses& findings, int looks_left = 10) {
   constexpr std::int64_t look_interval_ms = 50;
-  formats::ServerReports rows = router.loop().rows();
-  if (looks_left > 0 && !std::ranges::all_of(rows, &formats::ServerReport::is_running)) {
+  formats::ServerReports reports = router.loop().reports();
+  if (looks_left > 0 && !std::ranges::all_of(reports, &formats::ServerReport::is_running)) {
     router.service().after(look_interval_ms, [&router, call, survey, findings, looks_left] {
-      await_rows(router, call, survey, findings, looks_left - 1);
+      await_reports(router, call, survey, findings, looks_left - 1);
     });
     return;
   }
-  const auto own = std::ranges::find(rows, survey.self, &formats::ServerReport::server);
+  const auto own = std::ranges::find(reports, survey.self, &formats::ServerReport::server);
   for (const admin::MemberAnswer& member : survey.members) {
-    const auto row = std::ranges::find(rows, member.server, &formats::ServerReport::server);
+    const auto report = std::ranges::find(reports, member.server, &formats::ServerReport::server);
     const bool is_serving = member.report.member ? member.report.member->is_serving
                                                  : member.reach == admin::MemberAnswer::Reach::older_release;
-    if (row != rows.end() && own != rows.end() && !row->is_running() && is_serving &&
+    if (report != reports.end() && own != reports.end() && !report->is_running() && is_serving &&
         own->state == formats::ServerReport::State::serving) {
-      row->state = own->state;
-      row->directory = own->directory;
-      row->end.cluster = own->end.cluster;
+      report->state = own->state;
+      report->directory = own->directory;
+      report->end.cluster = own->end.cluster;
     }
   }
-  reply_with_rows(call, admin::doctor_json(survey, findings), rows);
+  reply_with_reports(call, admin::doctor_json(survey, findings), reports);
 }
 
 }  // namespace
@@ -155,7 +155,7 @@ void await_rows(AdminRouter& router, const ApiCall& call, const admin::Survey& s
 void add_doctor_route(http_api::Handlers& routes, AdminRouter& router) {
   routes.emplace("doctor", [&router](const ApiCall& call) {
     if (router.loop().vitals(net::monotonic_now()).stage != admin::Stage::running) {
-      constexpr std::int64_t two_rounds_ms = 2200;  // By then, the rows show whatever happened before this call.
+      constexpr std::int64_t two_rounds_ms = 2200;  // By then, the reports show whatever happened before this call.
       router.service().after(two_rounds_ms, [&router, call] { reply_while_starting(router, call); });
       return;
     }
@@ -174,11 +174,11 @@ void add_doctor_route(http_api::Handlers& routes, AdminRouter& router) {
         counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
       }
       const auto survey = [&router, call, counters, large, open](LoopView& view) {
-        view.member.ask_for_rows();
+        view.member.ask_for_reports();
         view.cluster.survey(admin::doctor_inquiry(),
                             [&router, call, counters, large, open](const admin::Survey& found) {
                               router.service().post([&router, call, counters, large, open, answers = found] {
-                                await_rows(router, call, answers, admin::diagnose(answers, large, counters, open));
+                                await_reports(router, call, answers, admin::diagnose(answers, large, counters, open));
                               });
                             });
       };

@@ -35,14 +35,14 @@ ClientPorts LoopLink::client_ports() const {
   return client_ports_;
 }
 
-formats::ServerReports LoopLink::rows() const {
+formats::ServerReports LoopLink::reports() const {
   const std::lock_guard lock(mutex_);
-  return rows_;
+  return reports_;
 }
 
-void LoopLink::set_rows(const formats::ServerReports& rows) {
+void LoopLink::set_reports(const formats::ServerReports& reports) {
   const std::lock_guard lock(mutex_);
-  rows_ = rows;
+  reports_ = reports;
 }
 
 void LoopLink::enter(admin::Stage stage) {

@@ -77,13 +77,13 @@ class LoopLink {
   // Returns the state as of the last report(), or an empty one while no loop runs.
   [[nodiscard]] ClientPorts client_ports() const;
 
-  // Returns the latest rows of the listed servers.
-  [[nodiscard]] formats::ServerReports rows() const;
+  // Returns the latest reports of the listed servers.
+  [[nodiscard]] formats::ServerReports reports() const;
   [[nodiscard]] PublishedAccess& access() { return access_; }
   [[nodiscard]] const PublishedAccess& access() const { return access_; }
 
   // ---- Called by the server.
-  void set_rows(const formats::ServerReports& rows);
+  void set_reports(const formats::ServerReports& reports);
 
   // Sets the stage, which must not be `running`, and detaches the loop.
   void enter(admin::Stage stage);
@@ -98,7 +98,7 @@ class LoopLink {
   std::size_t waiting_ = 0;
   admin::Vitals vitals_;
   ClientPorts client_ports_;
-  formats::ServerReports rows_;
+  formats::ServerReports reports_;
   MonoTime reported_{};
 };
 
