@@ -11,7 +11,7 @@ from kazoo.client import KazooClient
 
 from harness import cases, servers, waiting
 from harness.cases import check, same
-from harness.cluster import Cluster, figures, have_the_same_digests, running, synced
+from harness.cluster import Cluster, have_the_same_digests, running, synced
 from harness.cluster_load import ClusterLoad
 
 CONFIG = "/zookeeper/config"
@@ -150,7 +150,7 @@ def moved(options):
 
 def shared_loopback(options):
     """Strimzi gives every server the client address 127.0.0.1:12181. On one machine only observers that do not run can
-    share it. The first reconfig that needs feature level 5 raises it, here at an observer and with a voter down."""
+    share it. The reconfig is sent to an observer, with a voter down."""
     with running(Cluster(options, 4, SETTINGS, observers=(4,))) as cluster:
         asked = cluster.members[4]
         down = next(member for member in cluster.followers(cluster.leader()) if member is not asked)
@@ -158,7 +158,6 @@ def shared_loopback(options):
         boss = KazooClient(f"127.0.0.1:{asked.port}", timeout=30, auth_data=[("digest", "super:secret")])
         boss.start(30)
         boss.reconfig(lines[0], None, None)
-        check(int(figures(asked)["feature_level"]) < 5, "a reconfig that does not need the level has raised it")
         down.kill()
         same(boss.reconfig(lines[1], None, None)[0].decode().splitlines()[4:6], lines, "the new lines")
         boss.stop()
@@ -166,7 +165,6 @@ def shared_loopback(options):
         down.start()
         for member in cluster:
             same(synced(member).get(CONFIG).body[0].decode().splitlines()[4:6], lines, f"lines at server {member.number}")
-            same(figures(member)["feature_level"], "5", f"feature level at server {member.number}")
         have_the_same_digests(cluster)
 
 

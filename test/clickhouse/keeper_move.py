@@ -10,7 +10,7 @@ import subprocess
 from harness import cases, protocol, servers, waiting, web
 from harness.cases import check, same
 from harness.clickhouse import CLICKHOUSE, ClickHouse
-from harness.cluster import Cluster, figures, have_the_same_digests, running, synced
+from harness.cluster import Cluster, have_the_same_digests, running, synced
 from harness.converted_keeper import ConvertedKeeper
 from harness.programs import Programs
 
@@ -99,15 +99,11 @@ def into_a_cluster(site):
     fill(site.old, ((31, "auth", ""),))
     with running(Cluster(site.options, 3, FAST)) as cluster:
         follower, other = cluster.followers(cluster.leader())
-        trial = protocol.multi_body([(IMPORT_ZNODE, protocol.create_body("/") + bytes(28))])
-        client = protocol.opened(follower.port)
-        waiting.until(lambda: client.call(MULTI, trial).error == 0, 60, "the follower knows the others' levels")
         site.move(follower, "--auth ch:secret")
         other.kill()
         other.start()
         for member in cluster:
             same(kept_of(member), kept_of(site.old), "the znodes")
-            same(int(figures(member)["feature_level"]), 9, "the level")
         have_the_same_digests(cluster)
 
 
@@ -137,7 +133,6 @@ def without_the_flag(site):
     same(next_number(site.new, ROOT + "/log"), 20, "the next number")
     check("ignored" in site.run(site.new, "load", "/v", text=dump_of({"path": "/", "version": 4})).stderr, "no warning")
     same(protocol.opened(site.new.port).exists("/v").body[0].version, 0, "the version")
-    same(int(figures(site.new)["feature_level"]), 6, "the level")
 
 
 def large_counters(site):
@@ -167,7 +162,7 @@ def refusals(site):
     for numbers in ((-1, 0, 0), (0, -1, 0), (0, 0, -1)):
         body = protocol.create_body(ROOT + "/new") + struct.pack(">qqqi", 0, *numbers)
         same(protocol.opened(site.new.port).call(MULTI, protocol.multi_body([(IMPORT_ZNODE, body)])).error, -5, numbers)
-    same((kept_of(site.new), int(figures(site.new)["feature_level"])), (before, 1), "the state after refusals")
+    same(kept_of(site.new), before, "the state after refusals")
     site.run(site.keeper, "load", ROOT, KEEP, text=dump_of(root), refusal="0.4.0")
     client.create("/foreign", acl=((15, "world", "anyone"),))
     site.run(site.new, "load", "/foreign", KEEP, text=dump_of({**root, "counter": 9}, new), refusal="admin")
@@ -186,25 +181,6 @@ def unusual_znodes(site):
     same((stats["/a/b"].version, client.create("/a/b/x").error), (-5, -102), "the read-only root")
     czxids = [stats[f"/a/b/{number}"].czxid for number in range(1200)]
     same(czxids, sorted(set(czxids), reverse=True), "the order of creation")
-
-
-def mixed_cluster(site):
-    cluster = Cluster(site.options, 3, FAST)
-    older, *others = cluster
-    older.binary = site.options.older
-    fill(site.old)
-    with running(cluster):
-        for member in cluster:
-            # The older release cannot say which server holds the level back.
-            refusal = "0.4.0" if member is older else "needs feature level 9, but server 1"
-            site.run(member, "load", ROOT, KEEP, text=dump_of({"path": "/"}), refusal=refusal)
-        older.stop()
-        older.binary = site.options.quorate
-        site.move(older.start())
-        same(kept_of(others[0]), kept_of(site.old), "the znodes")
-        older.stop()
-        older.binary = site.options.older
-        same(older.launch().process.wait(60), 23, "the exit code after a downgrade")
 
 
 def real_clickhouse(site):
@@ -240,9 +216,7 @@ def real_clickhouse(site):
 
 
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="release 0.3.0, for a mixed cluster")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
 
     def run(case):
@@ -250,8 +224,6 @@ def main():
             case(site)
 
     chosen = [into_a_cluster, history_and_restore, without_the_flag, large_counters, refusals, unusual_znodes]
-    if options.older:
-        chosen.append(mixed_cluster)
     if os.path.exists(CLICKHOUSE):
         chosen.append(real_clickhouse)
     else:

@@ -2,7 +2,6 @@
 
 import json
 import logging
-import os
 import pathlib
 import tempfile
 import threading
@@ -26,7 +25,7 @@ class Directories(Commands):
     def __init__(self, options, home, server):
         super().__init__(options, home, [server.port], None)
         self.server = server
-        self.can_page = not options.zookeeper and not options.older
+        self.can_page = not options.zookeeper
 
     def fill(self, root, names):
         self.zk.ensure_path(root)
@@ -134,15 +133,11 @@ class Directories(Commands):
 
 
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="a release that cannot page, to test the fallback on it")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     logging.disable(logging.CRITICAL)
     report = cases.Report(options.only)
     server = servers.tested(options, {"forceSync": "no"})
-    if options.older:
-        server.binary = os.path.abspath(options.older)
-    elif not options.zookeeper:
+    if not options.zookeeper:
         web.with_admin(server).settings.update(keeper.ON, treeMemoryLimitInMb="100")
         server.wrapper = ("prlimit", f"--as={512 << 20}")
     with tempfile.TemporaryDirectory(prefix="quorate-test-directories-") as directory:

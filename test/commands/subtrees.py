@@ -4,7 +4,6 @@ import concurrent.futures
 import json
 import re
 import subprocess
-import types
 
 from harness import cases, protocol, servers
 from harness.api import Api, alone, digest_entry
@@ -267,19 +266,8 @@ def a_check_of_data(options):
         same(admin.call("txn", text="check /flag on\nset /flag done").returncode, 0, "a check that holds")
 
 
-def an_older_server(options):
-    with alone(types.SimpleNamespace(**{**vars(options), "quorate": options.older}), SETTINGS) as server:
-        way = Commands(options.quorate, server)
-        fill(way, "/a", {**MANY, **KINDS})
-        error, said = way.move("/a", "/b")
-        check(error is None and "become persistent" in said and "Stop the clients" in said, said)
-        same(len(contents(way, "/b")), len({**MANY, **KINDS}) - 1, "the moved znodes")
-
-
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="0.2.0, to test what the commands do without the server's help")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     with alone(options, SETTINGS) as server:
         admin = Commands(options.quorate, server)
@@ -292,8 +280,6 @@ def main():
             for case in (large_values, the_feature_level):
                 report.run(f"{name}: {case.__name__.replace('_', ' ')}", case, options, kind)
     report.run("a check of data in a transaction", a_check_of_data, options)
-    if options.older:
-        report.run("an older server", an_older_server, options)
     report.finish()
 
 

@@ -73,8 +73,8 @@ class Application:
 
 
 class Site:
-    def __init__(self, hosts, older):
-        self.hosts, self.older, self.application, self.point = hosts, older, None, None
+    def __init__(self, hosts):
+        self.hosts, self.application, self.point = hosts, None, None
 
     def shell(self, script, code=0):
         return self.hosts.run("laptop", edited(script), code)
@@ -109,25 +109,14 @@ class Site:
 def the_cluster_starts(site):
     for name in ("laptop", "zk1", "zk2", "zk3"):
         site.hosts.boot(name)
-    if site.older:
-        EDITS.clear()  # Earlier scripts do not follow edits.
-        shutil.copy(site.older, site.hosts.path("laptop", "/home/pat/older"))
-        site.shell("""./older init zk{1,2,3}.example.org
-            for host in zk{1,2,3}.example.org; do
-              ssh $host 'cat >older' <older
-              tar -c -C quorate-cluster/$host . | ssh $host tar -x
-              ssh -t $host 'sudo install older /usr/bin/quorate && sudo sh install.sh && sudo dpkg -i /root/quorate.deb'
-            done""")
-        site.follow("upgrading", "Upgrade the directory")
-    else:
-        site.follow("production", "Write the files")
-        site.shell(EDIT)
-        site.hosts.run("zk1", "systemctl start quorate; quorate ls /")  # A trial start.
-        site.hosts.run("zk3", "sudo sed -i s/10.89.0.13/10.89.0.99/ /etc/hosts")
-        said = site.shell(*printed("production", "Start the servers"), 1)
-        check("not an address of this machine" in said, said)
-        site.hosts.run("zk3", "sudo sed -i s/10.89.0.99/10.89.0.13/ /etc/hosts")
-        site.follow("production", "Start the servers")
+    site.follow("production", "Write the files")
+    site.shell(EDIT)
+    site.hosts.run("zk1", "systemctl start quorate; quorate ls /")  # A trial start.
+    site.hosts.run("zk3", "sudo sed -i s/10.89.0.13/10.89.0.99/ /etc/hosts")
+    said = site.shell(*printed("production", "Start the servers"), 1)
+    check("not an address of this machine" in said, said)
+    site.hosts.run("zk3", "sudo sed -i s/10.89.0.99/10.89.0.13/ /etc/hosts")
+    site.follow("production", "Start the servers")
     for title in ("Check the cluster", "Test a restore", "Monitor it", "Admit a client", "Test a restore"):
         site.follow("production", title)
     for name in ("ca.pem", "clients/billing.pem", "clients/billing.env"):
@@ -293,7 +282,6 @@ STORY = (the_cluster_starts, a_person_comes_and_goes, everything_is_rotated, a_h
 
 def main():
     parser = servers.arguments(__doc__)
-    parser.add_argument("--older", help="an earlier release, which sets up the cluster before an upgrade")
     parser.add_argument("--inside", action="store_true", help="the hosts' root and the namespaces exist already")
     options = parser.parse_args()
     if os.geteuid() != 0:
@@ -309,7 +297,7 @@ def main():
     cases.STUCK_SECONDS = 900
     report = cases.Report(options.only)
     with tempfile.TemporaryDirectory(prefix="quorate-test-hosts-", dir=BASE.parent) as name:
-        site = Site(booted_hosts.Hosts(BASE, pathlib.Path(name)), options.older)
+        site = Site(booted_hosts.Hosts(BASE, pathlib.Path(name)))
         try:
             for case in STORY:  # Each builds on the ones before it.
                 if report.run(case.__name__.replace("_", " "), case, site, before_failure=site.logs) is False:

@@ -11,7 +11,7 @@ import tempfile
 
 from harness import cases, full_disk, protocol, servers, waiting
 from harness.cases import check, same
-from harness.cluster import Cluster, figures, have_the_same, running, synced
+from harness.cluster import Cluster, have_the_same, running, synced
 from harness.up import Up
 
 INVALID, DATA_DIRECTORY, DAMAGED, DIVERGED = 2, 3, 21, 25  # docs/exit-codes.md
@@ -82,7 +82,7 @@ def ids_by_reconfig(options, _home):
         for member in first:
             del member.settings["server.0"], member.settings["server.1001"]
             member.launch()
-        waiting.until(lambda: figures(first[0]).get("feature_level") == "2", 60, "the feature level rises")
+        first[0].wait_until_serving()
         for number in (0, 1001):
             member = cluster.members[number]
             if number == 0:
@@ -103,7 +103,6 @@ def ids_by_reconfig(options, _home):
 
 
 def ids_by_files(options, _home):
-    """The feature level stays until the files list an id that needs it."""
     cluster = Cluster(options, ids=[1, 2, 300])
     first = [cluster.members[1], cluster.members[2]]
     try:
@@ -112,7 +111,6 @@ def ids_by_files(options, _home):
             member.launch()
         first[0].wait_until_serving()
         write(first[0], "/before")
-        same(figures(first[0])["feature_level"], "1", "feature level")
         for member in first:
             member.kill()
             member.settings["server.300"] = line

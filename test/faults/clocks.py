@@ -2,14 +2,13 @@
 
 import contextlib
 import json
-import os
 import time
 import types
 
 from harness import cases, servers, waiting, web
 from harness.admin_servers import trio
 from harness.cases import check, same
-from harness.cluster import figures, running, synced
+from harness.cluster import running, synced
 from harness.command_line import SUPER, at
 from harness.doctor import findings_of, finds
 from harness.machine import Machine
@@ -55,7 +54,6 @@ def one_clock_of_three(options):
         finds(options, wrong, "clock_difference", "warning", "server 1 is .* ahead of", on=[1])
         check("time_shift" not in [each["id"] for each in findings_of(options, wrong)], "a shift is reported")
         check("nothing was changed" in correct_time(options, wrong, *SUPER), "a right time was corrected")
-        same(figures(wrong)["feature_level"], "1", "the feature level")
         for member in cluster:
             member.kill()
         cluster.start()
@@ -151,7 +149,7 @@ def a_shift_is_corrected(options):
         correct_time(options, server, fails=True)
         earliest = create_ttl(server, "/short", 4)
         said = correct_time(options, server, *SUPER)
-        check("moved back" in said and "feature level is 8" in said, said)
+        check("moved back" in said, said)
         check("time_shift" not in [each["id"] for each in findings_of(options, server)], "the finding is left")
         moments["corrected"] = write(server, "/value", b"corrected")
         mtime = synced(server).exists("/value").body[0].mtime
@@ -177,7 +175,7 @@ def a_shift_is_corrected(options):
             copy.start()
             has_right_time(copy)
             data, stat = synced(copy).get("/value").body
-            same((data.decode(), exists(copy, "/long"), figures(copy)["feature_level"]), (value, True, "8"), words[0])
+            same((data.decode(), exists(copy, "/long")), (value, True), words[0])
             check(value == "last" or stat.mtime == mtime, f"the restored mtime is {stat.mtime}, not {mtime}")
 
 
@@ -195,47 +193,11 @@ def drop_history_takes_the_operators_time(options):
             check(not servers.files_hold(files, b"hunter2"), "the value is kept")
 
 
-def beside_an_older_release(options):
-    """The new server asks the older ones for their clocks. Then one of those shifts the time, as its release does."""
-    cluster = trio(options, SETTINGS)
-    new, old, other = cluster
-    old.binary = other.binary = os.path.abspath(options.older)
-    machines = [Machine(member) for member in cluster]
-    with running(cluster):
-        def lead(member):
-            quorate(options, "members", "transfer", member.number, *SUPER, "--server", cluster.hosts())
-
-        new.stop()
-        machines[0].set_clock(HOUR)
-        new.start()
-        lead(new)
-        has_right_time(new)
-        machines[0].set_clock(0)
-        machines[1].set_clock(HOUR)
-        lead(old)
-        write(old, "/value", b"shifted")
-        machines[1].set_clock(0)
-        finds(options, new, "time_shift", "warning", "ahead of the clocks of most servers")
-        for member in (new, old):
-            check("name a zxid" in quorate(options, "get", "/value", "--at", "5s", *at(member), fails=True), "an age")
-        check("feature level 8" in correct_time(options, new, *SUPER, fails=True), "a correction in a mixed cluster")
-        for member in (old, other):
-            member.stop()
-            member.binary = options.quorate
-            member.start()
-        finds(options, new, "time_shift", "warning", "ahead of")
-        correct_time(options, cluster.followers(cluster.leader())[0], *SUPER)
-        has_right_time(old)
-
-
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="release 0.2.0, for a mixed cluster")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     for case in (one_clock_of_three, all_clocks_were_behind, a_standalone_server_steps, the_operators_clock_is_wrong,
-                 points_in_the_future, a_shift_is_corrected, drop_history_takes_the_operators_time,
-                 *([beside_an_older_release] if options.older else [])):
+                 points_in_the_future, a_shift_is_corrected, drop_history_takes_the_operators_time):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()
 

@@ -42,7 +42,7 @@ def await_answers(writers, count):
                   "the writers go on")
 
 
-def roll(cluster, settings, binary=None):
+def roll(cluster, settings):
     """Restarts each server with `settings` (or `settings(member)`), while the clients of the other two write."""
     for member in cluster:
         others = cluster.followers(member)
@@ -57,7 +57,6 @@ def roll(cluster, settings, binary=None):
         await_answers(writers, 5)
         same(member.stop(), 0, "exit code")
         change(member, settings(member) if callable(settings) else settings)
-        member.binary = binary or member.binary
         member.start()
         await_followers(cluster, 2)
         await_answers(writers, 5)

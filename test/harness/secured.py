@@ -87,8 +87,8 @@ def secured(options, count=3, settings=None):
     with tempfile.TemporaryDirectory(prefix="quorate-test-access-") as home:
         site = Secured(options, home, count, settings or {})
         with running(site.cluster):
-            waiting.until(lambda: not site.run("boss", "access", "operator", "x509:CN=boss", "--auth=super:secret")[0],
-                          20, "the members know each other's feature levels", every=0.2)
+            code, said = site.run("boss", "access", "operator", "x509:CN=boss", "--auth=super:secret")
+            same(code, 0, f"the first operator: {said}")
             site.access("grant", "x509:CN=reader", "read", TEAM)
             site.access("grant", "x509:CN=writer", "write", TEAM)
             same(site.run("writer", "create", "-p", f"{TEAM}/{SECRET}", SECRET)[0], 0, "the team's first znode")

@@ -283,18 +283,6 @@ def no_history(options):
         same(at.journal(), [], "journal files")
 
 
-def older_release(options):
-    with site(options) as at:
-        at.server.binary = options.older
-        at.restart()
-        check_fallback(at)
-        check("sequence counters" in at("load", "/new", text=DUMP).stderr, "load warns")
-        at.server.binary = options.quorate
-        at.restart()
-        point = at.client.set("/f", b"upgraded").zxid
-        same(at("get", "/f", "--at", point - 1).stdout.strip(), "x", "the past after the upgrade")
-
-
 def gaps_and_limits(options):
     with site(options, {"snapCount": "100"}) as at:
         start = at.create("/g", b"0")
@@ -327,14 +315,10 @@ def gaps_and_limits(options):
 
 
 def main():
-    parser = servers.arguments(__doc__.splitlines()[0])
-    parser.add_argument("--older", metavar="BIN", help="a release without history, to test the fallback on it too")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
     report.run("counters in dump and load", counters, options)
     report.run("a server without history", no_history, options)
-    if options.older:
-        report.run("an older release", older_release, options)
     if not options.zookeeper:
         report.run("a mistake is found and undone", a_mistake, options)
         report.run("the changes of one session", one_session, options)

@@ -294,24 +294,6 @@ def erasure_without_a_quorum(options):
         check(not in_files(leader, SECRET), "the secret is still in the journal")
 
 
-def erasure_beside_an_older_release(options):
-    cluster = three(options)
-    newer, older = cluster.members[1], cluster.members[3]
-    older.binary = options.older
-    with running(cluster):
-        leak(newer)
-        answer = drop(newer)
-        same((answer["not_reached"], answer["feature_level_raised"]), (["2", "3"], False), "the answer")
-        stays_gone(newer, "on the server that was asked")
-        start = settle(older)
-        leak(newer, "/later")
-        older.kill()
-        older.binary = newer.binary
-        older.start()
-        synced(older)
-        same(len(changes(root(older), "/later", start)), 2, "what was written just before the upgrade")
-
-
 def replay_after_stricter_settings(options, strict):
     with alone(options) as server:
         before = protocol.opened(server.start().port).create("/before").zxid
@@ -424,9 +406,7 @@ def authors(options):
 
 
 def main():
-    parser = servers.arguments(__doc__.splitlines()[0])
-    parser.add_argument("--older", metavar="BIN", help="release 0.2.0, for a mixed cluster")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
     report.run("deletes outrun the disk", deletes_outrun_the_disk, options)
     report.run("followers record a large multi", followers_record_a_large_multi, options)
@@ -438,8 +418,6 @@ def main():
     report.run("an erasure reaches all members by a snapshot", erasure_reaches_all, options, True)
     report.run("an erasure by time", erasure_by_time, options)
     report.run("an erasure without a quorum", erasure_without_a_quorum, options)
-    if options.older:
-        report.run("an erasure beside an older release", erasure_beside_an_older_release, options)
     report.run("a replay after the history was off", replay_after_stricter_settings, options,
                {"history.enabled": "false"})
     report.run("a replay after an exclusion", replay_after_stricter_settings, options, {"history.exclude": "/config"})

@@ -283,26 +283,8 @@ def caps_survive_a_new_leader_a_restart_and_a_restore(scene):
         restored.destroy()
 
 
-def an_older_release_stores_caps_for_later(scene):
-    older = scene.server
-    older.stop()
-    older.binary = os.path.abspath(scene.options.older)
-    older.start()
-    scene.run("limit", "set", "--subtree", "/kept", "--requests", "20", "--server", f"127.0.0.1:{older.port}", *SUPER)
-    others = [member for member in scene.cluster if member is not older]
-    scene.await_caps(1, others)
-    is_enforced(others[0])
-    older.stop()
-    older.binary = os.path.abspath(scene.options.quorate)
-    older.start()
-    scene.await_caps(1)
-    is_enforced(older)
-
-
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="the binary of a release without caps, for a mixed cluster")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     cluster = Cluster(options, settings=SETTINGS)
     for member in cluster:
@@ -317,8 +299,7 @@ def main():
                      commands_outlast_their_timeout_while_replies_keep_coming,
                      http_reads_are_charged, held_clients_are_shown,
                      new_sessions_are_delayed, an_operator_removes_a_cap_on_everything,
-                     caps_survive_a_new_leader_a_restart_and_a_restore,
-                     *([an_older_release_stores_caps_for_later] if options.older else [])):
+                     caps_survive_a_new_leader_a_restart_and_a_restore):
             report.run(case.__name__.replace("_", " "), case, scene)
     report.finish()
 

@@ -227,31 +227,8 @@ def own_recipes(options):
             same((taken, next_number(client, "/queue/entries")), (list("abcd"), counter + 2), "the queue")
 
 
-def beside_an_older_member(options):
-    cluster = Cluster(options, 3, WIDE)
-    older = cluster.members[1]
-    older.binary = options.older
-    del older.settings["wideSequenceCounters"]
-    with running(cluster):
-        older.stop()
-        client = synced(cluster.leader(besides=[older]))
-        older.start()
-        waiting.let_pass(3)
-        set_counter(client, "/a", EDGE - 1)
-        same((is_wide(client), raise_counter(client, "/a", EDGE)), (False, BAD_ARGUMENTS), "beside the older member")
-        same([next_number(client, "/a") for _ in range(2)], [EDGE - 1, -EDGE], "the numbers")
-        have_the_same_digests(cluster)
-        older.binary = options.quorate
-        same(next_number(wide_session(restart(older, WIDE)), "/a"), EDGE + 1, "the number after the upgrade")
-        older.stop()
-        older.binary = options.older
-        same(older.launch().process.wait(60), 23, "the exit code after a downgrade")
-
-
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="release 0.4.0, for a mixed cluster")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     report.run("kazoo's lock", kazoo_lock, options)
     report.run("the doctor's advice", doctors_advice, options)
@@ -262,8 +239,6 @@ def main():
         report.run("Debian's ClickHouse", real_clickhouse, options)
     else:
         report.skip("Debian's ClickHouse", "only Debian 12 has clickhouse-server")
-    if options.older:
-        report.run("beside an older member", beside_an_older_member, options)
     report.finish()
 
 

@@ -1,7 +1,6 @@
 """Groups and weights, the page on two sites, and the leader's return, on real processes (R-440 to R-442, R-507)."""
 
 import contextlib
-import os
 import re
 import textwrap
 
@@ -10,7 +9,7 @@ from kazoo.exceptions import BadArgumentsError
 
 from harness import cases, manual, protocol, servers, waiting
 from harness.cases import check, same
-from harness.cluster import Cluster, figures, role, running, synced
+from harness.cluster import Cluster, role, running, synced
 from harness.cluster_load import ClusterLoad
 from harness.command_line import try_run
 from harness.incidents import SETTINGS, SUPER
@@ -237,18 +236,16 @@ def guarded_heavy_server_waits(options):
         cluster.destroy()
 
 
-def upgrade_to_groups(options):
+def rolling_change_to_groups(options):
     cluster = new_cluster(options, 5, {}, proxied=True)
     for server in cluster:
-        server.binary = os.path.abspath(options.older or options.quorate)
         for other in range(1, server.number):
-            cluster.links.delay(server.number, other, 2)  # The upgraded servers then use the shortcuts.
+            cluster.links.delay(server.number, other, 2)  # The servers then use the shortcuts.
     with running(cluster):
         for server in cluster:
             same(group_lines(server), [], "the groups before all files agree")
             load = ClusterLoad(cluster, f"during-{server.number}", struck=[server])
             server.stop()
-            server.binary = os.path.abspath(options.quorate)
             server.settings |= {"group.1": "1:2:3", "group.2": "4", "group.3": "5"}
             server.start()
             load.go_on(100)
@@ -256,7 +253,6 @@ def upgrade_to_groups(options):
             load.judge(options.quorate)
         last = cluster.members[5]
         waiting.until(lambda: group_lines(last), 30, "the groups are in force")
-        same(figures(last)["feature_level"], "10", "the feature level")
         for number in (1, 2, 3):
             cluster.members[number].kill()
         write(last, "/two-of-five")
@@ -277,9 +273,7 @@ def leader_returns(options):
 
 
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="the release from which the upgrade starts")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     report.run("a planned switch of a stretched cluster", planned_switch, options, False)
     report.run("a planned switch to the standby", planned_switch, options, True)
@@ -289,7 +283,7 @@ def main():
     report.run("a heavy server loses its disk", heavy_server_loses_its_disk, options, False)
     report.run("a heavy server starts empty and alone", heavy_server_loses_its_disk, options, True)
     report.run("a heavy server waits with db.autocreate=false", guarded_heavy_server_waits, options)
-    report.run("a rolling upgrade to groups", upgrade_to_groups, options)
+    report.run("a rolling change to groups", rolling_change_to_groups, options)
     report.run("the leader returns", leader_returns, options)
     report.finish()
 

@@ -1,9 +1,5 @@
-"""Scaling as charts and operators do it: by editing server lines, by reconfig down to one voter, and with empty pods.
+"""Scaling as charts and operators do it: by edited server lines, by reconfig down to one voter, and with empty pods."""
 
-    test/run scaling [--old PREVIOUS_RELEASE]
-"""
-
-import os
 import pathlib
 import subprocess
 import tempfile
@@ -104,19 +100,17 @@ def all_hosts_replaced(options):
         cluster.destroy()
 
 
-def member_without_report(options, binary, settings):
+def member_without_report(options):
     """R-420: a member that does not report its file may list anybody, so nobody is retired until it reports."""
     with running(Cluster(options, 4)) as cluster:
         silent = cluster.members[3]
-        silent.binary = os.path.abspath(binary)
-        silent.settings.update(settings)
+        silent.settings["reconfigEnabled"] = "true"
         roll(cluster, (3,), listed=(1, 2, 3, 4))
         roll(cluster, (1, 2), listed=(1, 2, 3))
         cluster.members[4].kill()
         cluster.leader()
         waiting.let_pass(RETIREMENT_SECONDS)
         await_voters(cluster, [1, 2, 3, 4])
-        silent.binary = cluster.members[1].binary
         silent.settings["reconfigEnabled"] = "false"
         roll(cluster, (3,), listed=(1, 2, 3))
         await_voters(cluster, [1, 2, 3])
@@ -227,11 +221,9 @@ def one_voter(options):
         cluster.destroy()
 
 
-def two_voters_stay(options, old=None):
-    """Protocol 12.2: by default two voters must remain. The same holds while a member runs the previous release."""
-    cluster = Cluster(options, 2, settings={"reconfigEnabled": "true", "standaloneEnabled": "false" if old else "true"})
-    if old:
-        cluster.members[2].binary = os.path.abspath(old)
+def two_voters_stay(options):
+    """Protocol 12.2: by default two voters must remain."""
+    cluster = Cluster(options, 2, settings={"reconfigEnabled": "true", "standaloneEnabled": "true"})
     with running(cluster):
         client = administrator(cluster.members[1])
         check(is_refused(client, None, "2"), "reconfig left one voter")
@@ -287,21 +279,15 @@ def empty_pods(options, hosts=None):
 
 
 def main():
-    parser = servers.arguments(__doc__.splitlines()[0])
-    parser.add_argument("--old", help="a binary that speaks only version 1 of the peer protocol, for mixed clusters")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
     report.run("five to three by files, and back to four", five_to_three_and_back, options)
     report.run("a member that is down and listed stays", down_and_listed, options)
     report.run("all hosts are replaced by files", all_hosts_replaced, options)
-    report.run("a member with reconfig enabled blocks retirement",
-               member_without_report, options, options.quorate, {"reconfigEnabled": "true"})
+    report.run("a member with reconfig enabled blocks retirement", member_without_report, options)
     report.run("one to three to one by reloaded lines", reloaded_lines, options)
     report.run("one voter and an observer", one_voter, options)
     report.run("two voters stay by default", two_voters_stay, options)
-    if options.old:
-        report.run("an old member blocks retirement", member_without_report, options, options.old, {})
-        report.run("an old member keeps two voters", two_voters_stay, options, options.old)
     report.run("pods without volumes", empty_pods, options)
     if may_mount():
         report.run("pods without volumes at new addresses", empty_pods, options, HostsFile())

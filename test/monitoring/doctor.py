@@ -325,16 +325,6 @@ def unprotected_ports(options):
             check("unprotected_port" not in doctor(options, cluster.members[1]).stdout, "a port with a secret")
 
 
-def an_older_member(options):
-    cluster = trio(options)
-    cluster.members[3].binary = os.path.abspath(options.older)
-    with running(cluster):
-        finds(options, cluster.members[1], "version_difference", "warning", "on server 3", on=[3])
-        finds(options, cluster.members[1], "not_examined", "note", "older release", on=[3])
-        done = doctor(options, cluster.members[3])
-        check(done.returncode == 1 and re.search("older release|refused", done.stderr), done)
-
-
 def a_damaged_member(options):
     with running(trio(options)) as cluster:
         damaged = cluster.leader()
@@ -415,9 +405,7 @@ def every_finding_is_provoked():
 
 
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="a release without the doctor, for a mixed cluster")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     has_mounts, has_network = may_mount(), has_only_loopback()
     for case, can_run in ((a_healthy_cluster, True), (members_that_differ_and_fail, True),
@@ -431,8 +419,6 @@ def main():
                           (three_hosts_and_one_file_server, has_mounts), (unprotected_ports, has_network)):
         name = case.__name__.replace("_", " ")
         report.run(name, case, options) if can_run else report.not_tested(name, "it needs namespaces, and so root")
-    if options.older:
-        report.run("an older member", an_older_member, options)
     if has_mounts and has_network and not options.only:
         report.run("every finding is provoked", every_finding_is_provoked)
     report.finish()

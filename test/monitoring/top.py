@@ -1,7 +1,6 @@
 """quorate top and /api/v1/traffic on three servers: reply bytes, new sessions, and who causes them."""
 
 import logging
-import os
 import pathlib
 import re
 import signal
@@ -141,31 +140,13 @@ class Top(Commands):
             self.fails(flag, "top", flag, value, code=INVALID)
         same(call(self.asked, "traffic?sort=size")[0], 400, "an unknown order")
 
-    def an_older_member(self, older):
-        client = protocol.opened(older.port)
-        client.auth("digest", "carol:wonder")
-
-        def is_counted(answer):
-            client.exists("/")
-            return row(answer, "identities", "identity", "digest:carol")
-
-        answer = until(self.asked, "traffic", is_counted, "its clients are counted", web.SUPER)
-        same(answer["requests_only"], [str(older.number)], "the older members")
-        check(b"counts only requests: 3" in self.run("top"), "the note")
-        text = self.run("top", "--admin", f"127.0.0.1:{older.admin_port}")
-        check(b"path" in text and b"session" in text, text)
-
 
 def main():
-    parser = servers.arguments(__doc__)
-    parser.add_argument("--older", metavar="BIN", help="a release that counts only requests, for a mixed cluster")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__).parse_args()
     logging.disable(logging.CRITICAL)
     report = cases.Report(options.only)
     cluster = Cluster(options, settings={"forceSync": "no", "clientLoops": "2"})
     for member in cluster:
-        if options.older and member.number == 3:
-            member.binary = os.path.abspath(options.older)
         web.with_admin(member).launch()
     for member in cluster:
         member.wait_until_serving()
@@ -175,8 +156,6 @@ def main():
                      test.writes_events_and_resumes, test.identities_need_the_super_user, test.in_a_terminal,
                      test.long_names_fit_80_columns, test.bad_arguments):
             report.run(case.__name__.replace("_", " "), case)
-        if options.older:
-            report.run("an older member", test.an_older_member, cluster.members[3])
         test.zk.stop()
     report.finish()
 

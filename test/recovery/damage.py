@@ -204,7 +204,7 @@ def beside_older_members(options):
 
 def main():
     parser = servers.arguments(__doc__.splitlines()[0])
-    parser.add_argument("--older", help="the binary of an earlier release")
+    parser.add_argument("--older", help="the binary of the previous release, for a mixed cluster")
     options = parser.parse_args()
     todo = [
         (f"{file}, {how}, {f'{count} of 3' if count else 'standalone'}", crossing, file, how, count)

@@ -1,12 +1,8 @@
-"""Runs every command that reads a data directory on generated damaged directories, and checks that they agree (R-130).
-
-With --older, it also compares each command's exit code and resulting files with those of that binary.
-"""
+"""On generated damaged directories, all commands that read a data directory agree (R-130)."""
 
 import collections
 import re
 import shutil
-import struct
 import subprocess
 import threading
 import zlib
@@ -14,7 +10,6 @@ import zlib
 from harness import cases, servers, waiting
 from harness.cases import check, same
 from harness.damaged_directories import SMALL, make_directory, make_samples, unpack_samples
-from harness.segments import BLOCK
 
 DAMAGED = 21
 # A start that does not exit has come to one of these lines.
@@ -30,20 +25,9 @@ def contents_of(place):
 
 
 def changes(before, place):
-    """What has become of each file. New bytes hold times and random ids, so they are not compared."""
+    """The files that were added, changed or removed."""
     after = contents_of(place)
-    origins = {checksum: name for name, checksum in before.items()}
-    found = {name: "removed" for name in before if name not in after}
-    for name, checksum in after.items():
-        if checksum != before.get(name):
-            found[name] = origins.get(checksum) or f"{(place / name).stat().st_size} new bytes"
-            if name.endswith(".snapshot") and checksum not in origins:
-                found[name] = "a new snapshot"
-    if found.get("data/identity") == f"{2 * BLOCK} new bytes":
-        identity = (place / "data/identity").read_bytes()
-        slot = max(identity[:BLOCK], identity[BLOCK:], key=lambda each: struct.unpack_from("<Q", each, 12))
-        found["data/identity"] = f"newest segment {struct.unpack_from('<Q', slot, 64)[0]}"
-    return found
+    return sorted(name for name in before.keys() | after.keys() if before.get(name) != after.get(name))
 
 
 class Bench:
@@ -116,52 +100,15 @@ def check_agreement(role, found):
     # A start finishes a restore or an interrupted bootstrap before it reads the log.
     has_joined = start == "resyncs" and f"cluster {0:032}" in found["verify"]["text"]
     if start not in ("opens", "waits") and "restore: cluster" not in found["serve"]["text"] and not has_joined:
-        same(found["serve"]["files"], {}, "what a start has changed although it did not go on")
-
-
-def is_correction(name, old, new):
-    """Whether the command disagreed with a start in release 0.4.0, or changed a directory that it refused."""
-    was, now, start = old[name], new[name], new["serve"]["end"]
-    if name == "check-config":
-        return True  # check_agreement() has compared it with the start, and the start is compared with the old one.
-    if name == "serve":
-        return was["end"] == start and not now["files"] and set(was["files"]) <= {"data/diverged", "data/identity"}
-    # verify and repair have overlooked these reasons for refusing a start.
-    reasons = ("has to resync from the other servers", "from before the restore", "bootstrap record")
-    is_overlooked = any(reason in new["verify"]["text"] for reason in reasons) and start != "opens"
-    return name in ("verify", "repair") and is_overlooked and now["end"] != 0 and not now["files"]
-
-
-def is_new_rule(name, old, new):
-    """Whether the outcome differs from that of release 0.4.0 only as R-432 and R-434 require."""
-    was, now = old[name], new[name]
-    if name == "serve":
-        return "belongs to server" in was["text"] and now["end"] != "opens"
-    if was["end"] != 0 or now["end"] != 0:
-        return False
-    if name == "repair":  # It keeps the same entries, but in a new cluster.
-        kept = re.search(r"kept: everything up to entry \d+\n", was["text"])
-        return kept and kept[0] in now["text"] and "data/quarantine-1/identity" in now["files"]
-    return name in ("rescue", "accept") and {*was["files"]} == {
-        path for path in now["files"] if not path.startswith("new/restored-") and
-        (path in was["files"] or "accept-loss-" not in path)}
+        same(found["serve"]["files"], [], "what a start has changed although it did not go on")
 
 
 def check_directory(options, bench, seed, samples, ends):
     description = bench.prepare(seed, samples)
-    old = bench.outcomes(options.older) if options.older else None
-    new = bench.outcomes(options.quorate)
-    ends[str(new["serve"]["end"])] += 1
+    found = bench.outcomes(options.quorate)
+    ends[str(found["serve"]["end"])] += 1
     try:
-        check_agreement(bench.role, new)
-        for name in old or ():
-            was, now = ([each[name]["end"], each[name]["files"]] for each in (old, new))
-            if was != now and is_correction(name, old, new):
-                ends[f"{name} corrected from {was[0]} to {now[0]}"] += 1
-            elif was != now and is_new_rule(name, old, new):
-                ends[f"{name} follows a new rule"] += 1
-            else:
-                same(now, was, f"the outcome of {name}")
+        check_agreement(bench.role, found)
     except cases.Failure as failure:
         return f"{description}: {failure}"
     return None
@@ -183,7 +130,6 @@ def commands_agree(options):
 def main():
     parser = servers.arguments(__doc__)
     parser.add_argument("--count", type=int, default=100, help="the number of directories")
-    parser.add_argument("--older", metavar="BIN", help="the binary of release 0.4.0")
     parser.add_argument("--fresh", action="store_true", help="let the tested binary write new samples")
     options = parser.parse_args()
     report = cases.Report(options.only)

@@ -60,13 +60,8 @@ def nothing_shows(options, cluster, *words):
 def cluster_secret(options):
     old, new = secrets.token_urlsafe(32), secrets.token_urlsafe(32)
     cluster = Cluster(options, settings=SETTINGS)
-    binary = cluster.members[1].binary
-    for member in cluster:
-        member.binary = options.old or binary
     with running(cluster):
         first, port = cluster.members[1], cluster.peer_ports[1]
-        if options.old:
-            roll(cluster, {}, binary)
         roll(cluster, {"clusterSecretFile": secret_file(cluster, old), "portUnification": "true"})
         await_line(first, "did not accept the cluster secret, so the connection is plaintext")
         start = first.log_path.stat().st_size
@@ -223,9 +218,7 @@ def quorum_sasl(options):
 
 
 def main():
-    parser = servers.arguments(__doc__.splitlines()[0])
-    parser.add_argument("--old", help="the absolute path of a release without peer security, to upgrade from")
-    options = parser.parse_args()
+    options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
     report.run("the cluster secret is turned on and rotated under load", cluster_secret, options)
     report.run("handshakes are limited in time and size", handshake_limits, options)

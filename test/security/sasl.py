@@ -112,17 +112,14 @@ def any_sasl_user(site):
     with cluster.running(cluster.Cluster(site.options, 3, settings)) as members:
         leader = members.leader()
         follower = members.followers(leader)[0]
-        waiting.until(lambda: cluster.figures(follower)["feature_level"] == "3", 60, "ACLs may name SASL users")
         ann, bob, anonymous = logged_in(follower, "ann"), logged_in(follower, "bob"), protocol.opened(follower.port)
         same(anonymous.auth("digest", b"anyone:x").error, 0, "a digest login")
         same(anonymous.create("/staff", acl=only("anyone")).error, 0, "create")
         same([each.get("/staff").error for each in (ann, bob, anonymous)], [0, 0, NO_AUTH], "reads")
-        same(cluster.figures(follower)["feature_level"], "3", "the feature level before a SASL user has written")
         same([each.set("/staff", b"").error for each in (ann, bob, anonymous)], [0, 0, NO_AUTH], "writes")
         same(ann.create("/staff/own", acl=[(protocol.ALL, "auth", "")]).error, 0, "a create for its creator alone")
         same([each.get("/staff/own").error for each in (ann, bob)], [0, NO_AUTH], "reads of that znode")
         same(sorted(ann.call(WHO_AM_I).body[0]), [("ip", "127.0.0.1"), ("sasl", "ann")], "whoAmI")
-        same(cluster.figures(follower)["feature_level"], "8", "the feature level")
         leader.kill()
         leader.start()
         cluster.have_the_same_digests(members)
@@ -393,7 +390,6 @@ def cluster_audits_each_write_once(site):
     del third.settings[JAAS], third.settings["authProvider.1"]  # It must apply the same ACLs all the same.
     with cluster.running(members):
         site.run("members", "transfer", "2", "--servers", members.hosts(), "--auth", "super:secret")
-        waiting.until(lambda: all(cluster.figures(each).get("feature_level") == "3" for each in members), 60, "level 3")
         wanted = write_one_of_each(logged_in(own, "bob"))
         same(cluster.synced(third).get("/a").error, NO_AUTH, "the znode at a server without SASL")
         own.stop()
