@@ -17,7 +17,6 @@ PLAYGROUND = "play/index.html"
 HOME = "index.html"
 MANUAL = "manual.html"
 IMAGES = (".png", ".svg")
-MOVED = "docs/moved.txt"
 
 
 def link_from(page: str, target: str) -> str:
@@ -35,12 +34,6 @@ def is_external(link: str) -> bool:
     return bool(parts.scheme or parts.netloc)
 
 
-def read_moves(root: pathlib.Path) -> dict[str, str]:
-    """The new place of each page and anchor that has moved, as paths in the repository."""
-    lines = (line.split() for line in (root / MOVED).read_text(encoding="utf-8").splitlines() if line[:1] != "#")
-    return {posixpath.normpath(f"docs/{old}"): posixpath.normpath(f"docs/{new}") for old, new in filter(None, lines)}
-
-
 class Contents:
     """Everything that the site holds. A name is a path in the repository, and an address is one in the site.
 
@@ -49,15 +42,14 @@ class Contents:
 
     def __init__(self, root: pathlib.Path, names: set[str], has_playground: bool) -> None:
         self.root = root
-        self.moves = read_moves(root)
-        self.names = names - self.moves.keys()  # A redirect replaces a page that only points to its new place.
+        self.names = names
         self.has_playground = has_playground
         self.folders = {str(folder) for name in names for folder in pathlib.PurePosixPath(name).parents} - {"."}
         self.origins: dict[str, str] = {}  # The name of each address.
         self.documents: dict[str, Document] = {}
         self.sources: dict[str, str] = {}  # The HTML that shows a source file or a folder.
         self.unread: list[str] = []
-        for name in sorted(self.names - {MOVED}):
+        for name in sorted(self.names):
             if name == "README.md" or name.startswith("docs/"):
                 self.include(name)
         while self.unread:

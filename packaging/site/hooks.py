@@ -20,7 +20,6 @@ from mkdocs.structure.nav import Link
 from mkdocs.structure.toc import get_toc
 from mkdocs.utils import copy_file, write_file
 from navigation import COURSE, Navigation, markdown_name
-from redirects import redirects
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # These long pages for contributors would slow down the search, and push the manual out of its first results.
@@ -36,7 +35,6 @@ def contents() -> Contents:
 
 def on_config(config: Any) -> None:
     config["nav"] = Navigation(contents()).whole()
-    config["extra"]["redirects"] = redirects(contents())
     config["theme"].static_templates.clear()  # 404.html and sitemap.xml would have to know the site's address.
     # The English rules drop Chinese characters from the search index, and the Japanese rules keep them. The theme has
     # those rules, but Debian's MkDocs does not, and would ignore this setting in mkdocs.yml.
@@ -90,10 +88,6 @@ def trim_search_index(path: pathlib.Path) -> None:
 
 def on_post_build(config: Any) -> None:
     site = pathlib.Path(config["site_dir"])
-    moved_page = config["theme"].get_env().get_template("moved.html")
-    for address, moves in config["extra"]["redirects"].items():
-        if address not in contents().documents:
-            write_file(moved_page.render(moves=moves).encode(), str(site / address))
     trim_search_index(site / "search/search_index.json")
     mermaid = pathlib.Path(os.environ["SITE_MERMAID"])
     for name in ("dist/mermaid.tiny.js", "LICENSE", "THIRD_PARTY_NOTICES"):

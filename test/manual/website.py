@@ -1,13 +1,11 @@
-"""packaging/build-site without the playground: it has every page and redirect, and a broken link would be found."""
+"""packaging/build-site without the playground: it has every page, and a broken link would be found."""
 
 import html
-import json
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
-import urllib.parse
 
 from harness import cases, servers
 from harness.cases import check, same
@@ -33,14 +31,9 @@ def whole_site(folder):
     done = build(folder)
     same((done.returncode, done.stdout), (0, f"{folder}\n"), done.stderr)
     menu = re.findall(r'<a href="([^"]*)" class="md-nav__link', (folder / "index.html").read_text())
-    moves = dict(re.findall(r"^([^#\s]\S*) (\S+)$", (servers.ROOT / "docs/moved.txt").read_text(), re.M))
     for path in (servers.ROOT / "docs").rglob("*.md"):
         name = path.relative_to(servers.ROOT / "docs").as_posix()
-        same(menu.count(address_of(name)), int(name not in moves), f"places of {name} in the navigation")
-    for old, new in moves.items():
-        page, _, anchor = address_of(old).partition("#")
-        table = json.loads(re.search(r"new Map\(Object.entries\((.*)\)\);", (folder / page).read_text())[1])
-        same(urllib.parse.urljoin(page, table[anchor]), address_of(new), f"the redirect of {old}")
+        same(menu.count(address_of(name)), 1, f"places of {name} in the navigation")
     lessons = re.findall(r"^\| \d+\. .*?\((\S+)\.md\)", (servers.ROOT / "docs/course/README.md").read_text(), re.M)
     same([address for address in menu if address.startswith("course/")],
          [f"course/{name}.html" for name in ["index", *lessons]], "the order of the lessons")
