@@ -2,7 +2,7 @@
 # docs/internals/build.md explains the build.
 
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.7.0 LANGUAGES CXX)
+project(quorate VERSION 0.8.0 LANGUAGES CXX)
 
 if(EMSCRIPTEN)
   include(cmake/playground.cmake)

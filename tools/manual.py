@@ -19,8 +19,7 @@ INDEX = "docs/README.md"
 # Words as `wc -w` counts them. A part is a heading of the index, and has the pages in the first column of its table.
 PART_BUDGETS = {"Start": 4500, "Deploy": 9000, "Migrate": 5000, "Operate": 9000, "Secure": 5500, "Troubleshoot": 5500,
                 "Program": 11000}
-PAGE_BUDGETS = {"limits.md": 2200, "differences.md": 3100, "admin-commands.md": 300, "performance.md": 1400,
-                "upgrading-older.md": 4200}
+PAGE_BUDGETS = {"limits.md": 2200, "differences.md": 3100, "admin-commands.md": 300, "performance.md": 1400}
 GENERATED = {"settings.md", "command-line.md", "exit-codes.md", "metrics.md", "http-routes.md", "doctor.md", "logs.md"}
 
 # The files whose text reaches users: sources for their messages, and the others as they are.

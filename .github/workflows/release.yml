@@ -1,4 +1,4 @@
-# A tag such as v0.7.0 builds the files of a release, signs them, and attaches them to a draft. A manual run only builds them.
+# A tag such as v0.8.0 builds the files of a release, signs them, and attaches them to a draft. A manual run only builds them.
 name: Release
 
 on:

@@ -1,5 +1,5 @@
 # Quorate's container image (docs/containers.md). Build it in the root of the repository:
-#   docker build -f packaging/docker/Dockerfile -t quorate:0.7.0 .
+#   docker build -f packaging/docker/Dockerfile -t quorate:0.8.0 .
 
 FROM debian:12-slim AS build
 WORKDIR /src

@@ -3,7 +3,7 @@
 name: quorate
 
 x-server: &server
-  image: quorate:0.7.0
+  image: quorate:0.8.0
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 30s
@@ -29,7 +29,7 @@ x-environment: &environment
 services:
   # Builds the image, and creates the secret with which the servers authenticate each other, once.
   secret:
-    image: quorate:0.7.0
+    image: quorate:0.8.0
     build: {context: ../.., dockerfile: packaging/docker/Dockerfile}
     user: "1000:1000"
     command:

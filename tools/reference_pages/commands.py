@@ -44,9 +44,8 @@ class Writer:
     def inline(self, text: str, own_name: str = "") -> str:
         named = "|".join(self.names)
         text = re.sub(rf"`[^`]*`|\b({named})\b", lambda match: f"`{match[1]}`" if match[1] else match[0], text)
-        text = re.sub(rf"`({named})`", lambda match: match[0] if f"{own_name} ".startswith(f"{match[1]} ")
+        return re.sub(rf"`({named})`", lambda match: match[0] if f"{own_name} ".startswith(f"{match[1]} ")
                       else f"[{match[0]}](#{markdown.anchor(match[1])})", markdown.inline(text))
-        return text.replace("raise the feature level", "[raise the feature level](#the-feature-level)")
 
     def prose(self, blocks: list[Block], own_name: str = "") -> str:
         out = ""
