@@ -47,7 +47,7 @@ TESTS = {
     "switches": ("lab_test", {"worlds": "Regressions.a_switch_is_aborted*"}),
     "formats": ("formats_test", {"tables": "peer_frame.*"}),
     "journal": ("journal_test", {"tables": "StorageJournal*"}),
-    "diagnosis": ("recovery_test", {"rows": "*"}),
+    "diagnosis": ("recovery_test", {"reports": "*"}),
     "incidents": ("sim_test", {"tables": "WayOn.*", "worlds": "ObedientOperator.*"}),
     "paxos": ("paxos_test", {"tables": "*"}),
     "history": ("history_test", {"tables": "*"}),

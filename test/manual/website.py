@@ -40,7 +40,8 @@ def whole_site(folder):
     check(re.search(r"<details>.*<pre>.*</details>", (folder / "course/elections.html").read_text(), re.DOTALL),
           "the Markdown of a folded answer is not rendered")
     shown = html.unescape(re.sub(r"<[^>]*>", "", (folder / "source/src/replicated_log/raft/core.hpp.html").read_text()))
-    check((servers.ROOT / "src/replicated_log/raft/core.hpp").read_text() in shown, "a source file is not shown as it is")
+    source = (servers.ROOT / "src/replicated_log/raft/core.hpp").read_text()
+    check(source in shown, "a source file is not shown as it is")
 
 
 def broken_links_are_found(folder):

@@ -61,10 +61,6 @@ await() {
   done
 }
 
-check_image() {
-  [[ $(quorate --version) != "quorate 0.1."* ]] || refuse "This chart needs an image of Quorate 0.2.0 or later. Change image.tag."
-}
-
 has_domain() { getent hosts "kubernetes.default.svc.$CLUSTER_DOMAIN." >/dev/null; }
 
 check_domain() {
@@ -146,7 +142,6 @@ await_cluster() {
 
 case $1 in
   before)
-    check_image
     check_domain
     check_secrets
     check_config
