@@ -84,7 +84,7 @@ struct Author {
   std::int64_t server_id = 0;          // The server that took the request, or that decided.
   std::string address{};               // The client's IP address. Empty if there was no request.
   std::vector<Identity> identities{};  // Its logins. Of a digest id, only the user name is kept.
-  // One for each identity, or none if the server is of an older release. A digest login succeeds with any password, so
+  // One for each identity. A digest login succeeds with any password, so
   // only its fingerprint tells it from another with the same user name. Empty for other schemes, whose names the server
   // has verified, and for changes that an older release has recorded.
   std::vector<std::string> fingerprints{};
@@ -104,7 +104,7 @@ struct Change {
   std::optional<ZnodeImage> after{};   // Empty for `deleted`.
   std::int32_t parent_counter = 0;     // The low 32 bits of wide_parent_counter().
   // Equal for all changes of one session, on every server, and reveals nothing else about it. It needs no permission.
-  // It is 0 without ChangeQuery::with_tokens, and from a server before 0.5.0.
+  // It is 0 without ChangeQuery::with_tokens.
   std::uint64_t session_token = 0;
   std::int32_t parent_counter_wraps = 0;  // 0 unless the cluster has wideSequenceCounters.
 
@@ -141,7 +141,7 @@ struct ChangeQuery {
   // The reply ends with the change that reaches this size, and the server allows 1 MiB at most. With 0 it has no
   // changes, and only finds the start.
   std::int32_t max_bytes = 1 << 20;
-  // Asks for session tokens. The next two fields count only with it, and a server before 0.5.0 ignores all three.
+  // Asks for session tokens. The next two fields count only with it.
   bool with_tokens = false;
   bool only_deletes = false;
   std::vector<std::uint64_t> only_tokens{};  // If not empty, only the requests of these sessions. At most 1,000.
@@ -181,9 +181,9 @@ struct ChangePage {
   std::int64_t oldest_zxid = 0;     // This server has no change before it.
   std::int64_t oldest_time_ms = 0;  // The earliest time that it can find.
   std::vector<Change> changes{};
-  std::optional<ClusterTime> time{};   // Only for a query without `from`, and not from a server before 0.3.0.
+  std::optional<ClusterTime> time{};   // Only for a query without `from`.
   std::vector<UnseenChange> unseen{};  // With `only_tokens`: the other changes of those sessions, in no order.
-  // False if `unseen` may lack some, because a release before 0.5.0 has answered, or has recorded with an exclusion.
+  // False if `unseen` may lack some, because a release before 0.5.0 has recorded the history with an exclusion.
   bool has_all_unseen = false;
 
   friend bool operator==(const ChangePage&, const ChangePage&) = default;

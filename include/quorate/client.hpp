@@ -146,14 +146,14 @@ class Client {
   // Removes all such watches; their watchers get EventType::removed. Errors: no_watcher.
   Result<void> remove_watches(std::string_view path, WatchType type = WatchType::any, CallOptions call = {});
 
-  // Quorate's own calls. The client first asks each server whether it has them, so on ZooKeeper and on an older Quorate
-  // they fail with unimplemented, and the connection stays.
+  // Quorate's own calls. The client first asks each server whether it has them, so on ZooKeeper they fail
+  // with unimplemented, and the connection stays.
 
   // One page of the history of `path`, which need not exist. ChangeFeed (feed.hpp) follows it. Errors: unimplemented
   // (also if the server's history is off), operation_timeout (too many such requests are waiting).
   Result<ChangePage> changes(std::string_view path, const ChangeQuery& query, CallOptions call = {});
-  // Makes the next sequential child of `path` get at least the number `counter`. It needs the admin permission, and
-  // raises the cluster to feature level 6. Errors: no_node, unimplemented (also if a member lacks that level).
+  // Makes the next sequential child of `path` get at least the number `counter`. It needs the admin permission.
+  // Errors: no_node, unimplemented (also while a member holds back the cluster's upgrade).
   Result<void> raise_counter(std::string_view path, std::int64_t counter, CallOptions call = {});
 
   // Cancels every watch of this watcher for good. On return it is not running, unless it is the caller.

@@ -8,7 +8,6 @@ import subprocess
 from harness import cases, protocol, servers
 from harness.api import Api, alone, digest_entry
 from harness.cases import check, same
-from harness.cluster import figures
 
 OPEN = ["world:anyone:cdrwa"]
 BOB = "digest:" + digest_entry("bob:pw")[2] + ":cdrwa"
@@ -234,15 +233,12 @@ def large_values(options, kind):
             check(error == "BadArguments" and "jute.maxbuffer" in said and client.exists("/a-longer-path").error, said)
 
 
-def the_feature_level(options, kind):
+def no_warnings(options, kind):
     with alone(options, SETTINGS) as server:
         way, admin = kind(options.quorate, server), Commands(options.quorate, server)
         fill(admin, "/a", TWO)
-        same((way.copy("/a", "/b"), way.move("/a", "/b")[0]), ((None, ""), "NodeExists"), "what needs no level")
-        check("Stop the clients" in admin.call("mv", "--no-counters", "/b", "/c").stderr, "a move without guards")
-        same(figures(server)["feature_level"], "1", "the level so far")
-        check("no longer be downgraded" in way.move("/c", "/d")[1], "the first move says that it raises the level")
-        same((figures(server)["feature_level"], way.move("/d", "/e")), ("6", (None, "")), "the second")
+        same((way.copy("/a", "/b"), way.move("/b", "/c")), ((None, ""), (None, "")), "a new cluster's copy and move")
+        same(admin.call("mv", "--no-counters", "/c", "/d").stderr, "", "a move without counters")
 
 
 def a_check_of_data(options):
@@ -277,7 +273,7 @@ def main():
                 report.run(f"{name}: {title}", play, way, admin, f"/{name}-{number}", *case)
             for case in (ephemerals, quotas, a_busy_source):
                 report.run(f"{name}: {case.__name__.replace('_', ' ')}", case, way, admin, f"/{name}-{case.__name__}")
-            for case in (large_values, the_feature_level):
+            for case in (large_values, no_warnings):
                 report.run(f"{name}: {case.__name__.replace('_', ' ')}", case, options, kind)
     report.run("a check of data in a transaction", a_check_of_data, options)
     report.finish()

@@ -102,8 +102,7 @@ def large_undo(options):
         load.go_on()
         undo = command("history", "-R", "/big", "-n", 1).stdout.split("to undo: quorate ")[1].split()
         done = command(*undo, "--yes")
-        same([line for line in done.stderr.splitlines() if "feature level was raised" not in line], [],
-             "the other warnings of undo")
+        same(done.stderr, "", "the warnings of undo")
         load.end()
         different = [pair for pair in zip(before, from_backup(), strict=True) if pair[0] != pair[1]]
         same(different[:3], [], "znodes that differ")

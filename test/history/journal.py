@@ -241,7 +241,6 @@ def erasure_reaches_all(options, by_snapshot):
         answer = drop(asked)
         same((sorted(answer["erased_on"]), answer["not_reached"], answer["error"]),
              (sorted([str(leader.number), str(asked.number)]), [str(absent.number)], None), "the answer")
-        check(answer["feature_level_raised"] and "downgraded" in answer["warning"], answer)
         check(not in_files(leader, SECRET) and not in_files(asked, SECRET), "the answer came before the erasure")
         client = synced(leader)
         kept = client.create("/kept").zxid
@@ -259,7 +258,7 @@ def erasure_reaches_all(options, by_snapshot):
         cluster.wipe(absent)
         stays_gone(absent.start(), "on a new disk")
         answer = drop(cluster.leader())
-        same((len(answer["erased_on"]), answer["feature_level_raised"], answer["warning"]), (3, False, None),
+        same((len(answer["erased_on"]), answer["warning"]), (3, None),
              "the answer with all members up")
 
 
@@ -272,7 +271,7 @@ def erasure_by_time(options):
         created = client.get("/kept").body[1].ctime
         waiting.until(lambda: client.set("/kept", b"").body[0].mtime > created, 60, "that time has passed")
         answer = drop(server, created)
-        same((answer["feature_level_raised"], answer["warning"]), (False, None), "the answer of a standalone server")
+        same(answer["warning"], None, "the answer of a standalone server")
         same(changes(root(server), "/kept", kept.zxid)[0]["type"], "created", "the first of the later changes")
         server.kill()
         stays_gone(server.start(), "after a restart")

@@ -47,7 +47,7 @@ def transactions(options):
                                                              {"op": "check", "path": "/a", **wrong}])
             same([each["error"] for each in failed["results"]], ["RolledBack", error], "the results")
         same(up.client().get("/a").body[0], b"2", "the value")
-        check("to 6 in" in up.post("znode/delete", path="/a", version=1, czxid=first)["warnings"][0], "the level")
+        same(up.post("znode/delete", path="/a", version=1, czxid=first)["warnings"], [], "the warnings")
         written = POOL.map(lambda _: zxid(up.post("znode/set", path="/b", data="", version=-1)), range(1000))
         same(len(set(written)), 1000, "the zxids under load")
         same(set(POOL.map(lambda _: web.status(up.port(1), "/api/v1/znode?path=/"), range(1000))), {200}, "reads")
@@ -57,7 +57,7 @@ def races_for_a_czxid(options):
     """A rival recreates the znode at varying moments of the request. Its znode must stay as it is."""
     changes = [("set", {"data": "mine"}), ("delete", {}), ("delete", {"descendants": 1}),
                ("acl", {"acl": "world:anyone:r"})]
-    with Fixture(options, count=1) as up, Fixture(options, "maxFeatureLevel=1", count=1) as pinned:
+    with Fixture(options, count=1) as up:
         rival = up.client()
         for kind, (route, more) in enumerate(changes):
             seconds = 0
@@ -76,10 +76,6 @@ def races_for_a_czxid(options):
                 if rival.exists(path + "-taken").error == 0:
                     found = rival.get(path)
                     check(not found.error and found.body[1].version == found.body[1].aversion == 0, f"{path}: {found}")
-            body["czxid"] = pinned.client().create(path).zxid
-            pinned.post(f"znode/{route}", error="Recreated", **{**body, "czxid": 1})
-            done = pinned.post(f"znode/{route}", **body)
-            check(not done["atomic"] and "maxFeatureLevel" in done["warnings"][0], done)
 
 
 def sessions(options):
@@ -209,13 +205,12 @@ def absence(options):
     """W-101"""
     def guarded(path):
         return [{"op": "absent", "path": path}, {"op": "create", "path": "/n", "mode": "sequential"}]
-    with Fixture(options, count=1) as up, Fixture(options, "maxFeatureLevel=1", count=1) as pinned:
+    with Fixture(options, count=1) as up:
         done = up.post("txn", operations=guarded("/a/b"))
-        check(done["results"][0]["op"] == "absent" and "absent" in done["warnings"][0], done)
+        same((done["results"][0]["op"], done["warnings"]), ("absent", []), "the answer")
         failed = up.post("txn", error="NodeExists", operations=[{"op": "create", "path": "/a"}, *guarded("/a")])
         same((failed["failed_operation"], up.client().exists("/a").error), (1, -101), "the failure")
         up.post("txn", error="BadArguments", operations=[{"op": "absent", "path": "/a", "version": 0}])
-        check("maxFeatureLevel" in pinned.post("txn", error="Refused", operations=guarded("/a"))["message"], "why")
 
 
 def mirror_history_and_traffic(options):

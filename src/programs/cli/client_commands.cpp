@@ -146,9 +146,8 @@ void add_editing_commands(CLI::App& app, int& exit_code) {
     command->flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs, so that everybody may do everything");
     command->allow_large_requests();
   }
-  cp.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters, which needs feature level 6");
-  mv.flag("--no-counters", &Arguments::no_counters,
-          "Leave the feature level as it is, and do not raise sequence counters");
+  cp.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters");
+  mv.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters");
   cp.flag("-r,-R,--recursive", &Arguments::recursive, "Copy everything below it too");
   cp.flag("--overwrite", &Arguments::overwrite, "Replace the data and ACLs of existing znodes");
 }
@@ -255,9 +254,8 @@ void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
   load.flag("--overwrite", &Arguments::overwrite, "Replace the data and ACLs of existing znodes");
   load.flag("--no-acl", &Arguments::no_acl, "Ignore the ACLs in the dump");
   load.flag("--raw-acl", &Arguments::raw_acl, "Also load digest entries that hold no hash");
-  load.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters, which needs feature level 6");
-  load.flag("--keep-stats", &Arguments::keep_stats,
-            "Keep versions, times and the order of creation, which needs feature level 9")
+  load.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters");
+  load.flag("--keep-stats", &Arguments::keep_stats, "Keep versions, times and the order of creation")
       ->excludes("--overwrite", "--no-counters");
 
   ZnodeCommand id(app, exit_code, "id", znodes::run_id, "Print a number that is unique in the cluster");

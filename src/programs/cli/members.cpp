@@ -16,10 +16,10 @@
 
 #include "programs/cli/commands.hpp"
 #include "programs/cli/connect/flags.hpp"
-#include "programs/cli/connect/level_watch.hpp"
 #include "programs/cli/connect/outage.hpp"
 #include "programs/cli/connect/reconfig.hpp"
 #include "programs/cli/connect/terminal.hpp"
+#include "programs/cli/connect/upgrade_refusal.hpp"
 #include "programs/cli/consistency.hpp"
 #include "programs/cli/status/leader.hpp"
 #include "programs/cli/status/member_status.hpp"
@@ -95,9 +95,6 @@ std::string explain(std::int32_t error) {
         ": a cluster needs 2 to {} participants (1 is allowed with standaloneEnabled=false), each with a unique id and "
         "unique ports",
         raft::voters_max);
-    text +=
-        "; an id of 0 or above 254 needs feature level 2 (zk_feature_level in mntr), so upgrade every member first; "
-        "maxFeatureLevel must allow 2 for such an id, and 5 for equal loopback addresses";
   } else if (error == no_quorum) {
     text += ": a majority of the new members must be running, and a joining server must catch up; see the leader's log";
   } else if (error == unimplemented) {
@@ -247,17 +244,15 @@ int change(const Target& target, const zk::Reconfig& asked) {
     return complain(wanted.error().message);
   }
   const ProgressLine progress("members");
-  const LevelWatch level(*session);
   const zk::Result<zk::Data> members = await_reconfig(*session, *wanted);
-  level.report_raise("members");
   if (members) {
     return show_members(members->bytes);
   }
-  // A reconfig that needs a higher feature level gets the same error code as any invalid reconfig.
-  const std::string obstacles = members.error().code == zk::Code::bad_arguments
-                                    ? formats::level_obstacles(formats::groups_level, read_level_limits(*session))
-                                    : "";
-  return complain(explain(members.error()) + (obstacles.empty() ? "" : "; at present, " + obstacles));
+  // A cluster whose upgrade is not complete refuses with the same error code as a standalone server.
+  const bool is_cluster = present && present->bytes.contains("\nserver.");
+  const std::string refusal =
+      is_cluster && members.error().code == zk::Code::unimplemented ? ask_upgrade_refusal(*session) : "";
+  return complain(refusal.empty() ? explain(members.error()) : refusal);
 }
 
 // Whether a member other than `joining` has no client port in its server line. Clients that follow /zookeeper/config,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/wire/zookeeper/client/changes.hpp"
 #include "zookeeper/wire/zookeeper/client/pages.hpp"
@@ -177,10 +178,7 @@ ServerLink::Extensions extensions(const Answer& answer) {
     return answer.code == zk::Code::throttled ? unknown : absent;
   }
   const Fields offered = wire::decode_reply(wire::Opcode::get_children, answer.body).value_or(Fields{});
-  if (lists_opcode(offered, wire::Opcode::get_znode)) {
-    return present;
-  }
-  return lists_opcode(offered, wire::Opcode::get_children_page) ? without_guards : without_pages;
+  return lists_opcode(offered, wire::Opcode::get_znode) ? present : absent;
 }
 
 zk::Result<ServerFacts> server_facts(const Answer& answer) {
@@ -189,23 +187,23 @@ zk::Result<ServerFacts> server_facts(const Answer& answer) {
     return ServerFacts{};
   }
   return decoded<ServerFacts>(answer, [](const Fields& offered) {
-    ServerFacts facts{.has_counters = lists_opcode(offered, wire::Opcode::raise_counter),
-                      .has_guards = lists_opcode(offered, wire::Opcode::get_znode),
-                      .has_imports = lists_opcode(offered, wire::Opcode::import_znode),
-                      .has_guarded_acls = lists_opcode(offered, wire::Opcode::guarded_set_acl)};
+    ServerFacts facts{.is_quorate = lists_opcode(offered, wire::Opcode::get_znode)};
+    std::uint32_t level = 0;
+    std::string obstacles;
     for (const std::string_view name : offered.names) {
       if (name.starts_with(wire::feature_level_fact)) {
-        facts.feature_level = parse_number<std::uint32_t>(name.substr(wire::feature_level_fact.size()));
+        level = parse_number<std::uint32_t>(name.substr(wire::feature_level_fact.size())).value_or(0);
       } else if (name.starts_with(wire::level_limit_fact) && name.contains(' ')) {
-        const std::string_view limit = name.substr(wire::level_limit_fact.size());
-        const std::size_t space = limit.find(' ');
-        facts.level_limits.push_back({.level = parse_number<std::uint32_t>(limit.substr(0, space)).value_or(0),
-                                      .reason = std::string(limit.substr(space + 1))});
+        append_item(obstacles, name.substr(name.find(' ') + 1), ", and ");
       } else if (name == wire::wide_counters_fact) {
         facts.has_wide_counters = true;
       } else if (name.starts_with(wire::request_bytes_fact)) {
         facts.request_bytes_max = parse_number<std::size_t>(name.substr(wire::request_bytes_fact.size()));
       }
+    }
+    if (facts.is_quorate && level < formats::base_feature_level) {
+      facts.upgrade_refusal = formats::level_refusal(
+          obstacles.empty() ? "the servers raise it only once they run this release" : obstacles);
     }
     return facts;
   });

@@ -156,7 +156,7 @@ Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>
   Request request{.opcode = Opcode::multi};
   Request::Extras& extras = request.more();
   wire::MultiEncoder encoder;
-  request.is_extension = request.needs_guards = !guards.empty();
+  request.is_extension = !guards.empty();
   for (const Guard& guard : guards) {
     encoder.add(Opcode::check_stat, wire::encode_check_stat(locate(request, guard.path), guard.czxid, guard.mzxid,
                                                             guard.aversion, guard.cversion));
@@ -179,7 +179,7 @@ Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>
       request.is_extension = true;
     } else if (!absent.empty() && absent.at(extras.paths.size() - guards.size())) {
       encoder.add(Opcode::check_not_exists, wire::encode_delete(locate(request, operation.path), zk::any_version));
-      request.is_extension = request.needs_guards = true;
+      request.is_extension = true;
     } else {
       encoder.add(operation.kind == zk::Op::Kind::remove ? Opcode::remove : Opcode::check,
                   wire::encode_delete(locate(request, operation.path), operation.version));
@@ -260,7 +260,7 @@ Operation<void> Operations::raise_counter(std::string_view path, std::int64_t co
 
 Operation<WholeZnode> Operations::whole_znode(std::string_view path) const {
   Request request = on_path(Opcode::get_znode, path, wire::encode_path);
-  request.is_extension = request.needs_guards = true;
+  request.is_extension = true;
   return {std::move(request), answers::whole_znode};
 }
 

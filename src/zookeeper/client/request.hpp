@@ -52,7 +52,6 @@ struct Request {
   // The session itself made the request. It is exempt from statistics, limits and the circuit breaker.
   bool is_internal = false;
   bool is_extension = false;  // A Quorate-only request. The session first checks that the server supports it (H-407).
-  bool needs_guards = false;  // An extension that only servers with getZnode have (U-202, U-203).
   bool is_unpaged = false;    // A getChildrenPage that is sent as getChildren2, because the server cannot page.
   std::shared_ptr<const bool> is_live{};                // If it points to false, `done` is not called.
   std::move_only_function<void(const Answer&)> done{};  // Empty once it was called.

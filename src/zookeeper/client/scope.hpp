@@ -26,7 +26,6 @@
 #include <string_view>
 #include <vector>
 
-#include "replicated_log/formats/level_limit.hpp"
 #include "zookeeper/client/child_cursor.hpp"
 #include "zookeeper/client/session.hpp"
 
@@ -47,17 +46,13 @@ struct Synced {
   MonoTime sent_at{};
 };
 
-// The capabilities and limits that a server reports (U-201). ZooKeeper reports none, and Quorate releases before 0.3.0
-// omit the numeric fields.
+// The capabilities and limits that a server reports (U-201). ZooKeeper reports none.
 struct ServerFacts {
-  bool has_counters = false;      // The server supports raiseCounter.
-  bool has_guards = false;        // The server supports getZnode, and Guards in a multi.
-  bool has_imports = false;       // The server supports importZnode.
-  bool has_guarded_acls = false;  // The server supports guardedSetACL.
-  std::optional<std::uint32_t> feature_level{};
+  bool is_quorate = false;                         // The server has Quorate's own operations.
   std::optional<std::size_t> request_bytes_max{};  // The server's jute.maxbuffer.
   bool has_wide_counters = false;                  // Sequence counters go on beyond 31 bits (S-250).
-  std::vector<formats::LevelLimit> level_limits{};
+  // Why the cluster may refuse Quorate's own writes until its upgrade is complete, or else empty (U-204).
+  std::string upgrade_refusal{};
 };
 
 // A znode's data, ACL and kind, read atomically (U-202). Without the admin permission, the hash in a digest id is
@@ -118,18 +113,16 @@ class Scope {
   // The caller must pass the page to `cursor.accept()`.
   void children_page(const ChildCursor& cursor, zk::Callback<ReceivedPage> done);
   void server_facts(zk::Callback<ServerFacts> done);
-  // These two fail with unimplemented unless ServerFacts::has_guards is set. Guards need feature level 4. They precede
-  // the operations in the multi, so they also count in its results and in Error::failed_operation. Without guards,
-  // guarded_multi() is an ordinary multi. A check whose index is set in `absent` fails with node_exists if its znode
-  // exists. It needs what a guard needs, and a server of 0.7.0.
+  // The next four fail with unimplemented on ZooKeeper, and the writes among them may do so while there is a
+  // ServerFacts::upgrade_refusal. Guards precede the operations in the multi, so they also count in its results and in
+  // Error::failed_operation. Without guards, guarded_multi() is an ordinary multi. A check whose index is set in
+  // `absent` fails with node_exists if its znode exists.
   void whole_znode(std::string_view path, zk::Callback<WholeZnode> done);
   void guarded_multi(const std::vector<Guard>& guards, const std::vector<zk::Op>& operations,
                      zk::Callback<std::vector<zk::OpResult>> done, const std::vector<bool>& absent = {});
-  // Sets the ACL of the znode with this path, czxid and aversion. Another czxid is no_node (U-206). Requires
-  // ServerFacts::has_guarded_acls, and fails with unimplemented if the cluster cannot reach feature level 13.
+  // Sets the ACL of the znode with this path, czxid and aversion. Another czxid is no_node (U-206).
   void guarded_set_acl(const Guard& znode, const zk::Acl& acl, zk::Callback<zk::Stat> done);
   // A multi whose creates take their version, ctime and mtime from `stats`, which has one element per create (U-205).
-  // Requires ServerFacts::has_imports.
   void import_multi(const std::vector<zk::Op>& operations, const std::vector<zk::Stat>& stats,
                     zk::Callback<std::vector<zk::OpResult>> done);
   // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.

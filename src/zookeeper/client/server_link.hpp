@@ -28,7 +28,7 @@ class ServerLink {
   };
 
   // Which Quorate-only requests the current server supports.
-  enum class Extensions : std::uint8_t { unknown, asked, present, without_guards, without_pages, absent };
+  enum class Extensions : std::uint8_t { unknown, asked, present, absent };
 
   ServerLink(const zk::Options& options, Prng& prng);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "zookeeper/client/answers.hpp"
-#include "zookeeper/client/extensions.hpp"
 #include "zookeeper/wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
@@ -137,7 +136,8 @@ bool SessionCore::can_send() const {
          link_.output().size() < unsent_bytes_max && link_.extensions() != ServerLink::Extensions::asked;
 }
 
-// Checks that the server supports the next, Quorate-only request. It would disconnect on an unknown opcode.
+// Checks that the server supports the next, Quorate-only request. It would disconnect on an unknown opcode
+// (H-407). A page of children is instead asked for as a whole list.
 bool SessionCore::clear_extension() {
   if (link_.extensions() == ServerLink::Extensions::unknown) {
     link_.set_extensions(ServerLink::Extensions::asked);
@@ -150,12 +150,16 @@ bool SessionCore::clear_extension() {
         {.opcode = wire::Opcode::get_children, .body = wire::encode_read(wire::extensions_path, false), .done = done});
     return false;
   }
-  const std::string_view lack = adapt_extension(calls_.next_waiting(), link_.extensions());
-  if (!lack.empty()) {
-    Request request = calls_.pop_waiting();
-    fail(request, zk::Code::unimplemented, last_change_.server + std::string(lack));
+  const bool is_offered = link_.extensions() == ServerLink::Extensions::present;
+  if (Request& next = calls_.next_waiting(); next.opcode == wire::Opcode::get_children_page) {
+    next.is_unpaged = !is_offered;
+    return true;
   }
-  return lack.empty();
+  if (!is_offered) {
+    Request request = calls_.pop_waiting();
+    fail(request, zk::Code::unimplemented, last_change_.server + " is not a Quorate server");
+  }
+  return is_offered;
 }
 
 void SessionCore::send_waiting() {

@@ -204,7 +204,7 @@ TEST(Recorder, a_query_by_token_tells_of_the_deletes_that_it_cannot_show) {  // 
   EXPECT_TRUE(ask({token}, 1).has_all_unseen);
   EXPECT_EQ(ask({token}, 1).unseen.size(), 6U);
   EXPECT_EQ(ask({token}, 1, 4).unseen.size(), 4U);
-  EXPECT_EQ(recorder.find(all_from(1)).changes.at(0).session_token, 0U) << "an older client could not read it";
+  EXPECT_EQ(recorder.find(all_from(1)).changes.at(0).session_token, 0U) << "the query has not asked for it";
 }
 
 TEST(Recorder, a_replay_of_the_log_records_nothing_twice) {

@@ -8,8 +8,8 @@
 
 namespace quorate::history {
 
-// What a caller knows of the session behind a change (H-416). The id needs the admin permission, and the token needs a
-// server of 0.5.0 or later. An unknown part is 0.
+// What a caller knows of the session behind a change (H-416). The id needs the admin permission.
+// An unknown part is 0.
 struct Session {
   std::int64_t id = 0;
   std::uint64_t token = 0;

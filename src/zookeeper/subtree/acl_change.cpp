@@ -8,7 +8,10 @@ void AclChange::start(zk::Callback<zk::Stat> done) {
   done_ = std::move(done);
   // The sync keeps a lagging server from hiding znodes, which would keep their old ACL.
   context_.prepare(then([this] {
-    if (options_.is_recursive) {
+    if (const zk::Result<void> upgraded = options_.czxid < 0 ? zk::Result<void>() : context_.check_upgraded();
+        !upgraded) {
+      finish(std::unexpected(upgraded.error()));
+    } else if (options_.is_recursive) {
       list_paths();
     } else {
       paths_.push_back(options_.root);

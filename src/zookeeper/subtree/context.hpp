@@ -34,6 +34,7 @@ enum class Cause : std::uint8_t {
   differs,             // A znode exists with other data or another ACL.
   conflict,            // An undo would overwrite a later change.
   missing_parent,
+  upgrade_pending,  // The operation has to wait until the cluster's upgrade is complete.
 };
 
 template <class T>
@@ -57,8 +58,7 @@ class Context {
   template <class T>
   using TakeAt = std::function<zk::Result<void>(std::size_t, zk::Result<T>)>;
 
-  // If `may_raise_level` is false, the operation uses only features that the cluster's current feature level allows.
-  Context(client::Session& session, Host& host, bool may_raise_level = true);
+  Context(client::Session& session, Host& host);
 
   [[nodiscard]] client::Scope& scope() { return scope_; }
   [[nodiscard]] Host& host() { return host_; }
@@ -121,31 +121,17 @@ class Context {
   [[nodiscard]] std::size_t proven_request_bytes() const { return proven_request_bytes_; }
   void set_proven_request_bytes(std::size_t bytes) { proven_request_bytes_ = bytes; }
 
-  // These enable two server features: raising sequence counters, and guards, which check a znode's stat inside a multi.
-  // If needed and possible, they raise the cluster's feature level and warn the host (U-204). `purpose` completes the
-  // warning's phrase "in order to ...".
-  void enable_counters(zk::Callback<void> done);
-  void enable_guards(std::string_view purpose, zk::Callback<void> done);
-  // Raises the cluster's feature level until importZnode is available. That level includes the two features above.
-  // Fails with unimplemented if the level cannot be raised.
-  void require_imports(zk::Callback<void> done);
-  // Runs the operations in a multi that is certain to fail at its end, and reports any earlier failure. Call it before
-  // the level is raised for them, so that a refused command raises nothing.
-  void rehearse(std::vector<zk::Op> operations, zk::Callback<void> done);
-  [[nodiscard]] bool has_counters() const;
-  [[nodiscard]] bool has_guards() const;
-  // Says why the cluster lacks `level`, and names the servers in the way. See formats::needs_level_text().
-  [[nodiscard]] std::string needs_text(std::uint32_t level, std::string_view otherwise = {}) const {
-    return formats::needs_level_text(level, facts_.level_limits, otherwise);
-  }
+  // Whether the server can raise sequence counters, and whether it has guards, which check a znode's stat inside a
+  // multi. ZooKeeper has neither.
+  [[nodiscard]] bool has_counters() const { return facts_.is_quorate; }
+  [[nodiscard]] bool has_guards() const { return facts_.is_quorate; }
+  // Fails with unimplemented if the cluster's upgrade is not complete (U-204). An operation that uses Quorate's own
+  // writes calls this after prepare() and before its first write, so that it is not refused halfway.
+  [[nodiscard]] zk::Result<void> check_upgraded();
 
-  // Prepares a write that checks a czxid: it calls prepare(), rehearses `operations` and enables guards. If the cluster
-  // cannot have guards, it calls note_separate_check() and succeeds.
-  void prepare_guards(std::vector<zk::Op> operations, zk::Callback<void> done,
-                      std::string_view purpose = "check the czxid as a part of the write");
-  // Sets an ACL, and checks the czxid in the same write unless it is -1. Another czxid is no_node. This may raise the
-  // feature level. If that is not possible, the czxid is not checked, so the caller must have compared it before.
-  void set_acl(client::Guard znode, zk::Acl acl, zk::Callback<zk::Stat> done);
+  // Sets an ACL, and checks the czxid in the same write unless it is -1. Another czxid is no_node. ZooKeeper cannot
+  // check the czxid, so the caller must have compared it before.
+  void set_acl(const client::Guard& znode, const zk::Acl& acl, zk::Callback<zk::Stat> done);
   // Warns once that a czxid is compared before the write and not with it. `remedy` follows "An atomic check ".
   void note_separate_check(std::string_view remedy);
   [[nodiscard]] bool are_checks_atomic() const { return are_checks_atomic_; }
@@ -160,12 +146,10 @@ class Context {
   [[nodiscard]] bool is_worth_repeating(const zk::Error& error, std::uint32_t attempt) const;
   [[nodiscard]] static zk::Duration pause_before(std::uint32_t attempt) { return zk::Duration(20 << attempt); }
   void read_znode_in_parts(const std::string& path, bool with_acl, zk::Callback<client::WholeZnode> done);
-  void raise_level(std::string_view purpose, zk::Callback<void> done);
 
   client::Scope scope_;
   Host& host_;
   std::size_t chroot_bytes_;
-  bool may_raise_level_;
   bool knows_kinds_ = true;
   bool are_checks_atomic_ = true;
   client::ServerFacts facts_;

@@ -5,7 +5,7 @@ namespace quorate::subtree {
 void warn_of_unknown_kinds(Context& context) {
   if (!context.knows_kinds()) {
     context.host().warn(
-        "containers and TTL znodes become persistent, because only Quorate 0.3.0 and later show which znodes they are");
+        "containers and TTL znodes become persistent, because only Quorate shows which znodes they are");
   }
 }
 

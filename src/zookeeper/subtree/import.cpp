@@ -31,7 +31,7 @@ void Import::prepare(zk::Callback<void> done) {
         finish(zk::error(zk::Code::bad_arguments,
                          "the sequence counter of " + std::string(znode.path) + " is " + std::to_string(znode.counter) +
                              ", and this cluster's end at 2147483647, so nothing was written. Set "
-                             "wideSequenceCounters=true on all of its servers, which must run Quorate 0.5.0 or later. "
+                             "wideSequenceCounters=true on all of its servers, which must run Quorate. "
                              "If its numbers may be used again, pass --no-counters"));
         return;
       }
@@ -132,19 +132,28 @@ void Import::try_acls() {
                    znode.path);
     }
   }
-  trials_->run(then([this] { ask_for_counters(); }));
+  trials_->run(then([this] { check_server(); }));
 }
 
-void Import::ask_for_counters() {
-  if (keeps_stats_) {
-    context_.require_imports(then([this] { try_counters(); }));
+void Import::check_server() {
+  if (keeps_stats_ && !context_.facts().is_quorate) {
+    finish(zk::error(zk::Code::unimplemented, "only Quorate can keep versions, so nothing was written"));
     return;
   }
-  if (is_dry_run_ || std::ranges::none_of(destination_.plan().writes, &PlannedZnode::raises_counter)) {
+  const std::vector<PlannedZnode>& writes = destination_.plan().writes;
+  const bool raises_counters = std::ranges::any_of(writes, &PlannedZnode::raises_counter);
+  const bool guards_acls = !overwrites_ && std::ranges::any_of(writes, [](const PlannedZnode& znode) {
+    return znode.present != nullptr && znode.sets_acl;
+  });
+  if (const zk::Result<void> upgraded =
+          keeps_stats_ || raises_counters || guards_acls ? context_.check_upgraded() : zk::Result<void>();
+      !upgraded) {
+    finish(upgraded);
+  } else if (raises_counters && !is_dry_run_) {
+    try_counters();
+  } else {
     choose_grant();
-    return;
   }
-  context_.enable_counters(then([this] { try_counters(); }));
 }
 
 // Raising a sequence counter needs the admin permission, so this tests that permission on each affected znode. If it is
@@ -208,7 +217,6 @@ void Import::choose_grant() {
     return;
   }
   PackOptions options = writer_->options();
-  options.with_counters = is_dry_run_ || context_.has_counters();
   if (is_dry_run_ || !has_grants(pack_steps(destination_.plan(), options))) {
     pack(std::move(options), [this] { finish({}); });
     return;
@@ -233,14 +241,9 @@ void Import::write(zk::Callback<void> done) {
 
 void Import::warn_of_losses() {
   if (low_counters_ > 0) {
-    context_.host().warn(
-        "sequence counters that could not be restored: " + std::to_string(low_counters_) + ". " + first_low_counter_ +
-        ". Raising a counter " +
-        (context_.has_counters()
-             ? "needs the admin permission"
-             : context_.needs_text(formats::counters_level,
-                                   "needs the admin permission, and a cluster whose members are all up and run Quorate "
-                                   "0.2.0 or later, without a maxFeatureLevel below 6")));
+    context_.host().warn("sequence counters that could not be restored: " + std::to_string(low_counters_) + ". " +
+                         first_low_counter_ + ". Raising a counter " +
+                         (context_.has_counters() ? "needs the admin permission" : "needs a Quorate server"));
   }
   if (lost_ttls_ > 0) {
     context_.host().warn("TTL znodes that became persistent, because extendedTypesEnabled is off on the servers: " +

@@ -13,9 +13,7 @@ namespace quorate::subtree {
 struct ImportOptions {
   DestinationOptions destination{};
   bool with_counters = true;
-  // Only plan the writes. The plan assumes that the cluster's feature level can be raised, but the level is not
-  // changed.
-  bool is_dry_run = false;
+  bool is_dry_run = false;  // Only plan the writes.
   // Preserve versions, times, the order of czxids and all counters, or else write nothing (U-306). This requires
   // Existing::only_root and with_counters, and cannot be combined with is_dry_run.
   bool keeps_stats = false;
@@ -59,7 +57,7 @@ class Import : Machine<void> {
   void begin_trials();
   void try_ttls();
   void try_acls();
-  void ask_for_counters();
+  void check_server();
   void try_counters();
   void drop_counter(PlannedZnode& znode);
   void choose_grant();

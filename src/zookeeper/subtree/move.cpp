@@ -13,22 +13,18 @@ void Move::start(zk::Callback<void> done) {
   read_source();
 }
 
-// Reads the source and runs all checks. enable_guards() may raise the cluster's feature level, which cannot be undone,
-// so it comes after every check that could refuse the move.
+// Reads the source and runs all checks.
 void Move::read_source() {
   source_.emplace(context_, options_, /*is_move=*/true);
   source_->read(then([this] {
+    if (zk::Result<void> upgraded = context_.check_upgraded(); !upgraded) {
+      finish(std::move(upgraded));
+      return;
+    }
     state_.znodes = source_->znodes().size();
     check_may_delete(context_, source_->znodes(), then([this] {
                        import_.emplace(context_, source_->take_copies(), options_.import);
-                       import_->prepare(then([this] {
-                         if (options_.import.is_dry_run) {
-                           choose_way();
-                         } else {
-                           context_.enable_guards("check that the move loses no concurrent write",
-                                                  then([this] { choose_way(); }));
-                         }
-                       }));
+                       import_->prepare(then([this] { choose_way(); }));
                      }));
   }));
 }
@@ -49,9 +45,7 @@ void Move::choose_way() {
     if (!context_.has_guards()) {
       context_.host().warn(
           "a new ACL, or a znode that is created again, is lost if that happens just before the znode is deleted. "
-          "Checking that in a transaction " +
-          context_.needs_text(formats::counters_level, "needs Quorate 0.3.0 and feature level 4") +
-          ". Stop the clients that write here");
+          "Only Quorate can check that in a transaction. Stop the clients that write here");
     }
   }
   if (!is_atomic_) {
@@ -84,7 +78,7 @@ bool Move::fits_into_one_request() const {
   if (writer.steps().size() != 1 || state_.znodes > atomic_znodes_max) {
     return false;
   }
-  const bool is_guarded = options_.import.is_dry_run ? context_.facts().has_guards : context_.has_guards();
+  const bool is_guarded = context_.has_guards();
   // request_bytes_of() may have measured a single create outside a multi, so add the overhead of a multi.
   std::size_t bytes = request_bytes_of(writer.steps().front(), writer.options()) + empty_multi_bytes + 1;
   for (const Source::Znode& znode : source_->znodes()) {

@@ -102,9 +102,9 @@ TEST_F(Subtrees, a_copy_and_a_move_keep_kinds_and_counters) {  // U-401
   create_as("/a/lease", {.mode = zk::CreateMode::persistent_ttl, .ttl = zk::Duration(90'000), .null_data = true});
   Copy copy(context, {.from = "/a", .to = "/b"});
   ASSERT_TRUE(run(copy));
-  EXPECT_THAT(warnings, HasSubstr("can no longer be downgraded"));
   Move move(context, {.from = "/b", .to = "/c"});
   ASSERT_TRUE(run(move));
+  EXPECT_EQ(warnings, "");
   EXPECT_TRUE(move.is_atomic());
   EXPECT_TRUE(whole("/c/box").is_container);
   EXPECT_EQ(whole("/c/lease").ttl_ms, 90'000);
@@ -213,17 +213,22 @@ TEST_F(Subtrees, a_move_says_what_a_lost_reply_leaves) {  // U-402
   EXPECT_EQ(stages, (std::set{Stage::unconfirmed, Stage::copying, Stage::deleting}));
 }
 
-TEST_F(Subtrees, a_move_that_may_not_raise_the_level_warns) {  // U-204
-  fill("/a", 2);
-  Context modest(ann.session(), *this, /*may_raise_level=*/false);
-  Move move(modest, {.from = "/a", .to = "/b"});
-  ASSERT_TRUE(run(move));
-  EXPECT_THAT(warnings, HasSubstr("Stop the clients"));
-  EXPECT_EQ(
-      bed.await<client::ServerFacts>([&](auto done) { bob.scope().server_facts(std::move(done)); })->feature_level, 1U);
-  const auto guarded = bed.await<std::vector<zk::OpResult>>(
-      [&](auto done) { bob.scope().guarded_multi({{.path = "/b"}}, {zk::Op::set("/b", "")}, std::move(done)); });
-  EXPECT_EQ(code_of(guarded), zk::Code::unimplemented) << "U-203";
+TEST_F(Subtrees, an_upgrade_that_is_held_back_refuses_before_the_first_write) {  // U-204
+  Testbed pinned(/*seed=*/1, /*has_history=*/false, /*pinned_level=*/12);
+  pinned.create("/plain/child");
+  pinned.remove(pinned.create("/queue/item-", "", zk::CreateMode::persistent_sequential));
+  Context own(pinned.connect().session(), *this);
+  const auto run_pinned = [&pinned](auto&& operation) {
+    return pinned.await<void>([&](auto done) { operation.start(std::move(done)); });
+  };
+  for (const zk::Result<void>& refused :
+       {run_pinned(Move(own, {.from = "/plain", .to = "/b"})), run_pinned(Copy(own, {.from = "/queue", .to = "/b"}))}) {
+    ASSERT_EQ(code_of(refused), zk::Code::unimplemented);
+    EXPECT_THAT(refused.error().message, HasSubstr("server 1 has maxFeatureLevel=12"));
+  }
+  EXPECT_FALSE(pinned.exists("/b"));
+  EXPECT_TRUE(run_pinned(Copy(own, {.from = "/plain", .to = "/b"}))) << "it needs only ZooKeeper's writes";
+  EXPECT_EQ(warnings, "");
 }
 
 TEST_F(Subtrees, a_move_takes_its_quotas_along_unless_they_would_be_nested) {  // U-404

@@ -39,35 +39,17 @@ void Removal::check_root() {
                          } else if (!stat) {
                            context_.note_separate_check("needs the read permission");
                            remove_root();
-                         } else if (*stat && !has_begun_ && !context_.has_guards()) {
-                           enable_guard();
                          } else {
                            guard_and_remove_root();
                          }
                        });
 }
 
-// A delete that would be refused must not raise the feature level.
-void Removal::enable_guard() {
-  context_.rehearse({zk::Op::remove(options_.root, options_.version)}, [this](const zk::Result<void>& trial) {
-    if (!trial && trial.error().code != zk::Code::not_empty) {
-      finish(trial);
-      return;
-    }
-    context_.scope().count_descendants(
-        options_.root, then([this](std::int32_t count) {
-          if (const zk::Result<void> allowed = check_count(static_cast<std::size_t>(count)); !allowed) {
-            finish(allowed);
-          } else {
-            context_.prepare_guards({}, then([this] { guard_and_remove_root(); }));
-          }
-        }));
-  });
-}
-
 void Removal::guard_and_remove_root() {
   if (context_.has_guards()) {
     guards_ = {{.path = options_.root, .czxid = options_.czxid}};
+  } else {
+    context_.note_separate_check("needs a Quorate server");
   }
   remove_root();
 }

@@ -39,7 +39,6 @@ class Removal : Machine<void> {
 
  private:
   void check_root();
-  void enable_guard();
   void guard_and_remove_root();
   void remove_root();
   void remove(const std::string& path, std::int32_t version, zk::Callback<void> done);

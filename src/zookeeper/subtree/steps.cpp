@@ -330,20 +330,9 @@ std::vector<Step> pack_steps(const Plan& plan, const PackOptions& options) {
   return steps;
 }
 
-bool has_write(std::span<const Step> steps, Write::Kind kind) {
-  return std::ranges::any_of(steps, [kind](const Step& step) {
-    return std::ranges::find(step.writes, kind, &Write::kind) != step.writes.end();
-  });
-}
-
 bool has_grants(std::span<const Step> steps) {
   return std::ranges::any_of(
       steps, [](const Step& step) { return step.has_grant || std::ranges::any_of(step.writes, &Write::has_grant); });
-}
-
-bool changes_existing(std::span<const Step> steps) {
-  return std::ranges::any_of(steps,
-                             [](const Step& step) { return std::ranges::any_of(step.writes, changes_existing_znode); });
 }
 
 Transaction transaction_of(const Step& step, const PackOptions& options) {

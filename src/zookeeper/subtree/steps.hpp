@@ -64,10 +64,7 @@ struct PackOptions {
 // Splits the plan into requests. The caller must send them in order, and stop at the first failure.
 [[nodiscard]] std::vector<Step> pack_steps(const Plan& plan, const PackOptions& options);
 
-[[nodiscard]] bool has_write(std::span<const Step> steps, Write::Kind kind);
 [[nodiscard]] bool has_grants(std::span<const Step> steps);
-// Whether any step sets or deletes a znode that existed when the plan was made.
-[[nodiscard]] bool changes_existing(std::span<const Step> steps);
 
 // Returns the transaction to send for a step that has writes.
 [[nodiscard]] Transaction transaction_of(const Step& step, const PackOptions& options);

@@ -32,7 +32,9 @@ TEST(Steps, raise_a_counter_before_the_children_are_created) {  // H-505
   ASSERT_EQ(steps.size(), 1U);
   ASSERT_EQ(steps[0].writes.size(), 3U);
   EXPECT_EQ(steps[0].writes[1].counter, 49);
-  EXPECT_FALSE(has_write(pack_steps(plan, {.with_counters = false}), Write::Kind::raise_counter));
+  for (const Step& each : pack_steps(plan, {.with_counters = false})) {
+    EXPECT_EQ(std::ranges::count(each.writes, Write::Kind::raise_counter, &Write::kind), 0);
+  }
 }
 
 TEST(Steps, know_their_size_to_the_byte_and_keep_the_limit) {  // U-302

@@ -11,39 +11,28 @@ namespace quorate::subtree {
 // work.
 class Undo : Machine<void> {
  public:
-  // The predicted cost of applying a plan on a given server.
-  struct Forecast {
-    std::size_t requests = 0;
-    bool raises_level = false;  // The cluster's feature level would rise.
-    std::uint32_t level = 0;    // The feature level afterwards.
-  };
-  [[nodiscard]] static Forecast forecast(const Plan& plan, const client::ServerFacts& facts, std::size_t chroot_bytes,
-                                         bool is_forced);
+  // Returns how many requests the plan takes on a server with this request size limit.
+  [[nodiscard]] static std::size_t count_requests(const Plan& plan, std::size_t request_bytes_max,
+                                                  std::size_t chroot_bytes, bool is_forced);
 
   // With `is_forced`, the undo also overwrites changes that were made after the plan was computed.
   Undo(Context& context, const Plan& plan, bool is_forced) : Machine(context), plan_(plan), is_forced_(is_forced) {}
 
-  // Runs the undo. Fails with bad_version if it conflicts with a later change, or with any error of StepWriter.
+  // Runs the undo. Fails with bad_version if it conflicts with a later change, or with any error of
+  // Context::check_upgraded() or StepWriter.
   void start(zk::Callback<void> done);
 
   // Whether a part of the plan may have taken effect.
   [[nodiscard]] bool has_written() const {
     return (writer_ && !writer_->begun().empty()) || (second_writer_ && !second_writer_->begun().empty());
   }
-  [[nodiscard]] bool has_restored_counters() const {
-    return !second_writer_ && (!wants_counters_ || context_.has_counters());
-  }
+  [[nodiscard]] bool has_restored_counters() const { return !second_writer_; }
 
  private:
-  void rehearse();
-  void ask_for_help();
-  void write();
   void on_written(zk::Result<void> written);
 
   const Plan& plan_;
   const bool is_forced_;
-  bool wants_counters_ = false;
-  bool wants_guards_ = false;
   std::optional<StepWriter> writer_;
   Plan without_counters_;  // The plan for a second attempt, without the counters that the caller may not raise.
   std::optional<StepWriter> second_writer_;

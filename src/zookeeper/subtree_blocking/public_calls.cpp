@@ -72,7 +72,7 @@ Result<Created> create_with_parents(Client& client, std::string_view path, std::
 
 Result<std::size_t> remove_recursively(Client& client, std::string_view path, std::int32_t version) {
   SilentHost host;
-  subtree_blocking::Runner runner(client, host, /*may_raise_level=*/false);
+  subtree_blocking::Runner runner(client, host);
   if (const Result<void> checked = check_start(runner, path); !checked) {
     return std::unexpected(checked.error());
   }
@@ -88,7 +88,7 @@ Result<std::size_t> remove_recursively(Client& client, std::string_view path, st
 Result<PastSubtree> read_subtree_at(Client& client, std::string_view path, const Moment& moment,
                                     const PastOptions& options) {
   SilentHost host;
-  subtree_blocking::Runner runner(client, host, /*may_raise_level=*/false);
+  subtree_blocking::Runner runner(client, host);
   if (const Result<void> checked = check_start(runner, path); !checked) {
     return std::unexpected(checked.error());
   }

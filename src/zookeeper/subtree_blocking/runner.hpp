@@ -15,8 +15,8 @@ namespace quorate::subtree_blocking {
 // finish.
 class Runner {
  public:
-  // `host` must outlive this object. Unless `may_raise_level` is set, the cluster's feature level is never raised.
-  Runner(zk::Client& client, subtree::Host& host, bool may_raise_level);
+  // `host` must outlive this object.
+  Runner(zk::Client& client, subtree::Host& host);
   ~Runner();
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;

@@ -50,7 +50,7 @@ export function Members({ cluster, onChange }: { cluster: Cluster; onChange: () 
     cluster.leader !== null &&
     member.id !== cluster.leader &&
     member.voter &&
-    (member.status === "up" || member.status === "older_release");
+    member.status === "up";
   const columns: Column<Member>[] = [
     {
       title: "Member",
@@ -72,7 +72,7 @@ export function Members({ cluster, onChange }: { cluster: Cluster; onChange: () 
     {
       title: "Version",
       class: "double muted",
-      cell: ({ report, status }) => report?.version ?? (status === "older_release" ? "older release" : NONE),
+      cell: ({ report }) => report?.version ?? NONE,
     },
     {
       title: "Actions",

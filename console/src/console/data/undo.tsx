@@ -102,8 +102,6 @@ function PlanView({ plan, total }: { plan: Plan; total: number }): JSX.Element {
             ? `This takes ${counted(plan.requests, "request")} and is not atomic.`
             : "This is one transaction."}{" "}
           Zxids, times and versions are not restored.
-          {plan.raises_level &&
-            ` It raises the cluster to feature level ${plan.level}, so that it can no longer be downgraded to ${plan.level === 6 ? "0.1.0" : "0.5.0"}.`}
         </p>
       )}
     </>

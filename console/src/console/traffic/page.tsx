@@ -310,12 +310,6 @@ export function TrafficPage(): JSX.Element {
       </div>
       <ErrorNotice error={error} />
       <MissingMembers data={traffic} what="the requests served there are not counted" />
-      {traffic && traffic.requests_only.length > 0 && (
-        <p
-          class="notice warn"
-          role="status"
-        >{`These servers run a release that counts only requests: ${traffic.requests_only.join(", ")}.`}</p>
-      )}
       {traffic && (
         <div class={error ? "stack stale" : "stack"}>
           <Totals traffic={traffic} />

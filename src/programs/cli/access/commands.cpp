@@ -10,13 +10,12 @@
 
 #include "programs/cli/access/effect_text.hpp"
 #include "programs/cli/caps/targets.hpp"
-#include "programs/cli/connect/level_watch.hpp"
 #include "programs/cli/connect/outage.hpp"
 #include "programs/cli/connect/terminal.hpp"
+#include "programs/cli/connect/upgrade_refusal.hpp"
 #include "programs/cli/past/history_reader.hpp"
 #include "programs/cli/past/rule_history.hpp"
 #include "programs/cli/reports/api.hpp"
-#include "replicated_log/formats/feature_level.hpp"
 #include "support/auth/key_store.hpp"
 #include "support/base/json_writer.hpp"
 #include "support/base/text.hpp"
@@ -62,7 +61,7 @@ zk::Result<Json> ask(const zk::Client& session, const wire::AccessQuery& query) 
 zk::Result<void> prepare(zk::Client& session) {
   const auto offered = send(session, client::Operations::server_facts().request);
   if (offered ? !offered->contains("changeAccess") : offered.error().code == zk::Code::no_node) {
-    return zk::error(zk::Code::system_error, "this server is ZooKeeper, or a Quorate release without quorate access");
+    return zk::error(zk::Code::system_error, "this is not a Quorate server");
   }
   return offered ? session.sync("/") : std::unexpected(offered.error());
 }
@@ -73,7 +72,9 @@ zk::Error explained(zk::Error error, const zk::Client& session) {
         "this needs an operator or the super user, and others can only check their own identity; check your login and "
         "its password";
   } else if (error.code == zk::Code::unimplemented) {
-    error.message = "the first rule " + formats::needs_level_text(formats::access_level, read_level_limits(session));
+    if (std::string refusal = ask_upgrade_refusal(session); !refusal.empty()) {
+      error.message = std::move(refusal);
+    }
   } else if (error.code == zk::Code::no_node) {
     error.message = "there is no such rule; see quorate access list";
   } else if (error.code == zk::Code::quota_exceeded) {
@@ -160,29 +161,17 @@ std::string outcome_text(const zk::Client& session, const tree::AccessChange& ch
                      name_for_stdout(rule.target), change.removes ? "no longer " : "", text_at(*decision, "reason"));
 }
 
-// Release 0.5.0 reads this request as an ordinary check, and its errors would mislead. So a probe comes first, which
-// only 0.5.0 accepts.
-zk::Result<Json> ask_for_effect(const zk::Client& session, const tree::AccessChange& change) {
-  const tree::AccessChange malformed{.rule = {.identity = tree::anyone, .target = "/"}};
-  if (get_access(session, wire::encode_access_change(malformed))) {
-    return zk::error(zk::Code::system_error, "this server runs 0.5.0, which cannot tell who is connected");
-  }
-  return get_access(session, wire::encode_access_change(change));
-}
-
 // A change goes ahead even if its effect is unknown, because a revocation may be urgent.
 zk::Result<void> make_change(const zk::Client& session, const tree::AccessChange& change,
                              const AccessOptions& options) {
-  const zk::Result<Json> effect = ask_for_effect(session, change);
+  const zk::Result<Json> effect = get_access(session, wire::encode_access_change(change));
   if (options.is_dry_run && !effect) {
     return std::unexpected(effect.error());
   }
   std::string outcome = "Nothing was changed. Without --dry-run, this would have " + describe(change) + ".";
   if (!options.is_dry_run) {
-    const LevelWatch level(session);
     const auto done =
         send(session, {.opcode = wire::Opcode::change_access, .body = wire::encode_access_change(change)});
-    level.report_raise("access");
     if (!done) {
       return std::unexpected(done.error());
     }

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "programs/cli/connect/terminal.hpp"
-#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/display/visible.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/tree/access/access_table.hpp"
@@ -51,10 +50,7 @@ void list_clients(const Json& effect, const tree::AccessRule& rule, bool is_dry_
   if (member_of(effect, "sessions") != listed) {
     print_line(fmt::format("The list has only {} of the {} sessions.", listed, text_at(effect, "sessions")));
   }
-  if (rule.kind == revoked && !member_of(effect, "servers_not_asked").empty()) {
-    print_line(
-        "A member that still runs 0.5.0 deletes their ephemeral znodes at once, while they may still use a lock.");
-  } else if (rule.kind == revoked) {
+  if (rule.kind == revoked) {
     print_line(
         "Their ephemeral znodes stay for one session timeout. If a client has stopped, quorate sessions end frees them "
         "at once.");
@@ -86,17 +82,10 @@ void report_effect(const Json& effect, const tree::AccessChange& change, bool is
   }
   (void)flush_stdout();
   if (!unasked.empty()) {
-    report("access",
-           "warning: the clients of these servers are not known, because they do not answer or run an older release: " +
-               unasked);
+    report("access", "warning: the clients of these servers are not known, because they do not answer: " + unasked);
   }
   if (member_of(effect, "matches_login") == false) {
     warn_of_no_match(effect, change.rule);
-  }
-  if (is_dry_run && member_of(effect, "feature_level") < formats::access_level) {
-    report("access",
-           fmt::format("this would raise the feature level from {} to {}, which rules out a downgrade to 0.4.0",
-                       text_at(effect, "feature_level"), formats::access_level));
   }
 }
 

@@ -197,7 +197,7 @@ Result<void> AdminPort::with_each_login(const Attempt& attempt, bool may_be_anon
       return outcome;
     }
     note_refusal("the SASL login", ticket          ? "it does not have the right to do this"
-                                   : status == 404 ? "the server has no SASL logins, or runs an older release"
+                                   : status == 404 ? "the server has no SASL logins"
                                                    : ticket.error().message);
   }
   if (has_certificate_) {

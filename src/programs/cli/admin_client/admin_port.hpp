@@ -28,8 +28,6 @@ class AdminPort {
   // `server` is one of named_servers(). If that is a client port, the server is asked for its admin port. Errors:
   // invalid; refused; not_found if the server is running but not serving; and those of name resolution and TLS.
   static Result<AdminPort> find(const ClusterTarget& target, std::string_view server);
-  // Returns a client that sends no login. `url` has the syntax of --admin. Errors: invalid, and TLS errors.
-  static Result<AdminPort> without_login(const ClusterTarget& target, std::string_view url);
 
   // The port's address, in the syntax of --admin.
   [[nodiscard]] const std::string& name() const { return name_; }
@@ -48,6 +46,8 @@ class AdminPort {
   [[nodiscard]] const std::string& refusals() const { return refusals_; }
 
  private:
+  // Returns a client that sends no login. `url` has the syntax of --admin. Errors: invalid, and TLS errors.
+  static Result<AdminPort> without_login(const ClusterTarget& target, std::string_view url);
   // A function that sends the request with the given Authorization header, and stores the HTTP status in `status`.
   using Attempt = std::function<Result<void>(const std::string& authorization, unsigned& status)>;
 

@@ -75,7 +75,6 @@ zk::Result<std::string> ClusterTarget::choose_servers(const ConnectionOptions& g
     source_ = Source::up;
     options_.servers = access->servers;
     up_directory_ = directory;
-    up_admin_ports_ = access->admin_ports;
     return access->auth;
   }
   // If the command may be meant for a cluster in `directory`, fail rather than fall back to another cluster.

@@ -49,9 +49,8 @@ class ClusterTarget {
   // The value of --admin. If it is not empty, hosts() has no meaning.
   [[nodiscard]] const std::string& admin_ports() const { return admin_ports_; }
 
-  // Set only for Source::up: the cluster's data directory, and its servers' admin ports in the order of hosts().
+  // Set only for Source::up: the cluster's data directory.
   [[nodiscard]] const std::string& up_directory() const { return up_directory_; }
-  [[nodiscard]] const std::string& up_admin_ports() const { return up_admin_ports_; }
   // Whether the digest login is the stored super user of `quorate up`, rather than one that the user gave.
   [[nodiscard]] bool has_up_login() const { return has_up_login_; }
 
@@ -69,7 +68,6 @@ class ClusterTarget {
   Source source_ = Source::named;
   std::string admin_ports_;
   std::string up_directory_;
-  std::string up_admin_ports_;
   bool has_up_login_ = false;
 };
 

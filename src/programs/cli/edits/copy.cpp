@@ -140,7 +140,7 @@ zk::Result<void> run_mv(zk::Client& client, const Arguments& arguments) {
   }
   const ProgressLine progress("mv");
   LastWords last_words("mv", state_text(arguments, {}, /*has_ended=*/false));
-  znodes::OperationRunner runner(client, "mv", /*may_raise_level=*/!arguments.no_counters);
+  znodes::OperationRunner runner(client, "mv");
   runner.set_move_listener(
       [&](const subtree::MoveState& state) { last_words.set(state_text(arguments, state, /*has_ended=*/false)); });
   subtree::Move move(runner.context(), copy_options(arguments));

@@ -81,11 +81,14 @@ zk::Result<std::string> read_draft(const std::filesystem::path& draft, std::size
 zk::Result<zk::Stat> set_unless_recreated(zk::Client& client, const zk::Op& write, std::int64_t czxid) {
   znodes::OperationRunner runner(client, "edit");
   subtree::Context& context = runner.context();
-  if (const auto prepared = runner.run<void>([&](auto done) { context.prepare_guards({write}, std::move(done)); });
-      !prepared) {
+  if (const auto prepared = runner.run<void>([&](auto done) { context.prepare(std::move(done)); }); !prepared) {
     return std::unexpected(prepared.error());
   }
+  if (const zk::Result<void> upgraded = context.check_upgraded(); !upgraded) {
+    return std::unexpected(upgraded.error());
+  }
   if (!context.has_guards()) {
+    context.note_separate_check("needs a Quorate server");
     return client.set(write.path, write.data, write.version);
   }
   const auto results = runner.run<std::vector<zk::OpResult>>([&](auto done) {

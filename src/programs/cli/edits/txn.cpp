@@ -78,11 +78,8 @@ zk::Result<TxnResults> commit_lines(zk::Client& client, std::vector<TxnLine>& li
     }
     operations.push_back(lines[at].operation);
   }
-  if (ready && reads_data && !context.has_guards()) {
-    ready = runner.run<void>([&](auto done) { context.rehearse(operations, std::move(done)); });
-  }
   if (ready && reads_data) {
-    ready = runner.run<void>([&](auto done) { context.enable_guards("check data in a transaction", std::move(done)); });
+    ready = context.check_upgraded();
   }
   if (!ready) {
     return std::unexpected(ready.error());
@@ -90,9 +87,7 @@ zk::Result<TxnResults> commit_lines(zk::Client& client, std::vector<TxnLine>& li
   if (reads_data && !context.has_guards()) {
     report("txn",
            "warning: a check of data also passes if the znode is deleted and created again just now, and gets the same "
-           "version. Ruling that out " +
-               context.needs_text(formats::counters_level,
-                                  "needs Quorate 0.3.0, with all members up and no maxFeatureLevel below 6"));
+           "version. Only Quorate can rule that out");
     guards.clear();
   }
   return commit_guarded(runner, guards, guarded, operations);

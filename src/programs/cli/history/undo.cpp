@@ -17,7 +17,6 @@
 #include "programs/cli/history/undo_command.hpp"
 #include "programs/cli/past/history_reader.hpp"
 #include "programs/cli/znodes/operation_runner.hpp"
-#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/display/visible.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/history/entry_reader.hpp"
@@ -119,7 +118,7 @@ void print_remainder(std::string_view lead, const history::Remainder& remainder,
   }
 }
 
-void print_plan(const UndoSearch& search, const subtree::Undo::Forecast& forecast, const znodes::Arguments& arguments) {
+void print_plan(const UndoSearch& search, std::size_t requests, const znodes::Arguments& arguments) {
   const UndoPlan& plan = search.plan();
   const std::int64_t to = search.scope().to;
   print_some(shown_actions(plan), [](const UndoAction* action) { return action_text(*action); });
@@ -141,18 +140,12 @@ void print_plan(const UndoSearch& search, const subtree::Undo::Forecast& forecas
     print_line(is_blocked ? "no znode can be taken back" : fmt::format("nothing to undo since {}", hex_id(to)));
     return;
   }
-  print_line(
-      fmt::format("back to {}: {} to create, {} to change, {} to delete, {}", hex_id(to), counts.creates,
-                  counts.changes, counts.deletes,
-                  forecast.requests == 1
-                      ? "in one transaction"
-                      : fmt::format("in {} requests; this is not atomic, and can be run again", forecast.requests)));
+  print_line(fmt::format("back to {}: {} to create, {} to change, {} to delete, {}", hex_id(to), counts.creates,
+                         counts.changes, counts.deletes,
+                         requests == 1
+                             ? "in one transaction"
+                             : fmt::format("in {} requests; this is not atomic, and can be run again", requests)));
   print_line("zxids, times and versions are not restored: a znode that is created again starts at version 0");
-  if (forecast.raises_level && !arguments.yes) {
-    print_line(
-        fmt::format("applying it raises the cluster to feature level {}, so that it can no longer be downgraded to {}",
-                    forecast.level, forecast.level == formats::counters_level ? "0.1.0" : "0.5.0"));
-  }
 }
 
 void print_plan_json(const UndoSearch& search, std::size_t requests, const UndoResult& result,
@@ -348,9 +341,10 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
     return result;
   }
   const UndoPlan& plan = search.plan();
-  const auto forecast = subtree::Undo::forecast(plan, context.facts(), context.chroot_bytes(), arguments.force);
+  const std::size_t requests =
+      subtree::Undo::count_requests(plan, context.request_bytes_max(), context.chroot_bytes(), arguments.force);
   if (!arguments.json) {
-    print_plan(search, forecast, arguments);
+    print_plan(search, requests, arguments);
   }
   result = flush_stdout();
   const bool is_other_plan = arguments.plan && *arguments.plan != plan_id(plan);
@@ -367,7 +361,7 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
     }
   }
   if (arguments.json) {
-    print_plan_json(search, forecast.requests, done, arguments);
+    print_plan_json(search, requests, done, arguments);
   } else if ((done.is_applied || !done.take_back.empty()) && plan.counts().all() > 0) {
     print_result(done, search, arguments);
   } else if (result && !plan.obstacle.path.empty()) {

@@ -59,8 +59,7 @@ TLS or a login if you gave none. The console does not make this test, and `--ign
 docs/doctor.md lists the findings and the steps. In an emergency, follow docs/recovery.md.
 )"},
     {"correct-time", R"(
-Run it when `quorate doctor` reports `time_shift` and the clocks are right. A correction raises the feature level to 8,
-after which no server can go back to 0.2.0. See docs/time.md.
+Run it when `quorate doctor` reports `time_shift` and the clocks are right. See docs/time.md.
 )"},
     {"sessions", R"(
 It prints what the Sessions page of the console shows, under the same rules of access. See docs/console.md.

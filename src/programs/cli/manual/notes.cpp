@@ -102,24 +102,6 @@ go on, and exit with 1.
 All commands read children in pages, so no directory is too large to list or delete. ZooKeeper sends all children in one
 reply, which may have up to 2 GiB. On a slow link, raise `--connect-timeout` so that the command waits for that reply.
 )"},
-    {"The feature level", R"(
-Some commands need a feature level that the cluster may not have yet (see docs/upgrading.md). Raising a sequence counter
-needs level 6. Checking within a transaction that a znode has not been deleted and recreated needs level 4. The same
-check for a change of an ACL needs level 13.
-
-The first command that needs more than the cluster has raises it to level 6, or to 13 for an ACL, and says so:
-
-- `load` and `cp` raise it if a znode's sequence counter is higher than its number of children. `--no-counters` avoids
-  that.
-- `mv` raises it whenever it moves anything. `--no-counters` avoids that, and `mv` then warns of the same lost changes
-  as on ZooKeeper.
-- `edit` raises it when it saves a change. To avoid that, use `get` and `set -v`.
-- `txn` raises it when it checks data. To avoid that, check the version instead.
-- `undo` raises it when it raises a counter, or changes or deletes a znode. Its plan says so. To avoid that, pin the
-  level on the servers.
-
-Warning: Once the level has risen, you can no longer downgrade the servers to a release without that level.
-)"},
 });
 
 }  // namespace

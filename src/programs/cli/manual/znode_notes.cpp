@@ -53,7 +53,7 @@ Without `$VISUAL` and `$EDITOR`, the editor is `vi`. Nothing is saved if the zno
 deleted and created again, if valid JSON has become invalid, or if the editor fails. The command then keeps the file
 with your edits. If the data did not end in a line feed and the editor adds one, it is removed again.
 
-Saving can raise the feature level. With `--json` it prints `{path, changed, stat}`.
+With `--json` it prints `{path, changed, stat}`.
 )"},
     {"acl", R"(
 Without a new ACL, it prints one `scheme:id:permissions` on each line. The ACL `auth::cdrwa,world:anyone:r` lets the
@@ -72,15 +72,15 @@ The destination is the znode's new path, not its new parent. It must not exist, 
 other respects, this is `quorate dump` and `quorate load` in one step, and has their rules. Use those two to copy
 between clusters.
 
-The copy keeps containers, TTLs and sequence counters, although a TTL starts again. That can raise the feature level.
+The copy keeps containers, TTLs and sequence counters, although a TTL starts again.
 ZooKeeper does not show clients which znodes are containers or have a TTL, so there the copies are ordinary persistent
 znodes, and the command warns of that.
 
 With `--json` it prints `{path, created, updated, skipped_ephemerals}`.
 )"},
     {"mv", R"(
-The destination is the znode's new path, and must not exist. The command keeps what `quorate cp` keeps, and can raise
-the feature level. It refuses a subtree that contains an ephemeral znode, or a znode that you may not delete. With
+The destination is the znode's new path, and must not exist. The command keeps what `quorate cp` keeps. It refuses
+a subtree that contains an ephemeral znode, or a znode that you may not delete. With
 `--json` it prints `{path, moved, atomic}`.
 
 The move is one transaction if the subtree has at most 2,500 znodes and fits into one request. A larger subtree is
@@ -117,8 +117,7 @@ The operations are sent as one multi:
     create -s /db/switches/n- 'db1 to db2'
     END
 
-- `check [-v N] PATH [DATA]`: the znode must exist, with that version and that data. A check of data can raise the
-  feature level.
+- `check [-v N] PATH [DATA]`: the znode must exist, with that version and that data.
 - `create [-s] [-c] [-t MS] PATH [DATA [ACL]]`: as `quorate create`. It fails if the znode exists, so it also serves as
   a check for that.
 - `set [-v N] PATH DATA` and `rm [-v N] PATH`: as those commands.
@@ -153,7 +152,7 @@ leaves out `/zookeeper`, and the `/keeper` that `keeperExtensions` adds. These a
 )"},
     {"load", R"(
 The command skips ephemeral znodes. It creates containers and TTL znodes as such, but if the servers have TTLs turned
-off, it makes TTL znodes persistent and warns. It restores sequence counters, which can raise the feature level, or
+off, it makes TTL znodes persistent and warns. It restores sequence counters, or
 warns that it cannot.
 
 Before it writes anything, it checks all of its input, and has the server check the ACLs. It also writes nothing in
@@ -175,9 +174,6 @@ cannot, it writes nothing.
   may exist, if it has the same data and version as in the dump. It then keeps its own times. After a failure, delete
   what was loaded and load again.
 - Zxids and ACL versions are new. A time in the future becomes the present, and so does the `mtime` of a TTL znode.
-
-Warning: `--keep-stats` raises the cluster to feature level 9, which all members must support. You can then no longer
-downgrade to a release without that level.
 )"},
     {"shell", R"(
 It runs the commands of ZooKeeper's `zkCli.sh` in one session, with the same flags and results. It reads a terminal or a
@@ -231,7 +227,7 @@ the same names, data, ACLs and kinds of znode when the deletion of the original 
 If the transaction of `--action` is a delete or an ACL change, those that the session made just before it are undone
 too, back to the session's last pause or to `--to`.
 
-An undo can raise the feature level, and its plan then says so. See docs/undo.md.
+See docs/undo.md.
 )"},
 });
 

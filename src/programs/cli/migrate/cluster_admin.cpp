@@ -52,8 +52,7 @@ Result<Status> parse_status(std::string json) {
     status.error = text_in(answer, "error");
     if (!answer.contains("phase")) {
       const bool is_unknown = status.error.starts_with("Unknown command");
-      return failure(ErrorCode::refused,
-                     is_unknown ? "this is ZooKeeper's admin port, or an older Quorate's" : status.error);
+      return failure(ErrorCode::refused, is_unknown ? "this is ZooKeeper's admin port" : status.error);
     }
     status.json = std::move(json);
     status.phase = answer.at("phase");
@@ -143,11 +142,8 @@ Result<migrate::SealerOrder> ClusterAdmin::report(const migrate::SealerReport& r
       first_ = position;
       return std::move(*order);
     }
-    const bool is_older = !answer && answer.error().message.contains("of another version");
     reasons += fmt::format("; {}: {}", names_[position],
-                           answer     ? "it is not a Quorate that can migrate"
-                           : is_older ? "it runs an older release than this sealer, so upgrade Quorate's servers first"
-                                      : answer.error().message);
+                           answer ? "it is not a Quorate that can migrate" : answer.error().message);
   }
   return failure(ErrorCode::refused, "cannot reach Quorate's leader" + reasons);
 }

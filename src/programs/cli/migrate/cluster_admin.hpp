@@ -62,7 +62,7 @@ struct Status {
   std::string old_leader;
   migrate::Coordinator::Comparisons comparisons;
   std::vector<migrate::Check> checks;
-  std::vector<SourceServer> servers;  // Empty if the leader runs release 0.2.0.
+  std::vector<SourceServer> servers;
   std::string client_warning;
 };
 

@@ -35,19 +35,11 @@ zk::Result<Point> HistoryReader::place(const std::string& text) {
   if (!written || !written->is_time()) {
     return written;
   }
-  // Find out the cluster's current time by asking for the changes after a future time. Servers since 0.3.0 include
-  // their time in the reply. With older servers, any change in the reply shows that the cluster's time is ahead of
-  // ours.
+  // A page of the changes after a future time is cheap, and has the cluster's current time.
   const std::int64_t soon_ms = raw(net::wall_now()) + clock_difference_ms_max;
   const zk::Result<zk::ChangePage> future = page("/", {.recursive = true, .time_ms = soon_ms, .max_bytes = 1});
   if (!future) {
     return std::unexpected(future.error());
-  }
-  if (!future->time) {
-    const std::int64_t newest_ms = future->changes.empty() ? future->oldest_time_ms : future->changes.back().time_ms;
-    if (const std::int64_t ahead_ms = newest_ms - raw(net::wall_now()); ahead_ms > clock_difference_ms_max) {
-      return wrong_cluster_time(ahead_ms);
-    }
   }
   return read_point("history", text, future->time);
 }

@@ -109,6 +109,13 @@ zk::Result<void> check_jumps(std::string_view text, const Point& point, const zk
   return {};
 }
 
+std::unexpected<zk::Error> wrong_cluster_time(std::int64_t error_ms) {
+  return zk::error(zk::Code::bad_arguments,
+                   fmt::format("the cluster's time is {} {} this machine's clock, so an age or a time would select the "
+                               "wrong point; name a zxid, and run quorate doctor",
+                               distance_text(error_ms), error_ms > 0 ? "ahead of" : "behind"));
+}
+
 }  // namespace
 
 zk::Result<Point> parse_point(std::string_view text, std::int64_t now_ms) {
@@ -130,13 +137,6 @@ zk::Result<Point> parse_point(std::string_view text, std::int64_t now_ms) {
                    fmt::format("'{}' is not a point in the history: write a zxid (0x2f0), an age (30s, 10m, 2h, 1d), a "
                                "time (12:04:31, 2026-03-01T12:04:31Z) or now",
                                excerpt(text)));
-}
-
-std::unexpected<zk::Error> wrong_cluster_time(std::int64_t error_ms) {
-  return zk::error(zk::Code::bad_arguments,
-                   fmt::format("the cluster's time is {} {} this machine's clock, so an age or a time would select the "
-                               "wrong point; name a zxid, and run quorate doctor",
-                               distance_text(error_ms), error_ms > 0 ? "ahead of" : "behind"));
 }
 
 zk::Result<Point> place_point(std::string_view text, std::int64_t own_ms,

@@ -42,8 +42,6 @@ struct Point {
 
 // Clocks that differ by less than this are taken to agree.
 inline constexpr std::int64_t clock_difference_ms_max = 2000;
-// Returns the error that rejects ages and times because the cluster's time is off by `error_ms` (negative if behind).
-[[nodiscard]] std::unexpected<zk::Error> wrong_cluster_time(std::int64_t error_ms);
 
 // Parses a session id in hexadecimal, with or without 0x. Errors: bad_arguments, with `flag` in the message.
 [[nodiscard]] zk::Result<std::int64_t> parse_session(std::string_view flag, std::string_view text);

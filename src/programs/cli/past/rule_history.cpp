@@ -29,7 +29,7 @@ zk::Result<zk::ChangePage> read_rule_page(const zk::Client& session, const std::
   std::optional<zk::ChangePage> page = body ? wire::decode_change_page(*body) : std::nullopt;
   if (!page) {
     return zk::error(zk::Code::system_error,
-                     "this server keeps no history of rules: it has history.enabled=false, or runs 0.5.0");
+                     "this server keeps no history of rules, because it has history.enabled=false");
   }
   return *std::move(page);
 }

@@ -30,17 +30,6 @@ std::string text_of(const Json& value) {
   return value.is_string() ? value.get<std::string>() : (value.is_number() ? value.dump() : "");
 }
 
-// Finds the admin port of `server`. A 0.3.0 server without a quorum does not report that port, so this falls back to
-// the port that `quorate up` recorded. No login is sent there, because another process may be using the port by now.
-Result<backup::AdminPort> port_to_ask(const ClusterTarget& target, std::size_t position, std::string_view server) {
-  Result<backup::AdminPort> port = backup::AdminPort::find(target, server);
-  const std::vector<std::string_view> configured = split_nonempty(target.up_admin_ports(), ',');
-  if (!port && port.error().code == ErrorCode::not_found && position < configured.size()) {
-    return backup::AdminPort::without_login(target, configured[position]);
-  }
-  return port;
-}
-
 Result<ApiAnswer> ask_admin(std::string_view command, Result<backup::AdminPort> port, const ApiRequest& request) {
   Result<std::string> answer =
       port ? port->call_api(request.route, request.body, answer_bytes_max) : std::unexpected(port.error());
@@ -49,12 +38,8 @@ Result<ApiAnswer> ask_admin(std::string_view command, Result<backup::AdminPort> 
   }
   std::string text = std::move(*answer);
   Json parsed = parse_answer(text);
-  if (text_at(parsed, "error") == "NotFound") {
-    return failure(ErrorCode::refused, "it runs an older release, which lacks this");
-  }
   if (member_of(parsed, request.key).is_null() && text_at(parsed, "message").empty()) {
-    return failure(ErrorCode::refused,
-                   "it does not serve /api/v1/: ZooKeeper, an older release, or admin.enableConsole=false");
+    return failure(ErrorCode::refused, "it does not serve /api/v1/: it is ZooKeeper, or has admin.enableConsole=false");
   }
   if (!port->refusals().empty() && parsed.contains("message")) {
     parsed["message"] = fmt::format("{} ({})", text_at(parsed, "message"), port->refusals());
@@ -76,9 +61,8 @@ Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOption
   }
   std::string reasons = "no server answered:";
   std::string unknown;
-  std::size_t position = 0;
   for (const std::string& server : backup::named_servers(*target)) {
-    Result<ApiAnswer> answer = ask_admin(command, port_to_ask(*target, position++, server), request);
+    Result<ApiAnswer> answer = ask_admin(command, backup::AdminPort::find(*target, server), request);
     if (answer ? !answer->json.contains("message") : answer.error().code == ErrorCode::invalid) {
       return answer;
     }

@@ -30,8 +30,6 @@ void print_correction(const Json& answer) {
   } else {
     print_line(fmt::format("The times in the history were moved too, from {} on.", time_at(answer, "since_ms")));
   }
-  print_line(
-      fmt::format("The feature level is {}, so no server can go back to 0.2.0.", text_at(answer, "feature_level")));
 }
 
 }  // namespace

@@ -10,8 +10,8 @@
 namespace quorate::cli::reports {
 
 struct Examination {
-  Json answer;                     // The answer of GET doctor, or null if no server was reached.
-  formats::ServerReports reports;  // It is empty if the server runs an older release.
+  Json answer;  // The answer of GET doctor, or null if no server was reached.
+  formats::ServerReports reports;
   recovery::Invocation invocation;
 };
 

@@ -59,7 +59,7 @@ Result<Json> ClientSpreader::ask(std::size_t server, std::string_view command, c
   Json answer = parse_answer(text.value_or(""));
   std::string why = text ? text_at(answer, "error") : text.error().message;
   if (why.starts_with("Unknown command") || (text && !answer.is_object())) {
-    why = "it is not a server of Quorate 0.5.0 or later";
+    why = "it is not a Quorate server";
   }
   if (!why.empty()) {
     return failure(ErrorCode::refused, fmt::format("{}: {}", names_[server], why));

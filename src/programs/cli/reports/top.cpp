@@ -35,7 +35,7 @@ constexpr auto top_lists = std::to_array<TopList>({{"address", "addresses"},
                                                    {"path", "paths"},
                                                    {"session", "clients"}});
 
-// Formats an answer's totals as rates per second. A total that an older server does not report yields an empty string.
+// Formats an answer's totals as rates per second. A total that the answer lacks yields an empty string.
 class Rates {
  public:
   explicit Rates(const Json& answer) : seconds_(std::max(number_at(answer, "window_ms"), 1.0) / 1000) {}
@@ -146,10 +146,6 @@ void print_top(const ReportOptions& options, const Json& answer, bool is_frame) 
                       rates.cells(member_of(answer, "total"), "all clients")});
   // Terminal lines in use: three printed above, one reserved for the sum of hidden paths, and one for the cursor.
   std::size_t used = 5;
-  if (const std::string older = text_at(answer, "requests_only"); !older.empty()) {
-    screen.print("These servers run a release that counts only requests: " + older);
-    ++used;
-  }
   if (const std::string missing = text_at(answer, "unreachable"); !missing.empty() && lines > 0) {
     screen.print("These servers could not be asked: " + missing);
     ++used;

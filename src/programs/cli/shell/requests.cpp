@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "programs/cli/connect/level_watch.hpp"
 #include "programs/cli/connect/reconfig.hpp"
 #include "programs/cli/connect/terminal.hpp"
 #include "programs/cli/input/durations.hpp"
@@ -307,11 +306,9 @@ zk::Result<void> shell_reconfig(ShellSession& session, const Call& call) {
   if (!members) {
     return outcome_of(members);
   }
-  const LevelWatch level(session.client());
   const auto config = await_reconfig(
       session.client(),
       {.joining = call.value("add"), .leaving = call.value("remove"), .members = *members, .from_version = *version});
-  level.report_raise("shell");
   if (config) {
     print_line("Committed new configuration:\n" + config->bytes, Lines::keep);
     print_stat_if_asked(call, config->stat);

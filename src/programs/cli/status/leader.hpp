@@ -19,7 +19,7 @@ struct Leader {
 };
 
 // Returns text with the server's id and admin port. Sends the four-letter word `conf`, and falls back to `clid` if that
-// is refused. `clid` is always allowed, and since 0.4.0 reports both values in the same form as `conf`.
+// is refused. `clid` is always allowed, and reports both values in the same form as `conf`.
 [[nodiscard]] std::string ask_identity(const client::Destination& server, std::string* tls_failure = nullptr);
 
 // Returns the server's id, or nothing if the server does not answer or does not report it.

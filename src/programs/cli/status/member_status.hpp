@@ -31,7 +31,7 @@ struct ServerReport {
   std::string degradation_reason{};
   std::string repair_wait{};     // If the server's log is incomplete, what the repair is waiting for. Otherwise empty.
   std::string dropped_voters{};  // The voters that the cluster needs although other voters' files have dropped them.
-  std::string cluster_id{};      // The id of the server's cluster. Empty for ZooKeeper and Quorate 0.1.0.
+  std::string cluster_id{};      // The id of the server's cluster. Empty for ZooKeeper.
   std::string tls_failure{};     // The TLS error, if that is why the server counts as down.
 
   [[nodiscard]] bool is_degraded() const { return !degradation.empty() && degradation != "normal"; }

@@ -18,7 +18,6 @@ namespace {
 
 constexpr std::string_view servers_key = "servers=";
 constexpr std::string_view auth_key = "auth=";
-constexpr std::string_view admin_ports_key = "admin=";
 
 std::string path_in(const std::string& directory) {
   return directory + "/operator";
@@ -44,11 +43,7 @@ std::optional<Access> read_access(const std::string& directory) {
       !auth.starts_with(auth_key)) {
     return std::nullopt;
   }
-  std::string ports;
-  std::getline(file, ports);
-  return Access{.servers = servers.substr(servers_key.size()),
-                .auth = auth.substr(auth_key.size()),
-                .admin_ports = ports.starts_with(admin_ports_key) ? ports.substr(admin_ports_key.size()) : ""};
+  return Access{.servers = servers.substr(servers_key.size()), .auth = auth.substr(auth_key.size())};
 }
 
 Result<void> write_access(const std::string& directory, const Access& access) {
@@ -61,9 +56,7 @@ Result<void> write_access(const std::string& directory, const Access& access) {
     return std::unexpected(net::system_error(path.c_str(), errno));
   }
   std::ofstream file(path, std::ios::trunc);
-  file << servers_key << access.servers << '\n'
-       << auth_key << access.auth << '\n'
-       << admin_ports_key << access.admin_ports << '\n';
+  file << servers_key << access.servers << '\n' << auth_key << access.auth << '\n';
   file.close();
   return file ? Result<void>() : failure(ErrorCode::io, fmt::format("{} cannot be written", path));
 }

@@ -11,9 +11,8 @@
 namespace quorate::cli::up {
 
 struct Access {
-  std::string servers;           // The client addresses: host:port,...
-  std::string auth;              // The super user's digest login: super:password.
-  std::string admin_ports = {};  // host:port,... in the order of `servers`. Empty in a file of an older release.
+  std::string servers;  // The client addresses: host:port,...
+  std::string auth;     // The super user's digest login: super:password.
   bool operator==(const Access&) const = default;
 };
 

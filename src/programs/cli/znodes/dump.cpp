@@ -9,7 +9,6 @@
 #include "programs/cli/znodes/commands.hpp"
 #include "programs/cli/znodes/source_server.hpp"
 #include "programs/cli/znodes/tree_source.hpp"
-#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/excerpt.hpp"
 #include "zookeeper/dump/dump_format.hpp"
 
@@ -84,13 +83,13 @@ zk::Result<void> write_records(const TreeSource& source, const SourceServer& ser
   });
 }
 
-// Only an operator may list the rules, so they are assumed to exist if the feature level allows them.
+// Only an operator may list the rules, so they are assumed to exist on every Quorate server.
 bool may_have_other_state(const TreeSource& source, const SourceServer& server) {
   const auto has_children = [&source](const char* path) {
     return source.live()->exists(path).value_or(std::nullopt).value_or(zk::Stat{}).num_children > 0;
   };
-  return source.live() == nullptr || server.feature_level >= formats::corrections_level ||
-         has_children("/zookeeper/quota") || has_children("/zookeeper/config");
+  return source.live() == nullptr || server.is_quorate || has_children("/zookeeper/quota") ||
+         has_children("/zookeeper/config");
 }
 
 }  // namespace
@@ -110,8 +109,8 @@ zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) 
   }
   if (may_have_other_state(source, *server)) {
     report("dump",
-           "a dump holds only znodes. It leaves out sessions, quotas, caps, grants, operators, revocations, groups, "
-           "corrections of the time and the feature level");
+           "a dump holds only znodes. It leaves out sessions, quotas, caps, grants, operators, revocations, groups "
+           "and corrections of the time");
   }
   std::optional<ProgressLine> progress;
   if (!stdout_is_terminal()) {  // On a terminal, a progress line would overwrite the dump's unfinished last line.

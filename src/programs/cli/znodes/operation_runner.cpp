@@ -47,8 +47,8 @@ class OperationRunner::DeferredSignals {
   std::array<std::pair<int, struct sigaction>, 3> signals_{{{SIGINT, {}}, {SIGTERM, {}}, {SIGHUP, {}}}};
 };
 
-OperationRunner::OperationRunner(zk::Client& client, std::string_view command, bool may_raise_level)
-    : client_(client), command_(command), runner_(client, *this, may_raise_level) {}
+OperationRunner::OperationRunner(zk::Client& client, std::string_view command)
+    : client_(client), command_(command), runner_(client, *this) {}
 
 OperationRunner::~OperationRunner() = default;
 

@@ -17,8 +17,8 @@ using subtree::outcome_of;
 // operation's progress, prints its warnings, and extends its errors with advice such as which flag to use.
 class OperationRunner final : private subtree::Host {
  public:
-  // `command` must outlive this object. Unless `may_raise_level` is set, the cluster's feature level is never raised.
-  OperationRunner(zk::Client& client, std::string_view command, bool may_raise_level = true);
+  // `command` must outlive this object.
+  OperationRunner(zk::Client& client, std::string_view command);
   ~OperationRunner() override;
   OperationRunner(const OperationRunner&) = delete;
   OperationRunner& operator=(const OperationRunner&) = delete;

@@ -47,10 +47,9 @@ zk::Result<SourceServer> identify_source(zk::Client& client, const ClusterTarget
   }
   const std::optional<zk::Stat> keeper = client.exists("/keeper").value_or(std::nullopt);
   const bool has_discovery = keeper && keeper->czxid == 0;  // A czxid of 0 marks a built-in znode.
-  if (facts->has_counters || has_discovery) {
-    return SourceServer{.has_exact_counters = facts->has_counters,
-                        .serves_clickhouse = has_discovery,
-                        .feature_level = facts->feature_level.value_or(0)};
+  if (facts->is_quorate || has_discovery) {
+    return SourceServer{
+        .has_exact_counters = facts->is_quorate, .serves_clickhouse = has_discovery, .is_quorate = facts->is_quorate};
   }
   const std::string answer = version_report_of(target);
   return SourceServer{.has_exact_counters = answer.starts_with("Zookeeper version: "),

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <quorate/client.hpp>
 
 #include "programs/cli/connect/cluster_target.hpp"
@@ -11,8 +10,8 @@ namespace quorate::cli::znodes {
 struct SourceServer {
   // The server is known to be Quorate or ZooKeeper, whose sequence counters can be computed from a Stat.
   bool has_exact_counters = false;
-  bool serves_clickhouse = false;   // It is ClickHouse Keeper, or offers Keeper's extensions.
-  std::uint32_t feature_level = 0;  // 0 if the server tells none.
+  bool serves_clickhouse = false;  // It is ClickHouse Keeper, or offers Keeper's extensions.
+  bool is_quorate = false;
 };
 
 // Errors: those of the client.

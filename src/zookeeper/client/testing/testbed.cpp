@@ -317,9 +317,10 @@ struct Testbed::World {
     return config;
   }
 
-  World(std::uint64_t its_seed, bool has_history)
+  World(std::uint64_t its_seed, bool has_history, std::uint32_t pinned_level)
       : seed(its_seed),
-        server({.front = front_config(has_history), .switches = {.extended_types = true}}),
+        server(
+            {.front = front_config(has_history), .switches = {.extended_types = true}, .pinned_level = pinned_level}),
         recorder({}, server.replica.zxid_of(server.replica.applied()), server.wall, std::nullopt) {
     if (has_history) {
       server.replica.record_changes(recorder);
@@ -344,7 +345,8 @@ struct Testbed::World {
   TestClient* own = nullptr;
 };
 
-Testbed::Testbed(std::uint64_t seed, bool has_history) : world_(std::make_unique<World>(seed, has_history)) {
+Testbed::Testbed(std::uint64_t seed, bool has_history, std::uint32_t pinned_level)
+    : world_(std::make_unique<World>(seed, has_history, pinned_level)) {
   world_->own = &connect();
 }
 

@@ -76,7 +76,8 @@ class TestClient {
 class Testbed {
  public:
   // The server grants timeouts from 4 to 40 s, allows TTL znodes, and looks for empty containers every 60 s.
-  explicit Testbed(std::uint64_t seed = 1, bool has_history = false);
+  // With a `pinned_level` below 13, it stays at level 1, as it would beside a pinned member.
+  explicit Testbed(std::uint64_t seed = 1, bool has_history = false, std::uint32_t pinned_level = 0);
   ~Testbed();
 
   // A session timeout of 10 s, renew_session on, follow_config off.

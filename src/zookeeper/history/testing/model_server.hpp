@@ -128,7 +128,7 @@ class ModelServer {
   std::int64_t time_ms = 0;
   bool is_admin = true;  // Whether pages show the authors of changes.
   std::size_t page_changes = 5;
-  bool has_tokens = true;  // False for a server before 0.5.0.
+  bool has_tokens = true;  // Whether pages name sessions by tokens.
   std::string hidden;      // A subtree that an ACL hides or, with `is_excluded`, history.exclude.
   bool is_excluded = false;
   std::int64_t kept_from = 1;

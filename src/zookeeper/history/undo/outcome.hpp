@@ -40,7 +40,7 @@ struct Remainder {
 struct UndoOutcome {
   Remainder remainder{};
   // The scopes that reverse the undo, to be applied in this order. There are several only if the undo has used several
-  // sessions, or if an older server hides the sessions and other clients wrote between the undo's requests.
+  // sessions, or if the changes have no session and other clients wrote between the undo's requests.
   std::vector<UndoScope> take_back{};
 };
 

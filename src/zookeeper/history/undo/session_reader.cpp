@@ -9,7 +9,7 @@
 namespace quorate::history {
 namespace {
 
-// Splits the sessions' tokens into lists that fit a request. If an older server has given no token for one, the result
+// Splits the sessions' tokens into lists that fit a request. If one has no token, the result
 // is one empty list, which asks for the changes of all sessions.
 std::vector<std::vector<std::uint64_t>> token_lists(const SessionSpans& sessions) {
   std::vector<std::vector<std::uint64_t>> lists;

@@ -18,7 +18,7 @@ class SessionReader {
   struct Coverage {
     zk::Position gap_end{};  // The end of the last gap that was skipped.
     bool is_cut = false;     // The limit of changes was reached.
-    bool is_blind = false;   // Changes may be hidden, and an older release has not said whose they are.
+    bool is_blind = false;   // Changes may be hidden, and the journal does not say whose they are.
   };
 
   SessionReader(PageSource pages, std::size_t changes_max) : pages_(std::move(pages)), changes_max_(changes_max) {}

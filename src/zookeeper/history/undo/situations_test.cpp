@@ -393,7 +393,7 @@ TEST_F(UndoSituations, a_plan_reads_each_change_a_fixed_number_of_times) {
   EXPECT_LT(server.changes_read, 6U * 3000);
 }
 
-TEST_F(UndoSituations, an_older_server_that_hides_the_sessions_gives_an_entry_for_each_transaction) {
+TEST_F(UndoSituations, changes_without_a_session_give_an_entry_for_each_transaction) {
   server.has_tokens = false;
   requests(ann, "-/m/old/y -/m/old/x/deep -/m/old/x -/m/old");
   EXPECT_EQ(lines("/m").size(), 4U);

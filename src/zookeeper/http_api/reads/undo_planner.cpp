@@ -6,7 +6,6 @@
 #include <ranges>
 #include <utility>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/history/entry_reader.hpp"
 #include "zookeeper/http_api/reads/history_json.hpp"
@@ -140,19 +139,14 @@ void UndoPlanner::show_plan(bool is_late) {
     return;
   }
   const history::UndoPlan& plan = search_.plan();
-  const auto level = std::make_shared<std::atomic<std::uint32_t>>(formats::counters_level);
+  const auto level = std::make_shared<std::atomic<std::uint32_t>>(0);
   run_on_loop(gate_.host(), [level](MainLoop& loop) { *level = loop.replica().node().state().feature_level(); });
-  const subtree::Undo::Forecast forecast =
-      subtree::Undo::forecast(plan,
-                              {.has_guards = true,
-                               .has_guarded_acls = true,
-                               .feature_level = *level,
-                               .request_bytes_max = gate_.host().settings().request_bytes_max},
-                              /*chroot_bytes=*/0, /*is_forced=*/false);
+  const std::size_t requests = subtree::Undo::count_requests(plan, gate_.host().settings().request_bytes_max,
+                                                             /*chroot_bytes=*/0, /*is_forced=*/false);
   JsonWriter json;
   json.field("plan", hex_id(static_cast<std::int64_t>(plan.fingerprint())));
   write_undo_counts(json, plan);
-  json.field("requests", forecast.requests).field("raises_level", forecast.raises_level).field("level", forecast.level);
+  json.field("requests", requests).field("raises_level", false).field("level", level->load());
   write_left_out(json, search_);
   json.key("actions").begin_array();
   std::size_t rows = 0;

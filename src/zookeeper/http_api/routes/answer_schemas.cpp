@@ -144,7 +144,7 @@ AclPreview
   granted             read|write|create|delete|admin[]
 Written
   counters_restored   boolean        False if sequence counters could not be raised.
-  warnings            string[]       Sentences, for example that the feature level has risen.
+  warnings            string[]       Sentences, for example that a check was not atomic.
 AclChanged +Written
   zxid?               hex
   atomic              boolean        False if the czxid was compared before the write, and not as a part of it.
@@ -281,8 +281,8 @@ CutAction
 UndoPlan +UndoCounts
   plan                hex
   requests            integer        The undo is atomic if this is 1.
-  raises_level        boolean
-  level               integer        The feature level afterwards.
+  raises_level        boolean        Always false.
+  level               integer        The cluster's feature level.
   scope               string         The changes that it takes back, in words.
   ancestors           string[]       Containers and TTL znodes that the servers have deleted, and that it needs.
   actions             UndoAction[]   The first 100, as in the other lists.
@@ -389,10 +389,10 @@ Resources
   disks               Disk[]
   memory_free_bytes?  integer        What the process can still take. It is absent if the system does not tell.
   memory_size_bytes?  integer        The host's memory, or the container's limit.
-  resident_bytes?     integer        The process's resident memory. A member older than 0.7.0 lacks it.
+  resident_bytes?     integer        The process's resident memory.
   tree_bytes          integer        What counts against treeMemoryLimitInMb.
   tree_limit_bytes    integer        0 means no limit.
-  backup_age_ms?      integer?       Null if no backup came from this member. A member older than 0.7.0 lacks it.
+  backup_age_ms?      integer?       Null if no backup came from this member.
 Findings +Surveyed
   rows                ServerReport[]    One for each listed server.
   step                Step
@@ -526,7 +526,7 @@ Traffic +Surveyed
   identities          IdentityTraffic[]? Null if the login may not see them.
   requests_only       decimal[]      Members whose release counts only requests, and only 100 sessions for groups.
   caps                Cap[]?         Null if the login may not read /zookeeper/config.
-  held Hold[] Delayed in the last 10 s. A member lists at most 16 a cap and 50 in all, from 0.3.0 on.
+  held Hold[] Delayed in the last 10 s. A member lists at most 16 a cap and 50 in all.
 Contender
   path                string
   library             string

@@ -41,7 +41,7 @@ Param czxid_parameter() {
   return Param::id(
       "czxid", -1, INT64_MAX,
       "The czxid of the znode that you have read. The change is refused with Recreated if the znode was deleted and "
-      "created again. The check is a part of the write, and may raise the feature level. If it cannot be atomic, the "
+      "created again. The check is a part of the write. If it cannot be atomic, the "
       "answer has a warning.");
 }
 
@@ -281,7 +281,7 @@ ApiRoutes cluster_table() {
                  "Unavailable (there is no leader), and Timeout after four election timeouts."),
       post_route("time/correct", "Set the cluster's time to what the voters' clocks show", "TimeCorrected", {},
                  "The login must be allowed to write /zookeeper/config. Errors: Refused (the clocks disagree, or a "
-                 "member lacks feature level 8), Unavailable (there is no leader), and Timeout after 10 s."),
+                 "member holds back an upgrade), Unavailable (there is no leader), and Timeout after 10 s."),
       get_route("migration", "Describe the live migration", "Migration", {}, {}, Access::clients),
   };
 }

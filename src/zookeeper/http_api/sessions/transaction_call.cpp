@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "support/base/text.hpp"
 #include "zookeeper/http_api/routes/znode_json.hpp"
 #include "zookeeper/tree/common/path.hpp"
@@ -64,7 +63,6 @@ void TransactionCall::start(client::Session& session, const std::function<void()
   subtree::Host& listener = *this;
   context_ = std::make_shared<subtree::Context>(session, listener);
   wake_ = wake;
-  has_prepared_ = false;
   if (std::ranges::any_of(steps_, inherits_acl)) {
     inspect(&TransactionCall::send);
   } else {
@@ -107,39 +105,6 @@ void TransactionCall::inspect(Next next) {
   if (!is_posted) {
     give_up();
   }
-}
-
-// The rehearsal leaves out the checks of absence, which it cannot send yet. Unlike a czxid, absence is never checked
-// apart from the write, because that is all that the caller wants of it.
-void TransactionCall::enable_guards() {
-  std::vector<zk::Op> rehearsed;
-  std::vector<std::size_t> rehearsed_steps;
-  for (std::size_t at = 0; at < steps_.size(); ++at) {
-    if (!steps_[at].wants_absent()) {
-      rehearsed.push_back(steps_[at].operation);
-      rehearsed_steps.push_back(at);
-    }
-  }
-  const auto go_on = [this, rehearsed_steps](zk::Result<void> prepared) {
-    if (!prepared) {
-      std::optional<std::size_t>& failed = prepared.error().failed_operation;
-      failed = failed.transform([&](std::size_t at) { return rehearsed_steps.at(at); });
-      refuse(prepared.error());
-    } else if (context_->has_guards()) {
-      send();
-    } else if (checks_absence()) {
-      fail({409, "Refused", fmt::format("The operation absent {}.", context_->needs_text(formats::counters_level))});
-    } else {
-      inspect(&TransactionCall::send);
-    }
-  };
-  context_->prepare_guards(
-      std::move(rehearsed), go_on,
-      checks_absence() ? "check that a znode is absent" : "check the czxid as a part of the write");
-}
-
-bool TransactionCall::checks_absence() const {
-  return std::ranges::any_of(steps_, &Step::wants_absent);
 }
 
 std::vector<zk::Op> TransactionCall::operations() const {
@@ -197,10 +162,7 @@ void TransactionCall::on_results(Results results, const std::vector<std::size_t>
   const std::size_t failed = error.failed_operation.value_or(guarded.size());
   const bool is_guard = failed < guarded.size();
   const std::size_t step = is_guard ? guarded[failed] : failed - guarded.size();
-  if (error.code == zk::Code::unimplemented && (!guarded.empty() || checks_absence()) &&
-      !std::exchange(has_prepared_, true)) {
-    inspect(&TransactionCall::enable_guards);
-  } else if (is_guard && error.code == zk::Code::no_auth && !lists_results_) {
+  if (is_guard && error.code == zk::Code::no_auth && !lists_results_) {
     // The write of one znode also serves a caller who may not read it. A transaction is refused instead.
     context_->note_separate_check("needs the read permission");
     inspect(&TransactionCall::send);
@@ -258,12 +220,7 @@ void TransactionCall::refuse(const zk::Error& error) {
                       host().settings().request_bytes_max)});
     return;
   }
-  HttpRefusal answer = refusal_of(error, context_->cause());
-  if (context_->are_checks_atomic()) {  // Then a warning says that the feature level has risen.
-    for (const std::string& warning : warnings_) {
-      answer.message += " " + warning;
-    }
-  }
+  const HttpRefusal answer = refusal_of(error, context_->cause());
   JsonWriter json;
   if (lists_results_ && error.failed_operation) {
     json.field("failed_operation", error.failed_operation).key("results").begin_array();

@@ -36,7 +36,6 @@ class TransactionCall final : public GatewayCall, private subtree::Host {
 
   // Fills in inherited ACLs and compares the czxids, on a tree that has all acknowledged writes. Then it calls `next`.
   void inspect(Next next);
-  void enable_guards();
   void send();
   void send_alone(const zk::Op& operation);
   void on_results(Results results, const std::vector<std::size_t>& guarded);
@@ -45,14 +44,12 @@ class TransactionCall final : public GatewayCall, private subtree::Host {
   void refuse(const zk::Error& error);
   void warn(const std::string& message) override { warnings_.push_back(as_sentence(message)); }
   [[nodiscard]] std::vector<zk::Op> operations() const;
-  [[nodiscard]] bool checks_absence() const;
 
   const bool lists_results_;
   std::vector<Step> steps_;
   std::shared_ptr<subtree::Context> context_;  // It exists between start() and stop().
   std::function<void()> wake_;
   std::vector<std::string> warnings_;
-  bool has_prepared_ = false;
   bool is_sent_ = false;
 };
 

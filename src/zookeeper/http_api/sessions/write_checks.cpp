@@ -23,6 +23,9 @@ HttpRefusal refusal_of(const zk::Error& error, subtree::Cause cause) {
     case subtree::Cause::conflict:
       std::tie(status, code) = std::pair(409, "Conflict");
       break;
+    case subtree::Cause::upgrade_pending:
+      std::tie(status, code) = std::pair(409, "Refused");
+      break;
     case subtree::Cause::too_large:
       std::tie(status, code) = std::pair(413, "TooLarge");
       message += error.code == zk::Code::limit_reached ? " Use the quorate command for more." : "";

@@ -26,7 +26,7 @@ class CacheCursor {
 
   // Call when the watch is set again. `done` gets the paths whose data, ACL or children have changed since the saved
   // position. It gets nullopt, possibly synchronously, if there are more than `paths_max` or the changes are unknown.
-  // They are unknown on ZooKeeper, an older Quorate or another cluster, at a gap in the history, or if the server
+  // They are unknown on ZooKeeper or another cluster, at a gap in the history, or if the server
   // withholds a change.
   void resume(std::size_t paths_max, std::move_only_function<void(std::optional<Paths>)> done);
   // Call when the watch may start to miss events. Drops the callback of resume().

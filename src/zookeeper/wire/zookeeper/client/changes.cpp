@@ -319,7 +319,7 @@ std::string encode_change_page(const zk::ChangePage& page) {
   for (const zk::Change& change : page.changes) {
     write_change(writer, change);
   }
-  // The fingerprints come after all changes, so that clients of version 0.2.0 ignore them.
+  // The fingerprints come after all changes, where a client that does not know them ignores them.
   for (const zk::Change& change : page.changes) {
     if (change.author) {
       writer.write_int(static_cast<std::int32_t>(change.author->fingerprints.size()));
