@@ -106,11 +106,6 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
     ensure(poller_.add(signals_->number(), net::Interest::input_level, make_tag(TagKind::signals)).has_value(),
            "the signal descriptor can be added to a new poller");
   }
-  if (!peers_) {
-    replica_.node().levels().set_common_level(
-        formats::level_to_use(formats::within_pin(formats::known_feature_level(), config_.pinned_level), false,
-                              config_.sasl_scheme || config_.x509_scheme, config_.keeper_extensions));
-  }
 }
 
 Loop::~Loop() {

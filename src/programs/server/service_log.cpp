@@ -74,7 +74,7 @@ void ServiceLog::report_feature_level() {
   const std::uint32_t level = replica_.node().state().feature_level();
   const std::uint32_t before = std::exchange(feature_level_, level);
   if (level > before && before != 0) {
-    log_info(formats::raised_level_text(before, level));
+    log_info(fmt::format("the cluster's feature level is now {}", level));
   }
   if (level > before && formats::within_pin(level, config_.pinned_level) < level) {
     log_warning(fmt::format("the cluster is already at feature level {}, which maxFeatureLevel={} cannot lower", level,

@@ -25,17 +25,6 @@ bool is_logged_as_observer(const raft::Member& member) {
   return line && line->observer;
 }
 
-// The leader raises the levels that settings and files ask for only while all members are connected.
-std::string needs_connected_text(Node& node, const PeerLinks& links, std::uint32_t level) {
-  std::vector<formats::LevelLimit> limits = node.levels().limits();
-  for (const raft::Member& member : node.core().configuration().members) {
-    if (node.levels().level_of(member) >= level && !links.state_of(member.id).is_connected) {
-      limits.push_back({.reason = "server " + std::to_string(raw(member.id)) + " is not connected"});
-    }
-  }
-  return formats::needs_level_text(level, limits, formats::needs_level_text(level));
-}
-
 }  // namespace
 
 MembershipManager::MembershipManager(const MembershipSettings& settings, raft::Configuration initial, Node& node,
@@ -50,6 +39,7 @@ MembershipManager::MembershipManager(const MembershipSettings& settings, raft::C
   listings_.set_reloading(settings.reloads_lines);
   node_.changes().set_host_lookup(settings.lookup);
   node_.changes().set_initial_groups(settings.groups);
+  node_.levels().set_supported(settings.supported_level);
 }
 
 const raft::Configuration& MembershipManager::committed() const {
@@ -71,6 +61,7 @@ void MembershipManager::log_once(std::string text, bool is_warning) {
 
 void MembershipManager::set_listed(std::span<const formats::ServerLine> listed, QuorumGroups groups) {
   settings_.groups = std::move(groups);
+  node_.changes().set_initial_groups(settings_.groups);
   settings_.listed = listed;
   joiners_.set_listed(listed);
   listings_.set_own(listed, settings_.groups);
@@ -199,51 +190,21 @@ RestartCheck::Incumbent MembershipManager::incumbent_of(NodeId id) {
   return incumbent;
 }
 
-// ---- The feature level.
-
-// A cluster that was bootstrapped with extended server ids or groups requires their level even before its feature level
-// has been raised that far.
-std::uint32_t MembershipManager::required_level(const Node& node) {
-  const bool has_extended = formats::has_extended_ids(node.core().configuration());
-  return std::max({node.state().feature_level(), has_extended ? formats::extended_ids_level : 0,
-                   raft::has_groups(node.core().configuration()) ? formats::groups_level : 0});
-}
-
-void MembershipManager::update_feature_level() {
-  std::uint32_t common = formats::within_pin(settings_.supported_level, node_.levels().pin());
+void MembershipManager::report_connected_levels() {
+  std::map<NodeId, std::uint32_t> levels;
   for (const raft::Member& member : current().members) {
-    // A disconnected member counts as feature level 0. A member that has never run is checked when it connects.
-    if (member.id != settings_.self.id && !raft::is_awaited(member)) {
-      common = std::min(common, links_.state_of(member.id).feature_level);
+    if (const PeerLinks::State link = links_.state_of(member.id); link.feature_level > 0) {
+      levels[member.id] = link.feature_level;
     }
   }
-  // Allow no raise while a member is being replaced. That member is briefly missing from the configuration, and may run
-  // an older release.
-  if (joiners_.has_returning(current())) {
-    common = 0;
-  }
-  const auto has_extended_id = [](const formats::ServerLine& line) { return is_extended(node_id(line.id)); };
-  const bool may_get_extended_ids = settings_.reconfig_enabled || formats::has_extended_ids(current()) ||
-                                    std::ranges::any_of(settings_.listed, has_extended_id);
-  const bool needs_groups = raft::has_groups(current()) || (!settings_.groups.empty() && listings_.agree_on_groups());
-  const std::uint32_t for_groups = needs_groups && common >= formats::groups_level ? formats::groups_level : 0;
-  node_.levels().set_common_level(std::max(
-      for_groups,
-      formats::level_to_use(common, may_get_extended_ids, settings_.has_acl_schemes, settings_.has_keeper_extensions)));
-  node_.changes().set_initial_groups(has_member_without_groups() ? QuorumGroups() : settings_.groups);
-}
-
-// A new cluster takes its groups without waiting for absent members, unless it knows that one could not read them.
-bool MembershipManager::has_member_without_groups() const {
-  return !settings_.groups.empty() && std::ranges::any_of(current().members, [this](const raft::Member& member) {
-    return node_.levels().level_of(member).value_or(formats::groups_level) < formats::groups_level;
-  });
+  // A member that is being replaced is briefly missing from the configuration, and may run an older release.
+  node_.levels().set_connected(std::move(levels), !joiners_.has_returning(current()));
 }
 
 // ---- Membership changes.
 
 MembershipManager::Round MembershipManager::manage(MonoTime now) {
-  update_feature_level();
+  report_connected_levels();
   const raft::Core& core = node_.core();
   // Allow a reconfig to a single voter only if no member uses peer protocol version 1. Such a member would refuse the
   // request while the others accept it.
@@ -268,15 +229,6 @@ MembershipManager::Round MembershipManager::manage(MonoTime now) {
 
 Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::vector<raft::Member> target,
                                         const QuorumGroups& groups) {
-  // A current member might be unable to decode an extended server id. A retirement adds no id, so it is always safe.
-  if (kind != Change::Kind::retirement && required_level(node_) < formats::extended_ids_level &&
-      std::ranges::any_of(target, is_extended, &raft::Member::id)) {
-    return failure(ErrorCode::refused,
-                   "a server id of 0 or above 254 " + needs_connected_text(node_, links_, formats::extended_ids_level));
-  }
-  if (kind == Change::Kind::first_voters && has_member_without_groups()) {
-    return failure(ErrorCode::refused, "a quorum of groups " + node_.levels().needs_text(formats::groups_level));
-  }
   raft::Core& core = node_.mutable_core();
   Result<void> accepted = kind == Change::Kind::first_voters ? core.change_members_at_once(target, groups)
                                                              : core.change_members(target, false, groups);
@@ -334,10 +286,7 @@ bool MembershipManager::follow_groups(Round& round) {
   }
   const std::string words = "changing the quorums to " + formats::describe_groups(settings_.groups) +
                             ", as the configuration files of all reachable members say";
-  const Result<void> accepted =
-      required_level(node_) >= formats::groups_level
-          ? propose(round, Change::Kind::groups, current().members, settings_.groups)
-          : failure(ErrorCode::refused, "that " + needs_connected_text(node_, links_, formats::groups_level));
+  const Result<void> accepted = propose(round, Change::Kind::groups, current().members, settings_.groups);
   log_once(accepted ? words : words + "; postponed: " + accepted.error().message, false);
   return accepted.has_value();
 }

@@ -1,10 +1,10 @@
 #pragma once
 
-// The membership policy of one server. It decides which servers to dial and at which addresses, when the cluster's
-// feature level may rise, and when this server must discard its data directory. On the leader it also decides which
-// servers to admit, replace and retire. It reads the node and the state of the peer links, proposes changes to the
-// node, and returns what the links must do. It has no clock and does no I/O, so the server and the simulator run the
-// same code. "Listed" means named in a configuration file, and "logged" means named in the Raft configuration.
+// The membership policy of one server. It decides which servers to dial and at which addresses, and when this server
+// must discard its data directory. On the leader it also decides which servers to admit, replace and retire. It reads
+// the node and the state of the peer links, proposes changes to the node, and returns what the links must do. It has no
+// clock and does no I/O, so the server and the simulator run the same code. "Listed" means named in a configuration
+// file, and "logged" means named in the Raft configuration.
 //
 // These always hold:
 //  - A connected member is never replaced (F-702). A member is never retired while any reachable member, itself
@@ -14,7 +14,6 @@
 //
 //  - A server whose listed address differs from its logged one dials only listed addresses. It may belong to a
 //    restored copy of a cluster, whose logged addresses lead to the original (F-706).
-//  - A feature level is proposed only while every member that has ever run is connected and supports it.
 //
 // Nothing is remembered of a change in progress. Each round derives the next step from the current configuration, so a
 // new leader continues where the previous one stopped.
@@ -63,16 +62,14 @@ struct MembershipSettings {
   paxos::Seat self;
   std::span<const formats::ServerLine> listed;  // The server lines of zoo.cfg, ascending by id.
   std::int64_t election_ms = 1000;
-  std::uint32_t supported_level = formats::first_feature_level;  // The highest feature level of this binary.
+  std::uint32_t supported_level = formats::known_feature_level();  // The highest feature level of this binary.
   bool reconfig_enabled = false;
   bool reconfig_moves = true;        // reconfigMovesServers
   bool allows_single_voter = false;  // standaloneEnabled=false
   bool reloads_lines = false;        // reloadServerLines
-  bool has_acl_schemes = false;      // The sasl or x509 ACL scheme is enabled.
-  bool has_keeper_extensions = false;
-  bool is_copy = false;      // The data directory is a file copy.
-  HostLookup lookup = {};    // If empty, addresses are compared as text.
-  QuorumGroups groups = {};  // The groups and weights of zoo.cfg.
+  bool is_copy = false;              // The data directory is a file copy.
+  HostLookup lookup = {};            // If empty, addresses are compared as text.
+  QuorumGroups groups = {};          // The groups and weights of zoo.cfg.
 };
 
 class MembershipManager {
@@ -115,8 +112,6 @@ class MembershipManager {
   [[nodiscard]] static std::vector<NodeId> awaited_voters(const raft::Configuration& current,
                                                           std::span<const formats::ServerLine> listed, NodeId self,
                                                           bool reconfig_enabled);
-  // The feature level that a peer must support to be connected.
-  [[nodiscard]] static std::uint32_t required_level(const Node& node);
 
   // Replaces the server lines, which need not include this server's own. They must stay valid until the next
   // call or until this object is destroyed. The next follow_log() returns the updated peers.
@@ -126,7 +121,7 @@ class MembershipManager {
   [[nodiscard]] std::optional<PeerList> follow_log();
   // Call once a second. Returns the peers, whose addresses and removals also depend on time.
   [[nodiscard]] PeerList tick(MonoTime now);
-  // Call every round_ms. Tells the node which feature level it may propose. A leader then proposes the next
+  // Call every round_ms. Tells the node which levels the connected members support. A leader then proposes the next
   // membership change, if one is due.
   [[nodiscard]] Round manage(MonoTime now);
   // Returns the servers that a leader must ask once a second whether they want to join. They might never dial the
@@ -162,13 +157,12 @@ class MembershipManager {
   [[nodiscard]] PeerList update_peers();
   void remember_members(const raft::Configuration& configuration);
   void detect_relocation();
-  void update_feature_level();
+  void report_connected_levels();
   void alternate_addresses(MonoTime now);
   [[nodiscard]] paxos::Seats recalled() const;
   [[nodiscard]] std::map<NodeId, std::string> may_return() const;
   void add_listed_voters(Round& round);
   [[nodiscard]] bool follow_groups(Round& round);
-  [[nodiscard]] bool has_member_without_groups() const;
   [[nodiscard]] bool demote_dropped(Round& round);
   [[nodiscard]] bool follow_listings(Round& round, MonoTime now);
   [[nodiscard]] std::optional<Joiners::Step> follow_move() const;

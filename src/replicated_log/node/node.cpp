@@ -66,6 +66,9 @@ void Node::tick(MonoTime now, WallTime wall) {
   if (is_halted()) {
     return;
   }
+  if (is_ready_leader_ || is_serving_) {
+    levels_.advance(clock_.now());
+  }
   if (is_ready_leader_) {
     // Skip the clock check while this server is the only voter of a forming cluster, because the check needs the clocks
     // of a majority of the future voters.
@@ -73,7 +76,6 @@ void Node::tick(MonoTime now, WallTime wall) {
       clock_.check_as_leader(!application_.settings().holds_time);
     }
     application_.on_tick(interval_us, true);
-    levels_.tick_as_leader();
     changes_.tick_as_leader(now);
     contact_.report_lag([this] { return digest(); }, outbox_);
     return;
@@ -105,8 +107,8 @@ void Node::take_output(Output& into) {
   notice_leader();
   // Proposals may wait for a snapshot's disk, but not for the user's code, which may take any time.
   const bool awaits_snapshot = snapshots_.blocks_proposals() && !application_.is_snapshot_waiting();
-  // Proposals normally wait until the voters agree on the time. A forming cluster has too few voters for that, but may
-  // have to propose a higher feature level to admit a server. So it does not wait. It accepts no client writes.
+  // Proposals normally wait until the voters agree on the time. A forming cluster has too few voters for that. It
+  // accepts no client writes, and raises its feature level without waiting.
   forwarder_.propose(awaits_snapshot || (clock_.blocks_proposals() && !is_forming_));
   // A follower starts serving once it has applied what was committed when it found a leader.
   if (!is_serving_ && !is_barrier_pending_ && is_following() && clock_.now() >= barrier_not_before_) {
@@ -156,6 +158,7 @@ void Node::take_startup_barrier(Output& into) {
   if (std::erase(into.reads, startup_barrier) > 0) {
     is_serving_ = true;
     is_barrier_pending_ = false;
+    levels_.advance(clock_.now());
   } else if (std::erase(into.refused_reads, startup_barrier) > 0) {
     is_barrier_pending_ = false;
     barrier_not_before_ = after_us(clock_.now(), config_.raft.timing.heartbeat_us);
@@ -355,6 +358,7 @@ bool Node::apply_entry(const raft::Entry& entry) {
   if (!is_ready_leader_ && leader_ == core_.self() && entry.term == term_) {
     is_ready_leader_ = true;
     is_serving_ = !is_forming_;
+    levels_.advance(clock_.now());
     if (!is_forming_) {
       clock_.check_as_leader(/*may_skip=*/true);
     }

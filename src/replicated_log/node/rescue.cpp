@@ -37,6 +37,8 @@ NodeConfig rescuer_config() {
   config.raft.self = rescuer.id;
   config.raft.incarnation = raft::Incarnation{.high = rescuer.incarnation.high, .low = rescuer.incarnation.low};
   config.stream = {.server = rescuer.id, .incarnation = rescuer.incarnation.high, .start = 1};
+  // The stored state keeps its level and its zxid. The new cluster raises the level, because it knows the pins.
+  config.pinned_level = formats::first_feature_level;
   return config;
 }
 

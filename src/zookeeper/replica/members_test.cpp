@@ -575,46 +575,23 @@ ServerOptions with_loopback_clients(unsigned founders) {
   return options;
 }
 
-TEST(Members, a_reconfig_with_shared_loopback_addresses_raises_the_level_once_all_members_know_it) {
-  Cluster cluster(3, with_loopback_clients(3));
-  const unsigned leader = cluster.settle();
-  const unsigned asked = (leader % 3) + 1;
-  const unsigned leaves = (asked % 3) + 1;
-  const std::string request = reconfig_body(null_bytes, std::to_string(leaves));
-  const auto error_of = [&](Client& client) {
-    client.post(Opcode::reconfig, request);
+TEST(Members, a_reconfig_that_needs_a_higher_level_is_refused_until_the_pins_are_gone) {
+  ServerOptions options = with_loopback_clients(3);
+  options.feature_level = formats::first_feature_level;
+  options.pinned_level = formats::base_feature_level - 1;
+  Cluster cluster(3, options);
+  const auto remove_a_follower = [&cluster] {
+    Client client = super_client(cluster.server(cluster.settle()));
+    client.post(Opcode::reconfig, reconfig_body(null_bytes, std::to_string(cluster.follower())));
     return wait_for_reply(cluster, client).at(0).error;
   };
-  Client client = super_client(cluster.server(asked));
-  Client stranger = Client::with_session(cluster.server(asked));
-  EXPECT_EQ(error_of(client), -8) << "the leader's version is not known";
-  cluster.replica(asked).node().levels().set_member_level(NodeId{leader}, formats::local_addresses_level);
-  cluster.replica(asked).node().levels().set_member_level(NodeId{leaves}, formats::keeper_level);
-  EXPECT_EQ(error_of(client), -8) << "one member is old";
-  cluster.replica(asked).node().levels().set_member_level(NodeId{leaves}, formats::local_addresses_level);
-  EXPECT_NE(error_of(stranger), 0);
-  EXPECT_EQ(cluster.replica(asked).node().state().feature_level(), formats::first_feature_level);
-  // The refused requests are replayed by a server that would accept them today.
-  cluster.kill(leaves);
-  cluster.restart(leaves);
-  cluster.run_ms(2000);
-  cluster.expect_equal_states();
-  EXPECT_EQ(cluster.replica(leaves).core().configuration().members.size(), 3U);
-  EXPECT_EQ(error_of(client), 0);
-  EXPECT_EQ(node::parse_servers(published(client).servers).size(), 2U);
-  EXPECT_EQ(cluster.replica(leader).node().state().feature_level(), formats::local_addresses_level);
-}
-
-TEST(Members, a_member_that_was_never_heard_does_not_prevent_its_own_removal) {
-  Cluster cluster(3, with_loopback_clients(3));
-  const unsigned leader = cluster.settle();
-  const unsigned stays = (leader % 3) + 1;
-  const unsigned dead = (stays % 3) + 1;
-  cluster.kill(dead);
-  cluster.replica(leader).node().levels().set_member_level(NodeId{stays}, formats::local_addresses_level);
-  Client client = super_client(cluster.server(leader));
-  client.post(Opcode::reconfig, reconfig_body(null_bytes, std::to_string(dead)));
-  EXPECT_EQ(wait_for_reply(cluster, client).at(0).error, 0);
+  EXPECT_EQ(remove_a_follower(), -6);
+  for (unsigned id = 1; id <= 3; ++id) {
+    cluster.kill(id);
+    cluster.machine(id).options.pinned_level = 0;
+    cluster.restart(id);
+  }
+  EXPECT_EQ(remove_a_follower(), 0);
 }
 
 TEST(Members, what_a_lone_server_refused_stays_refused) {

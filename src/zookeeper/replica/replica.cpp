@@ -142,21 +142,21 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
     node_.disk().transfer_if_full(node_.clock().now());
     return false;
   }
-  if (!reconfig_->require_levels_for(submission)) {
+  std::vector<tree::Identity> with_schemes;
+  wire::Command command{.kind = submission.kind,
+                        .stream = {},
+                        .session = submission.session,
+                        .generation = submission.generation,
+                        .credentials = with_scheme_permits(submission, config_.acl_schemes, with_schemes),
+                        .xid = submission.xid,
+                        .opcode = submission.opcode,
+                        .request = submission.request};
+  const bool is_reconfig = submission.opcode == wire::Opcode::reconfig;
+  if (!node_.levels().admit(is_reconfig ? reconfig_->level_needed_by(command) : submission.level_needed)) {
     admission_->refuse(Refusal::unsupported);
     return false;
   }
-  std::vector<tree::Identity> with_schemes;
-  wire::Command command{
-      .kind = submission.kind,
-      .stream = {},
-      .session = submission.session,
-      .generation = submission.generation,
-      .credentials = with_scheme_permits(submission, config_.acl_schemes, node_.state().feature_level(), with_schemes),
-      .xid = submission.xid,
-      .opcode = submission.opcode,
-      .request = submission.request};
-  if (submission.opcode == wire::Opcode::reconfig) {
+  if (is_reconfig) {
     reconfig_->submit(command, std::move(origin));
   } else {
     queue_->enqueue(command, std::move(origin));
@@ -185,8 +185,7 @@ bool Replica::close_for_operator(SessionId session, tree::CredentialsView creden
   return true;
 }
 
-// The server takes each session away from its client by resuming it with a negated timeout. Release 0.5.0
-// applies that entry in the same way, so it needs no feature level.
+// The server takes each session away from its client by resuming it with a negated timeout.
 void Replica::revoke_sessions() {
   if (logins_->has_revoked() && node_.leader() != NodeId{} && takes_operators_write(0)) [[unlikely]] {
     for (const SessionId session : logins_->take_due(node_.clock().now())) {
@@ -212,36 +211,32 @@ bool Replica::propose_erasure(std::int64_t before_ms) {
   return propose_correction(wire::CommandKind::erase_history, request);
 }
 
-// Proposes an operator command that needs feature level 8. Returns false if there is no leader, because the command
-// would otherwise stay queued and take effect at an unexpected time.
+// Returns false if there is no leader, because the command would otherwise stay queued and take effect at an unexpected
+// time.
 bool Replica::propose_correction(wire::CommandKind kind, ByteView request) {
   if (node_.leader() == NodeId{} || !takes_operators_write(request.size()) ||
-      !node_.levels().require_level(formats::corrections_level)) {
+      !node_.levels().admit(wire::level_needed_by(kind))) {
     return false;
   }
   queue_->decide(kind, request);
   return true;
 }
 
-// The feature level is raised first, because an older member could not even skip the command (S-250). Either step can
-// be lost in a leader change, so it is repeated until it shows in the applied state.
+std::string Replica::level_obstacle_for(wire::CommandKind kind) const {
+  return node_.state().feature_level() < wire::level_needed_by(kind) ? node_.levels().obstacle() : "";
+}
+
+// The command can be lost in a leader change, so it is repeated until it shows in the applied state (S-250).
 void Replica::widen_counters() {
   constexpr std::int64_t repeat_ms = 1000;
-  const bool is_wide = tree().switches().has_wide_counters;
-  const bool has_level = node_.state().feature_level() >= formats::wide_counters_level;
-  const bool is_due = is_wide ? !has_level : config_.wants_wide_counters;
-  if (!is_due || !takes_operators_write(0) || migration().is_mirroring()) {
+  constexpr wire::CommandKind kind = wire::CommandKind::widen_counters;
+  if (!config_.wants_wide_counters || tree().switches().has_wide_counters || node_.clock().now() < next_widening_ ||
+      !takes_operators_write(0) || migration().is_mirroring()) {
     return;
   }
-  MonoTime& not_before = has_level ? next_widening_ : next_wide_level_;
-  if (node_.clock().now() < not_before) {
-    return;
-  }
-  not_before = after_ms(node_.clock().now(), repeat_ms);
-  if (has_level) {
-    queue_->decide(wire::CommandKind::widen_counters, {});
-  } else {
-    (void)node_.levels().require_level(formats::wide_counters_level);
+  next_widening_ = after_ms(node_.clock().now(), repeat_ms);
+  if (node_.levels().admit(wire::level_needed_by(kind))) {
+    queue_->decide(kind, {});
   }
 }
 
@@ -274,12 +269,12 @@ bool Replica::apply(std::size_t entries) {
   }
   // This writes to the mailboxes, which requires the tree's lock. It is done in apply() because the lock is held here.
   router_->publish_demand(node_.writes().first_unapplied(), node_.clock().now());
-  router_->publish_level_limits(node_.levels());
+  router_->publish_level_obstacle(node_.levels().obstacle());
   return has_more || (tree().has_leftovers() && !node_.has_diverged());
 }
 
 bool Replica::can_apply() {
-  return node_.can_apply() || completeness_->is_due(node_) || !router_->has_published(node_.levels()) ||
+  return node_.can_apply() || completeness_->is_due(node_) || router_->level_obstacle() != node_.levels().obstacle() ||
          (tree().has_leftovers() && !node_.has_diverged());
 }
 

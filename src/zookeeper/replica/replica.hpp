@@ -78,10 +78,12 @@ class Replica final : private node::Application {
   [[nodiscard]] SessionRenewals& renewals() { return *renewals_; }
 
   // ---- Operator commands. Their outcome is not reported, and they may be lost when the leader changes. They return
-  // false if this server accepts no writes now, or if some member is not known to support the required feature level.
+  // false if this server accepts no writes now, or if a member keeps the feature level too low.
   // Closes a session on behalf of the operator with these credentials. The close has no effect if the client resumes
   // the session before the entry is applied. Also returns false if the session does not exist.
   [[nodiscard]] bool close_for_operator(SessionId session, tree::CredentialsView credentials);
+  // Names the members that keep the feature level too low for a command of this kind. Empty if there are none.
+  [[nodiscard]] std::string level_obstacle_for(wire::CommandKind kind) const;
   // Sets the cluster time to `time`. `since` is the log time of the first entry whose time was wrong, or 0 if
   // unknown.
   [[nodiscard]] bool correct_time(WallTime time, WallTime since);
@@ -161,8 +163,7 @@ class Replica final : private node::Application {
   std::unique_ptr<ReconfigDriver> reconfig_;
   std::unique_ptr<MigrationProposer> migration_steps_;
   std::int64_t removal_work_ = 0;  // An upper bound on the znodes that deletes have visited in this apply().
-  MonoTime next_wide_level_{};     // The two steps of widen_counters() are not repeated before these times.
-  MonoTime next_widening_{};
+  MonoTime next_widening_{};       // widen_counters() is not repeated before this time.
 };
 
 }  // namespace quorate::replica

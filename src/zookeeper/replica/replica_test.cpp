@@ -665,7 +665,8 @@ TEST(Sessions, a_taken_id_is_tried_again_with_the_next_entry) {  // Design chapt
                                  .snapshot = {.term = Term{1}, .index = Index{10}},
                                  .configuration = {.members = {raft::Member{.id = Server::id}}, .outgoing = {}},
                                  .entries = {}},
-                         .tree = std::move(tree)});
+                         .tree = std::move(tree),
+                         .header = {.feature_level = options.feature_level}});
   Client client = Client::with_session(server);
   EXPECT_EQ(client.session.session, (std::int64_t{1} << 56) + 13);
   EXPECT_EQ(server.replica.tree().sessions().size(), 2U);

@@ -45,19 +45,6 @@ bool ReplicatedMachine::is_removed() const {
          (is_removed_by_peer_ && node_.core().leader() == NodeId{});
 }
 
-bool ReplicatedMachine::awaits_feature_level() const {
-  return host_.has_files() && node_.state().feature_level() < formats::attachments_level;
-}
-
-void ReplicatedMachine::on_tick(std::int64_t /*interval_us*/, bool /*is_ready_leader*/) {
-  if (const MonoTime now = node_.clock().now(); awaits_feature_level() && is_serving() && now >= next_raise_) {
-    const raft::Timing& timing = node_.core().config().timing;
-    const bool is_queued =
-        node_.writes().unapplied() < CallQueue::calls_max && node_.levels().require_level(formats::attachments_level);
-    next_raise_ = after_us(now, is_queued ? timing.election_us : timing.heartbeat_us);
-  }
-}
-
 void ReplicatedMachine::report(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out) {
   if (stalls_.take_report(node_.clock().now()) && is_voter() && node_.disk().disk_space() == node::DiskSpace::enough) {
     std::string bytes;
@@ -379,14 +366,12 @@ void ReplicatedMachine::complete_header(formats::SnapshotHeader& header) const {
   header.extensions = header_extensions;
   if (host_.has_files()) {
     header.version = formats::snapshot_version_with_attachments;
-    // A rescue writes a snapshot without waiting for the feature level to rise.
-    header.feature_level = std::max(header.feature_level, formats::attachments_level);
   }
 }
 
 // While a task is out, the state machine may be ahead of the snapshot's header. During a load, it is behind.
 bool ReplicatedMachine::may_snapshot() const {
-  return task_name_ == nullptr && !is_loading() && !saver_.is_busy() && !awaits_feature_level();
+  return task_name_ == nullptr && !is_loading() && !saver_.is_busy();
 }
 
 // After a failure the snapshot is abandoned, because the state is not intact.

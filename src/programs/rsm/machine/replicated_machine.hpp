@@ -71,8 +71,6 @@ class ReplicatedMachine final : private node::Application {
   // Returns true if this member's log shows its removal, or if it has no leader and a peer has reported its removal.
   [[nodiscard]] bool is_removed() const;
   void note_removal_by_peer() { is_removed_by_peer_ = true; }
-  // Returns true if snapshots would have attachments, but not all members are known to support them yet.
-  [[nodiscard]] bool awaits_feature_level() const;
   [[nodiscard]] bool is_serving() const;
   // Returns true if this member has caught up, and is a voter with its current data directory.
   [[nodiscard]] bool is_voter() const;
@@ -86,7 +84,6 @@ class ReplicatedMachine final : private node::Application {
   void follow_members();
   void notice_failure();
   [[nodiscard]] std::string obstacle() const;
-  void on_tick(std::int64_t interval_us, bool is_ready_leader) override;
   void report(NodeId leader, Term term, std::vector<formats::PeerEnvelope>& out) override;
   quorate::Result<void> on_report(ByteView bytes, bool is_obsolete) override;
   // It is right at the indexes at which the members compare it, and they ignore it at all others.
@@ -126,7 +123,6 @@ class ReplicatedMachine final : private node::Application {
   Index applied_{};
   OpenCalls calls_{node_, [this] { return obstacle(); }};
   MonoTime next_expiry_{};
-  MonoTime next_raise_{};
   bool is_removed_by_peer_ = false;
 };
 

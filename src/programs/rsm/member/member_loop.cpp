@@ -323,11 +323,6 @@ void MemberLoop::tick(MonoTime /*now*/) {
   if (std::exchange(was_removed_, machine_.is_removed()) != machine_.is_removed() && was_removed_) {
     settings_.start.logger.warning("this member has been removed from the group, and refuses all calls");
   }
-  constexpr std::uint64_t ticks_a_warning = 60;
-  if (machine_.awaits_feature_level() && machine_.is_serving() && ++ticks_without_level_ % ticks_a_warning == 0) {
-    settings_.start.logger.warning("no snapshot is taken, and the log grows, because a snapshot with files " +
-                                   machine_.node().levels().needs_text(formats::attachments_level));
-  }
 }
 
 }  // namespace quorate::rsm

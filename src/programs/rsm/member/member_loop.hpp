@@ -97,7 +97,6 @@ class MemberLoop final : private host::MemberApplication {
   bool was_slow_ = false;   // The standby has taken a turn during the present task.
   bool was_stuck_ = false;  // The log has reported the present task or load.
   bool was_removed_ = false;
-  std::uint64_t ticks_without_level_ = 0;
   Standby standby_{[this] { return turn_on_standby(); }, shared_.waker};
 };
 

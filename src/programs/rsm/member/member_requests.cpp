@@ -57,11 +57,9 @@ std::optional<Result<std::string>> MemberRequests::outcome_of(const Request& req
     if (snapshotter_.setback() && (has_failed || (is_late && !snapshotter_.is_running()))) {
       return error(Code::refused, "the snapshot failed, and will be tried again: " + snapshotter_.setback()->message);
     }
-    const std::string why =
-        machine_.awaits_feature_level()
-            ? "a snapshot with files " + machine_.node().levels().needs_text(formats::attachments_level)
-            : "the snapshot was not on disk at the timeout";
-    return is_late ? std::optional<Result<std::string>>(error(Code::refused, why)) : std::nullopt;
+    return is_late
+               ? std::optional<Result<std::string>>(error(Code::refused, "the snapshot was not on disk at the timeout"))
+               : std::nullopt;
   }
   const raft::Core& core = machine_.node().core();
   const NodeId target = request.call.target;

@@ -52,28 +52,15 @@ bool ignores_invalid_value(const Setting& setting, GivenBy source) {
   return source == GivenBy::overridden_line || (is_lenient && source != GivenBy::own_flag);
 }
 
-// Reads maxFeatureLevel, and reports the settings that need a higher level. It needs all other settings.
 void read_pinned_level(const GivenValues& values, ConfigReading& reading) {
-  using enum Finding::Severity;
-  Config& config = reading.config;
-  config.pinned_level = static_cast<std::uint32_t>(values.number("maxFeatureLevel"));
-  const auto needs = [&](bool is_set, std::string_view what, std::uint32_t level, Finding::Severity severity) {
-    if (is_set && formats::within_pin(level, config.pinned_level) < level) {
-      reading.add(severity, values.origin_of("maxFeatureLevel"),
-                  fmt::format("maxFeatureLevel={} rules out {}, which needs feature level {}", config.pinned_level,
-                              what, level));
-    }
-  };
-  needs(config.sasl_scheme || config.x509_scheme, "an ACL with sasl or x509", formats::acl_schemes_level, warning);
-  needs(config.keeper_extensions, "a write with keeperExtensions", formats::keeper_level, warning);
-  needs(!values.text("letAnySaslUserDoX").empty(), "a write by letAnySaslUserDoX", formats::corrections_level, warning);
-  needs(config.wide_sequence_counters, "wideSequenceCounters", formats::wide_counters_level, warning);
-  // A new cluster cannot start without the levels of these three.
-  const auto has_extended_id = [](const formats::ServerLine& line) { return is_extended(node_id(line.id)); };
-  needs(std::ranges::any_of(config.cluster.servers, has_extended_id), "a server id of 0 or above 254",
-        formats::extended_ids_level, error);
-  needs(config.migration != nullptr, "migration.source", formats::migration_level, error);
-  needs(!config.cluster.groups.empty(), "a group line", formats::groups_level, error);
+  std::uint32_t& pin = reading.config.pinned_level;
+  pin = static_cast<std::uint32_t>(values.number("maxFeatureLevel"));
+  if (pin != 0 && pin < formats::base_feature_level) {
+    reading.add(Finding::Severity::warning, values.origin_of("maxFeatureLevel"),
+                fmt::format("maxFeatureLevel={} counts as {}, the lowest level at which this release runs", pin,
+                            formats::base_feature_level));
+    pin = formats::base_feature_level;
+  }
 }
 
 class Reader {

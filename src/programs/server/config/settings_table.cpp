@@ -88,9 +88,9 @@ constexpr std::array znode_rows = std::to_array<Setting>({
      "true: writes that exceed a hard quota fail (-125). Otherwise, exceeded quotas are only logged.", false, Protection::when_true},
     {"extendedTypesEnabled", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: TTL znodes may be created."},
     {"maxFeatureLevel", "", Kind::integer, "", 1, 1000, "", Effect::active,
-     "Pins the [feature level](upgrading.md#pin-the-level): the cluster's level does not rise above this number, so an upgrade can be taken back. Quorate only."},
+     "Pins the [feature level](upgrading.md#feature-levels): the cluster's level does not rise above this number, so an upgrade can be taken back. A number below 13 counts as 13. Quorate only."},
     {"wideSequenceCounters", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: [sequence numbers go on](sequence-counters.md#widen-the-counters) beyond 2147483647. It raises the feature level, and cannot be taken back. Quorate only."},
+     "true: [sequence numbers go on](sequence-counters.md#widen-the-counters) beyond 2147483647. It cannot be taken back. Quorate only."},
     {"emulate353TTLNodes", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: an import reads TTL znodes in the format of ZooKeeper 3.5.3."},
     {"znode.container.checkIntervalMs", "", Kind::lenient_integer, "60000", 1, int_max, "ms", Effect::active,
      "Interval between checks for expired containers and TTL znodes."},
@@ -124,7 +124,7 @@ constexpr std::array login_rows = std::to_array<Setting>({
      "true: a client whose SASL login fails stays connected without an identity, unless SASL is required.", false, Protection::when_false},
     {"superUser", "", Kind::text, "", 0, 0, "", Effect::active, "A SASL identity with all rights."},
     {"letAnySaslUserDoX", "", Kind::text, "", 0, 0, "", Effect::active,
-     "An ACL entry of the scheme sasl with this name applies to every SASL user. It [raises the feature level](upgrading.md#feature-levels)."},
+     "An ACL entry of the scheme sasl with this name applies to every SASL user."},
     {"SASLAuthenticationProvider.superPassword", "", Kind::secret, "", 0, 0, "", Effect::active,
      "Replaces the password of user_super in the JAAS file. That user has all rights only with superUser=super."},
     {"ensembleAuthName", "", Kind::text, "", 0, 0, "list", Effect::active,
@@ -235,7 +235,7 @@ constexpr std::array throttle_rows = std::to_array<Setting>({
 
 constexpr std::array keeper_rows = std::to_array<Setting>({
     {"keeperExtensions", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: serve [ClickHouse Keeper's extensions](clickhouse.md#turn-on-the-extensions). It raises the feature level. Quorate only."},
+     "true: serve [ClickHouse Keeper's extensions](clickhouse.md#turn-on-the-extensions). Quorate only."},
     {"keeperAvailabilityZone", "", Kind::text, "", 0, 0, "", Effect::active,
      "This server's zone, so that ClickHouse can prefer a nearby server. It needs keeperExtensions. Quorate only."},
 });

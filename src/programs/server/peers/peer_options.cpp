@@ -39,8 +39,6 @@ host::PeerOptions peer_options(const Config& config) {
           .cluster = config.cluster,
           .security = config.peer_security,
           .reconfig_enabled = config.reconfig_enabled,
-          .has_acl_schemes = config.sasl_scheme || config.x509_scheme,
-          .has_keeper_extensions = config.keeper_extensions,
           .random = host::true_random,
           .read_import = read_import_decision,
           .logger = {log_at}};

@@ -24,7 +24,7 @@ inline constexpr std::size_t configuration_bytes_max = 512U << 10;
 // valid. The decoders of all format versions return only valid configurations.
 [[nodiscard]] std::string_view broken_rule(const raft::Configuration& configuration);
 
-// Returns whether any server id is 0 or above 254. A server of feature level 1 cannot be a member of such a cluster.
+// Returns whether any server id is 0 or above 254.
 [[nodiscard]] bool has_extended_ids(const raft::Configuration& configuration);
 
 // Appends the encoded configuration, which must be valid and within the limits above.

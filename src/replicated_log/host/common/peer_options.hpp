@@ -33,8 +33,6 @@ struct PeerOptions {
   ClusterOptions cluster = {};
   std::shared_ptr<const LinkSecurity> security = {};  // If null, links are plaintext and unauthenticated.
   bool reconfig_enabled = false;                      // The setting reconfigEnabled.
-  bool has_acl_schemes = false;
-  bool has_keeper_extensions = false;
   // The highest feature level that this server supports. The simulator lowers it to imitate an older release.
   std::uint32_t supported_level = formats::known_feature_level();
   // The source of random numbers. It must be set, and must return different numbers in every process.

@@ -2,7 +2,7 @@
 
 // The file `member-levels` keeps the feature level, the pin and the directory that each member has last reported to
 // this server (R-121, R-146, docs/internals/formats/data-directory.md). No start depends on it: without it, a server
-// only has to hear from every member before it raises the level.
+// only does not know the pins of absent members.
 
 #include <cstdint>
 #include <span>

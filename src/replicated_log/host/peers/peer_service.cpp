@@ -69,8 +69,6 @@ node::MembershipSettings membership_settings(const PeerOptions& options, const s
           .reconfig_moves = options.cluster.reconfig_moves,
           .allows_single_voter = options.cluster.allows_single_voter,
           .reloads_lines = options.cluster.watcher != nullptr,
-          .has_acl_schemes = options.has_acl_schemes,
-          .has_keeper_extensions = options.has_keeper_extensions,
           .is_copy = directory.is_copy(),
           .lookup = lookup,
           .groups = options.cluster.groups};
@@ -88,7 +86,7 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
       listed_(options_.cluster.servers),
       port_(
           PeerPortConfig{.self = self_,
-                         .feature_level = node::MembershipManager::required_level(node),
+                         .feature_level = node.state().feature_level(),
                          .supported_level = options_.supported_level,
                          .pinned_level = node.levels().pin(),
                          .election_ms = options_.cluster.election_ms,
@@ -335,7 +333,7 @@ void PeerService::follow_server_lines(MonoTime now) {
 void PeerService::tick(MonoTime now) {
   follow_server_lines(now);
   set_peers(membership_.tick(now), now);
-  port_.set_feature_level(node::MembershipManager::required_level(node_));
+  port_.set_feature_level(node_.state().feature_level());
   answer_founding(now);
   port_.set_probing(!options_.reconfig_enabled && !is_led(now));
   if (membership_.is_leading()) {
@@ -344,8 +342,8 @@ void PeerService::tick(MonoTime now) {
   if (const std::optional<std::string> why = node_.changes().take_change_refusal()) {
     options_.logger.warning("membership change refused: " + *why);
   }
-  if (const std::optional<std::string> why = node_.levels().take_refusal()) {
-    options_.logger.info(*why);
+  if (const std::string& why = node_.levels().obstacle(); std::exchange(level_obstacle_, why) != why && !why.empty()) {
+    options_.logger.info(fmt::format("the feature level stays at {}, because {}", node_.state().feature_level(), why));
   }
   tell_difference(now);
   tell_other_cluster(now);

@@ -139,6 +139,7 @@ class PeerService {
   std::string difference_;  // How the server lines differ from the membership.
   MonoTime differs_since_{};
   bool is_difference_told_ = true;
+  std::string level_obstacle_;  // What kept the feature level from rising at the latest tick.
   MonoTime look_for_others_{};
   std::optional<MonoTime> warn_of_vote_;
   std::set<NodeId> ended_processes_;

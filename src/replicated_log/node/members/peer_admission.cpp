@@ -10,9 +10,6 @@ using formats::Verdict;
 Verdict judge_identity(const Acquaintance& known, const formats::PeerIdentity& other, std::uint32_t feature_level,
                        formats::Lane lane) {
   if (lane == formats::Lane::founding) {
-    if (feature_level < formats::extended_ids_level && known.feature_level >= formats::extended_ids_level) {
-      return Verdict::feature_level;  // The peer might be unable to decode the ids in the answer.
-    }
     return Verdict::welcome;  // The bootstrap protocol checks membership itself, and must hear every server to do so.
   }
   constexpr paxos::ClusterId none;

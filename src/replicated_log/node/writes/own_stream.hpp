@@ -21,9 +21,10 @@ namespace quorate::node {
 inline constexpr std::size_t stream_window_bytes = 8U << 20;
 
 // The connection that waits for a write, identified by the application's own thread and connection numbers. A command
-// that the server issues by itself has `thread == nobody`.
+// that the server issues by itself has `thread == nobody`, or `any_term` if it stays valid under another leader.
 struct Caller {
   static constexpr std::uint32_t nobody = UINT32_MAX;
+  static constexpr std::uint32_t any_term = nobody - 1;
   std::uint32_t thread = nobody;
   std::uint64_t connection = 0;
   friend auto operator<=>(const Caller&, const Caller&) = default;

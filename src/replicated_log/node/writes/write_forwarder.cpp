@@ -30,18 +30,18 @@ std::uint64_t WriteForwarder::enqueue(Caller caller, std::uint8_t kind, ByteView
   });
 }
 
-void WriteForwarder::raise_level(std::uint32_t level) {
+std::uint64_t WriteForwarder::raise_level(std::uint32_t level) {
   std::string body;
   formats::encode_feature_level(body, level);
-  enqueue(Caller{}, formats::raise_level_kind, body);
   queued_level_ = std::max(queued_level_, level);
+  return enqueue(Caller{.thread = Caller::any_term}, formats::raise_level_kind, body);
 }
 
 // Replaces each refused raise of the feature level by a no-op with the same number. The write that needed the level
 // then fails on every server alike.
-void WriteForwarder::abandon_refused_raises() {
+void WriteForwarder::abandon_refused_raises(std::vector<Blob>& commands) {
   formats::EntryFacts facts;
-  for (Blob& bytes : proposal_) {
+  for (Blob& bytes : commands) {
     if (!state_.format().check_command(bytes.view(), facts) || facts.command.kind != formats::raise_level_kind ||
         !may_raise_ || may_raise_(facts.feature_level)) {
       continue;
@@ -116,7 +116,7 @@ void WriteForwarder::propose(bool must_wait) {
     intake_.gather(own_, core_.room(), proposal_);
   }
   if (queued_level_ > state_.feature_level()) [[unlikely]] {
-    abandon_refused_raises();
+    abandon_refused_raises(proposal_);
   }
   if (!proposal_.empty()) {
     ensure(core_.propose(proposal_, clock_.log_time()).has_value(),
@@ -181,6 +181,10 @@ void WriteForwarder::forward(NodeId leader, Term term, std::vector<formats::Peer
     };
     own_.take(writes.commands, admit);
     ensure(!writes.commands.empty(), "the waiting writes are in closed batches");
+    // The leader may have been downgraded since the raise was queued, and would close the link on each resend.
+    if (queued_level_ > state_.feature_level()) [[unlikely]] {
+      abandon_refused_raises(writes.commands);
+    }
     out.emplace_back(leader, std::move(writes));
   }
 }

@@ -38,8 +38,8 @@ class WriteForwarder {
   }
   // Queues a command without flags, and returns its number.
   std::uint64_t enqueue(Caller caller, std::uint8_t kind, ByteView body);
-  // Queues a raise of the feature level.
-  void raise_level(std::uint32_t level);
+  // Queues a raise of the feature level, and returns its number. It is resent like the writes that rely on it.
+  std::uint64_t raise_level(std::uint32_t level);
   // The connection has closed, so its writes need not be sent again.
   void withdraw(Caller caller) { own_.withdraw(caller); }
   // How many of this server's writes are not applied yet.
@@ -67,7 +67,7 @@ class WriteForwarder {
   void propose(bool must_wait);
   [[nodiscard]] BatchGatherer& gatherer() { return gatherer_; }
   [[nodiscard]] const BatchGatherer& gatherer() const { return gatherer_; }
-  // Sets the check that propose() runs on each raise of the feature level. A raise that fails it is abandoned.
+  // Sets the check for each raise of the feature level that is proposed or forwarded. One that fails is abandoned.
   void check_raises_with(std::function<bool(std::uint32_t level)> may_raise) { may_raise_ = std::move(may_raise); }
   // Validates forwarded writes, so that nothing enters the log that a server could not apply (S-301).
   Result<void> check(NodeId from, const formats::StreamWrites& writes);
@@ -86,7 +86,7 @@ class WriteForwarder {
 
  private:
   [[nodiscard]] StreamTable streams_in_log();
-  void abandon_refused_raises();
+  void abandon_refused_raises(std::vector<Blob>& commands);
 
   raft::Core& core_;
   const AppliedState& state_;
@@ -101,7 +101,7 @@ class WriteForwarder {
   std::int64_t resend_timeout_us_ = 0;
   std::uint64_t last_expected_ = 0;  // The write number that the leader last asked for, or 0 after resend_all().
   std::function<bool(std::uint32_t)> may_raise_;
-  // An upper bound on the feature level that any queued command raises the cluster to. propose() decodes the writes to
+  // An upper bound on the feature level that any queued command raises the cluster to. The writes are decoded to
   // look for such commands only if this exceeds the current feature level.
   std::uint32_t queued_level_ = 0;
   std::vector<Blob> proposal_;  // Kept to reuse its memory.

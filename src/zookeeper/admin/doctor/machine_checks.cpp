@@ -166,8 +166,7 @@ void check_cluster_time(const Survey& survey, Diagnoses& findings) {
            duration_text(error->amount_ms), error->is_ahead ? "ahead of" : "behind",
            is_alone ? "the server's clock" : "the clocks of most servers",
            is_alone ? "the clock is" : "the clocks are"),
-       "Make sure that the clocks are right, and then run `quorate correct-time` as the super user. That raises the "
-       "feature level to 8, after which no server can go back to 0.2.0."});
+       "Make sure that the clocks are right, and then run `quorate correct-time` as the super user."});
 }
 
 void check_space(NodeId server, const MachineReport& machine, Diagnoses& findings) {

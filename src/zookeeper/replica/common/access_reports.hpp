@@ -20,7 +20,6 @@ namespace quorate::replica {
                                                                      const Owners& owners);
 
 // Returns ok if a change may enter the log. It returns bad_arguments for one that would revoke an owner or the caller.
-// The first rule raises the feature level. It is therefore checked in full, so that a refused rule raises nothing.
 [[nodiscard]] tree::Status admit_access_change(const tree::Tree& tree, tree::CredentialsView caller,
                                                const tree::AccessChange& change, const Owners& owners);
 

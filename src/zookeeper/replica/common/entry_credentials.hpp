@@ -4,7 +4,6 @@
 // every replay, regardless of local settings and version. So the client's server records what its settings allow in the
 // entry, as special credentials called permits.
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <vector>
@@ -14,10 +13,9 @@
 
 namespace quorate::replica {
 
-// Returns the write's credentials, plus permits for the ACL `schemes` ("sasl", "x509") that this server enables, if
-// `feature_level` supports them. The result points into `write`, `schemes` and `storage`.
+// Returns the write's credentials, plus permits for the ACL `schemes` ("sasl", "x509") that this server enables. The
+// result points into `write`, `schemes` and `storage`.
 [[nodiscard]] tree::CredentialsView with_scheme_permits(const Submission& write, std::span<const std::string> schemes,
-                                                        std::uint32_t feature_level,
                                                         std::vector<tree::Identity>& storage);
 
 }  // namespace quorate::replica

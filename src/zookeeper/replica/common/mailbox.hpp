@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "replicated_log/formats/level_limit.hpp"
 #include "support/base/ids.hpp"
 #include "support/base/scratch.hpp"
 
@@ -50,9 +49,6 @@ struct MailItem {
   std::size_t watchers = 0;
 };
 
-// What keeps the feature level from rising (U-201). The replica replaces the list as a whole. Null means empty.
-using SharedLevelLimits = std::shared_ptr<const std::vector<formats::LevelLimit>>;
-
 struct Mailbox {
   std::vector<MailItem> items;
   // The recipients of events, as connection slots. This is compact because one entry may fire millions of events.
@@ -60,7 +56,7 @@ struct Mailbox {
   std::string bytes;
   // The cluster's feature level as of the last applied entry. clear() resets only the three fields above.
   std::uint32_t feature_level = 0;
-  SharedLevelLimits level_limits;
+  std::string level_obstacle;      // What keeps that level from rising, or empty (U-201).
   bool serves_reads_only = false;  // Clients may only read, because the tree is a copy of a live ZooKeeper's.
   bool is_tree_complete = true;    // False while the tree may lack data that this server once had (see Completeness).
   // Whether some session writes far less than the others (see WriterCensus). If so, the front keeps fewer writes in

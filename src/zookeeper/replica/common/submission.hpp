@@ -18,7 +18,7 @@ enum class Refusal : std::uint8_t {
   lasting,  // May need an operator: the tree is at its memory limit, the disk is full, or the replicas disagree.
   // The disk is nearly full. Sessions can still be resumed, so the client may move to a server that has space.
   disk_low,
-  unsupported,  // A member lacks the feature level that the request needs.
+  unsupported,  // A member keeps the feature level below the one that the request needs.
 };
 
 // Returns the error code that the client gets. OperationTimeout is used only for temporary refusals, because Curator

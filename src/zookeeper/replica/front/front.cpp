@@ -71,8 +71,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
   free_taken_writes();
   closer_->submit_farewells();
   table_->drop_dead_watches(reads_->watches(), mail, std::min(watches_dropped_a_call, config_->mail_a_call));
-  reads_->view().set_feature_level(mail.feature_level);
-  reads_->set_level_limits(mail.level_limits);
+  reads_->set_feature_level(mail.feature_level, mail.level_obstacle);
   mail.reply_bytes_max = config_->sizes.multi_read_bytes_max;
   barriers_->force_read_only(mail.serves_reads_only);
   barriers_->set_tree_complete(mail.is_tree_complete);

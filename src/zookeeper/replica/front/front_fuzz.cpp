@@ -138,7 +138,6 @@ void run_script(Script script) {
   const std::uint8_t settings = script.byte();
   options.front.throttled_op_wait_ms = (settings & 1U) == 0 ? 0 : 500;
   options.front.keeper_extensions = (settings & 2U) != 0;
-  options.feature_level = (settings & 4U) == 0 ? formats::first_feature_level : formats::keeper_level;
   Server server(options);
   std::vector<Actor> actors;
   for (int i = 0; i < 3; ++i) {

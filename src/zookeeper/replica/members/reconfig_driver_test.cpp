@@ -43,14 +43,5 @@ TEST_F(ReconfigDriverTest, a_voter_that_never_connects_is_refused_and_only_then_
   EXPECT_FALSE(path.node.state().pending_change());
 }
 
-TEST_F(ReconfigDriverTest, the_common_feature_level_is_proposed_once) {
-  EXPECT_EQ(path.node.state().feature_level(), formats::first_feature_level);
-  path.node.levels().set_common_level(formats::extended_ids_level);
-  path.advance_ms(0);
-  lead_after(0);
-  EXPECT_EQ(path.node.state().feature_level(), formats::extended_ids_level);
-  EXPECT_EQ(path.node.stats().proposals, 1U);
-}
-
 }  // namespace
 }  // namespace quorate::replica

@@ -29,8 +29,7 @@ std::int64_t removal_work_of(const tree::Tree& tree, const tree::Delete& operati
              : 0;
 }
 
-// Removes the credential for letAnySaslUserDoX. Older releases ignore that credential, and all replicas must get
-// the same result, so it is removed until the feature level rules out those releases.
+// Removes the credential for letAnySaslUserDoX, which has no effect in entries below formats::corrections_level.
 void drop_any_sasl_user_permit(wire::Command& command, std::vector<tree::Identity>& storage) {
   if (std::ranges::any_of(command.credentials, tree::is_any_sasl_user_permit)) [[unlikely]] {
     std::vector<tree::Identity> others(command.credentials.begin(), command.credentials.end());
@@ -177,7 +176,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
 [[gnu::noinline]] Outcome::Kind StateMachine::apply_migration(const wire::Command& command) {
   const Result<wire::MigrationStep> step = wire::decode_migration_step(command.request);
   ensure(step.has_value(), "a migration's step in the log is well-formed");
-  if (step->term != state_.applied_term() || state_.feature_level() < formats::migration_level) {
+  if (step->term != state_.applied_term()) {
     return skip();
   }
   reclaim_all();  // Finish the cleanup of closed sessions first, because the step may replace the tree.
@@ -271,6 +270,9 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
          .credentials = command.credentials,
          .cluster_secret = tree_.hash_secret()});
   }
+  if (state_.feature_level() < wire::level_needed_by(command.kind)) [[unlikely]] {
+    return skip();  // A leader has abandoned the preceding raise of the feature level.
+  }
   switch (command.kind) {
     case wire::CommandKind::abandoned:
       break;
@@ -305,9 +307,6 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
 [[gnu::noinline]] Outcome::Kind StateMachine::erase_history(const wire::Command& command) {
   const Result<std::int64_t> before_ms = wire::decode_erasure_time(command.request);
   ensure(before_ms.has_value(), "an erasure in the log is well-formed");
-  if (state_.feature_level() < formats::corrections_level) {
-    return skip();  // The preceding raise of the feature level was lost in a leader change.
-  }
   // Clamp the time to the present. Erasures are merged, so a time in the future would make a later erasure remove too
   // much.
   erasure_ = erasure_.joined_with(
@@ -319,9 +318,6 @@ Outcome::Kind StateMachine::apply_command(const node::Committed& committed) {
 }
 
 [[gnu::noinline]] Outcome::Kind StateMachine::widen_counters() {
-  if (state_.feature_level() < formats::wide_counters_level) {
-    return skip();
-  }
   tree::Switches switches = tree_.switches();
   switches.has_wide_counters = true;
   tree_.set_switches(switches);
@@ -371,7 +367,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
     return decoded;
   }
   if (state_.feature_level() < wire::level_needed_by(request)) {
-    return tree::Status::operation_timeout;  // The preceding raise of the feature level was lost in a leader change.
+    return tree::Status::operation_timeout;  // A leader has abandoned the preceding raise of the feature level.
   }
   // Placement new lets the tree construct these results in place, without a copy.
   static_assert(std::is_trivially_destructible_v<tree::OperationResult>);
@@ -496,7 +492,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   // ZooKeeper has no limits on ids, so this extra check comes after all of ZooKeeper's checks. Extended ids (0, or
   // above 254) are rejected at feature level 1, also when such an entry is replayed later.
   const bool allows_extended =
-      state_.feature_level() >= formats::extended_ids_level || formats::has_extended_ids(state_.configuration());
+      level >= formats::extended_ids_level || formats::has_extended_ids(state_.configuration());
   if (change.status == tree::Status::ok && !may_change) {
     change.status = tree::Status::no_auth;
   } else if (change.status == tree::Status::ok && !has_possible_ids(change.servers, allows_extended)) {
@@ -515,13 +511,10 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   return Outcome::Kind::change_refused;
 }
 
-// The command is skipped if the preceding raise of the feature level was lost in a leader change.
 [[gnu::noinline]] Outcome::Kind StateMachine::correct_time(const wire::Command& command) {
   const Result<wire::TimeSetting> setting = wire::decode_time_setting(command.request);
   ensure(setting.has_value(), "a correction of the time in the log is well-formed");
-  const bool is_done =
-      state_.feature_level() >= formats::corrections_level && tree_.correct_time(setting->time, setting->since);
-  return is_done ? Outcome::Kind::none : skip();
+  return tree_.correct_time(setting->time, setting->since) ? Outcome::Kind::none : skip();
 }
 
 void StateMachine::end_change(tree::Status status) {

@@ -132,7 +132,8 @@ struct ServerOptions {
   std::int64_t container_check_ms = 60000;
   bool disk_is_slow = false;  // Nothing is durable before finish_disk().
   std::uint64_t start = 1;
-  std::uint32_t feature_level = formats::first_feature_level;
+  std::uint32_t feature_level = formats::base_feature_level;
+  std::uint32_t pinned_level = 0;
   std::vector<raft::Entry> log{};
   raft::HardState hard_state{};
   MonoTime now{1'000'000'000};
@@ -305,6 +306,7 @@ class Server {
     config.raft = raft::Config{.self = options.id, .limits = options.limits, .timing = options.timing};
     config.stream = formats::StreamId{.server = options.id, .incarnation = incarnation, .start = options.start};
     config.term_start = wire::TermStart{.leader = options.id, .switches = options.switches, .hash_secret = secret};
+    config.pinned_level = options.pinned_level;
     config.snapshot_entries = options.snapshot_entries;
     config.snapshot_entries_grow = options.snapshot_entries_grow;
     config.tree_bytes_max = options.tree_bytes_max;

@@ -56,34 +56,6 @@ TEST(Cluster, reads_rest_on_a_lease_where_the_cluster_has_leases) {
   }
 }
 
-// once, for good, and not before every member can read what is written then.
-TEST(Cluster, the_feature_level_rises_when_all_members_can_read_more) {
-  ServerOptions options;
-  options.feature_level = formats::first_feature_level - 1;
-  Cluster cluster(3, options);
-  const unsigned leader = cluster.settle();
-  cluster.run_ms(500);
-  EXPECT_EQ(cluster.replica(leader).node().state().feature_level(), options.feature_level)
-      << "nobody has said that all can";
-  const Index before = cluster.replica(leader).applied();
-  for (unsigned id = 1; id <= 3; ++id) {
-    cluster.replica(id).node().levels().set_common_level(formats::first_feature_level);
-  }
-  cluster.run_ms(500);
-  EXPECT_EQ(cluster.replica(leader).applied(), next(before)) << "one entry is enough";
-  cluster.take_snapshot(cluster.follower());
-  for (unsigned id = 1; id <= 3; ++id) {
-    EXPECT_EQ(cluster.replica(id).node().state().feature_level(), formats::first_feature_level);
-    cluster.kill(id);
-    cluster.restart(id);
-  }
-  cluster.settle();
-  for (unsigned id = 1; id <= 3; ++id) {
-    EXPECT_EQ(cluster.replica(id).node().state().feature_level(), formats::first_feature_level)
-        << "by the log, or by a snapshot";
-  }
-}
-
 TEST(ReadBarriers, pass_at_a_follower_once_it_has_what_was_committed) {  // R-705, READ-01
   Cluster cluster(3);
   const unsigned leader = cluster.settle();

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "replicated_log/node/state/clock_keeper.hpp"
 #include "zookeeper/replica/testing/cluster.hpp"
 
@@ -53,9 +52,6 @@ class TimedCluster : public Cluster {
     }
   }
   void correct_time_at(unsigned id) {
-    for (unsigned other = 1; other <= size(); ++other) {
-      replica(id).node().levels().set_member_level(NodeId{other}, formats::corrections_level);
-    }
     ASSERT_TRUE(replica(id).correct_time(replica(id).node().clock().agreed_time().value(), WallTime{}));
     run_ms(50);
   }

@@ -114,7 +114,10 @@ class LeadersManager : public ::testing::Test {
     for (std::uint32_t id = 1; id <= 3; ++id) {
       list(id, "s" + std::to_string(id));
       if (id != leader_) {
-        links_.up[NodeId{id}] = {.is_connected = true, .is_reached = true, .feature_level = 2, .listed = &reported_};
+        links_.up[NodeId{id}] = {.is_connected = true,
+                                 .is_reached = true,
+                                 .feature_level = formats::base_feature_level,
+                                 .listed = &reported_};
       }
     }
     settings_.self = {.id = NodeId{leader_}, .incarnation = {.high = testing::Server::incarnation}};
@@ -295,126 +298,36 @@ TEST_F(LeadersManager, dials_no_logged_address_when_relocated_and_updates_the_lo
   EXPECT_EQ(host_of_other(), "") << "the log still has the original's address for it";
 }
 
-TEST_F(LeadersManager, raises_the_feature_level_only_while_every_member_supports_it) {
-  settings_.supported_level = 2;
-  settings_.reconfig_enabled = true;
-  list(300, "s300");
+constexpr std::uint32_t next_level = formats::base_feature_level + 1;
+
+TEST_F(LeadersManager, allows_a_new_level_only_while_every_member_is_connected_and_supports_it) {
+  settings_.supported_level = next_level;
   start();
-  const auto level_with = [this](std::uint32_t level_of_other) {
+  links_.up[NodeId{6 - leader_ - other_}].feature_level = next_level;
+  const auto reachable_with = [this](std::uint32_t level_of_other) {
     links_.up[NodeId{other_}].feature_level = level_of_other;
     (void)manager_->manage(now_);
-    cluster_.run_ms(200);
-    return leader().node().state().feature_level();
+    return leader().node().levels().reachable();
   };
-  const paxos::Seat extended{.id = NodeId{300}, .incarnation = {.high = 3}};
-  EXPECT_EQ(level_with(0), 1U);
-  EXPECT_EQ(level_with(1), 1U);
-  EXPECT_EQ(next_change(extended), std::nullopt);
-  EXPECT_EQ(level_with(2), 2U);
-  EXPECT_EQ(next_change(extended), Kind::admission);
-}
-
-TEST_F(LeadersManager, does_not_raise_the_level_past_a_server_that_it_admits_in_the_same_round) {
-  settings_.supported_level = 2;
-  settings_.reconfig_enabled = true;
-  list(4, "s4");
-  start();
-  ASSERT_EQ(next_change(paxos::Seat{.id = NodeId{4}, .incarnation = {.high = 4}}), Kind::admission);
-  EXPECT_EQ(leader().node().state().feature_level(), 1U);
-  links_.up[NodeId{4}] = {.is_connected = true, .feature_level = 2};
-  (void)manager_->manage(now_);
-  cluster_.run_ms(200);
-  EXPECT_EQ(leader().node().state().feature_level(), 2U);
-}
-
-TEST_F(LeadersManager, abandons_a_followers_raise_if_it_has_admitted_a_server_since) {
-  list(4, "s4");
-  start();
-  node::FeatureLevels& follower = cluster_.replica(other_).node().levels();
-  for (std::uint32_t id = 1; id <= 3; ++id) {
-    follower.set_member_level(NodeId{id}, formats::counters_level);
-  }
-  ASSERT_TRUE(follower.require_level(formats::counters_level));
-  ASSERT_EQ(next_change(paxos::Seat{.id = NodeId{4}, .incarnation = {.high = 4}}), Kind::admission);
-  EXPECT_EQ(leader().node().state().feature_level(), 1U);
-  EXPECT_TRUE(cluster_.replica(other_).migration_steps().has_applied_own()) << "its stream goes on";
-  follower.set_member_level(NodeId{4}, formats::counters_level);
-  leader().node().levels().set_member_level(NodeId{4}, formats::counters_level);
-  ASSERT_TRUE(follower.require_level(formats::counters_level));
-  cluster_.run_ms(200);
-  EXPECT_EQ(leader().node().state().feature_level(), formats::counters_level);
-}
-
-TEST_F(LeadersManager, counts_a_member_that_is_away_with_its_last_report) {
-  const unsigned away = 6 - leader_ - other_;
-  const std::string name = "server " + std::to_string(away);
-  const auto levels = [this]() -> node::FeatureLevels& { return cluster_.replica(other_).node().levels(); };
-  const auto restart_with = [&](std::span<const node::ReportedLevel> reports) {
-    cluster_.kill(other_);
-    cluster_.restart(other_);
-    levels().restore(reports);
-    cluster_.settle();
-  };
-  levels().set_member_level(NodeId{leader_}, formats::access_level);
-  EXPECT_FALSE(levels().require_level(formats::access_level));
-  EXPECT_TRUE(levels().take_refusal().value_or("").contains(name + " has not reported its level"));
-  levels().set_member_level(NodeId{away}, formats::imported_stats_level);
-  EXPECT_EQ(levels().needs_text(formats::access_level),
-            "needs feature level 12, but " + name + " last ran a release that supports only level 9");
-  levels().set_member_level(NodeId{away}, formats::groups_level, formats::groups_level);
-  restart_with(levels().reports());
-  EXPECT_FALSE(levels().require_level(formats::access_level));
-  EXPECT_EQ(levels().needs_text(formats::access_level),
-            "needs feature level 12, but " + name + " last reported maxFeatureLevel=10");
-
-  levels().set_member_level(NodeId{away}, formats::access_level);
-  std::vector<node::ReportedLevel> reports = levels().reports();
-  ++std::ranges::find(reports, NodeId{away}, &node::ReportedLevel::server)->incarnation.low;
-  const std::vector<node::ReportedLevel> true_reports = levels().reports();
-  restart_with(reports);
-  EXPECT_FALSE(levels().can_reach(formats::access_level)) << "that report is another incarnation's";
-
-  cluster_.kill(away);
-  restart_with(true_reports);
-  EXPECT_EQ(leader().node().state().feature_level(), 1U) << "only a request raises the level";
-  ASSERT_TRUE(levels().require_level(formats::access_level));
-  cluster_.run_ms(200);
-  EXPECT_EQ(leader().node().state().feature_level(), formats::access_level);
-}
-
-TEST_F(LeadersManager, abandons_a_raise_by_a_follower_that_has_missed_a_pin) {
-  const NodeId pinned{6 - leader_ - other_};
-  node::FeatureLevels& follower = cluster_.replica(other_).node().levels();
-  follower.set_member_level(NodeId{leader_}, formats::access_level);
-  follower.set_member_level(pinned, formats::access_level);
-  leader().node().levels().set_member_level(pinned, formats::groups_level, formats::groups_level);
-  ASSERT_TRUE(follower.require_level(formats::access_level));
-  cluster_.run_ms(200);
-  EXPECT_EQ(leader().node().state().feature_level(), 1U);
-  EXPECT_TRUE(leader().node().levels().take_refusal().value_or("").contains("last reported maxFeatureLevel=10"));
+  EXPECT_EQ(reachable_with(formats::base_feature_level), formats::base_feature_level);
+  EXPECT_EQ(reachable_with(next_level), next_level);
+  EXPECT_EQ(reachable_with(0), formats::base_feature_level);
 }
 
 TEST_F(LeadersManager, does_not_raise_the_level_while_it_replaces_an_older_member) {
-  settings_.supported_level = 2;
+  settings_.supported_level = next_level;
   settings_.reconfig_enabled = true;
-  leader().node().levels().set_member_level(NodeId{other_}, formats::counters_level);
-  leader().node().levels().set_member_level(NodeId{6 - leader_ - other_}, formats::counters_level);
+  links_.up[NodeId{6 - leader_ - other_}].feature_level = next_level;
   links_.up.erase(NodeId{other_});
   start();
   const paxos::Seat successor{.id = NodeId{other_}, .incarnation = {.high = 77}};
   ASSERT_EQ(next_change(successor), Kind::admission);
   ASSERT_EQ(member(other_), nullptr);
-  cluster_.kill(other_);
   cluster_.cut(leader_);  // An uncommitted change postpones the admission.
   ASSERT_TRUE(leader().node().mutable_core().change_members_at_once(leader().core().configuration().members));
   (void)manager_->manage(now_);
-  cluster_.run_ms(20);
-  cluster_.heal();
-  cluster_.run_ms(300);
-  EXPECT_EQ(leader().node().state().feature_level(), 1U);
-  ASSERT_EQ(next_change(successor), Kind::admission);
-  EXPECT_FALSE(leader().node().levels().require_level(formats::counters_level))
-      << "that was the level of its predecessor";
+  ASSERT_EQ(member(other_), nullptr);
+  EXPECT_EQ(leader().node().levels().reachable(), formats::base_feature_level);
 }
 
 // The configuration file has the leader's IP address, the log has its host name, and the DNS lookup of that name is

@@ -5,8 +5,7 @@
 namespace quorate::replica {
 
 bool MigrationProposer::prepare() {
-  return node_.state().feature_level() >= formats::migration_level ||
-         (has_applied_own() && node_.levels().require_level(formats::migration_level));
+  return node_.levels().admit(wire::level_needed_by(wire::CommandKind::migration));
 }
 
 void MigrationProposer::propose(wire::MigrationStep step) {

@@ -12,8 +12,7 @@ class MigrationProposer {
  public:
   MigrationProposer(node::Node& node, WriteQueue& queue) : node_(node), queue_(queue) {}
 
-  // Returns whether steps can be proposed. Queues a raise of the feature level first, if that is needed and all members
-  // support it.
+  // Returns whether steps can be proposed, which they cannot while a member keeps the feature level too low.
   [[nodiscard]] bool prepare();
   // The step has no effect unless it is committed in the current term.
   void propose(wire::MigrationStep step);

@@ -36,7 +36,6 @@ Histogram& watchers_notified(ReplicaStats& stats, tree::EventType type) {
 void ReplyRouter::attach(Mailbox& mailbox, tree::WatchTable& watches) {
   fronts_.push_back(Recipient{.mailbox = &mailbox, .watches = &watches});
   window_.attach(mailbox);
-  published_.reset();
   publish_feature_level();
 }
 
@@ -227,20 +226,17 @@ void ReplyRouter::publish_completeness(bool is_complete) {
   }
 }
 
-void ReplyRouter::publish_level_limits(const node::FeatureLevels& levels) {
-  if (has_published(levels)) {
-    return;
-  }
-  published_ = levels.basis();
-  const SharedLevelLimits limits = std::make_shared<const std::vector<formats::LevelLimit>>(levels.limits());
-  for (const Recipient& front : fronts_) {
-    front.mailbox->level_limits = limits;
+void ReplyRouter::publish_level_obstacle(const std::string& obstacle) {
+  if (level_obstacle_ != obstacle) {
+    level_obstacle_ = obstacle;
+    publish_feature_level();
   }
 }
 
 void ReplyRouter::publish_feature_level() {
   for (const Recipient& front : fronts_) {
     front.mailbox->feature_level = machine_.applied_state().feature_level();
+    front.mailbox->level_obstacle = level_obstacle_;
     front.mailbox->serves_reads_only = !ServiceState::owns_tree(machine_.migration());
   }
 }

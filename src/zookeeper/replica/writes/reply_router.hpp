@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "replicated_log/node/members/feature_levels.hpp"
 #include "zookeeper/replica/front/requests/carried_reads.hpp"
 #include "zookeeper/replica/state/state_machine.hpp"
 #include "zookeeper/replica/writes/window_budget.hpp"
@@ -44,9 +43,9 @@ class ReplyRouter {
   void on_installed();
   // Tells the fronts whether they may show the tree without a leader.
   void publish_completeness(bool is_complete);
-  // Tells the fronts which members limit the feature level, unless they know that already (U-201).
-  void publish_level_limits(const node::FeatureLevels& levels);
-  [[nodiscard]] bool has_published(const node::FeatureLevels& levels) const { return published_ == levels.basis(); }
+  // Tells the fronts which members keep the feature level from rising (U-201).
+  void publish_level_obstacle(const std::string& obstacle);
+  [[nodiscard]] const std::string& level_obstacle() const { return level_obstacle_; }
 
   // Tells each front its share of the write window, and whether some session writes far less than the others (see
   // WriterCensus).
@@ -72,7 +71,7 @@ class ReplyRouter {
   const StateMachine& machine_;
   ReplicaStats& stats_;
   std::vector<Recipient> fronts_;
-  std::optional<node::FeatureLevels::Basis> published_;
+  std::string level_obstacle_;
   WriterCensus census_;
   WindowBudget window_;
   CarriedReads carried_;

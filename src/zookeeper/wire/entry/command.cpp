@@ -251,18 +251,10 @@ Result<void> without_value(const Result<T>& decoded) {
   fail("decoding refuses other kinds");
 }
 
-// A follower may forward a feature level raise only for the levels that a client request can need. All other raises are
-// the leader's decision.
-bool may_be_forwarded(CommandKind kind, std::uint32_t level) {
-  if (kind == CommandKind::raise_level) {
-    return level == formats::local_addresses_level || level == formats::counters_level ||
-           level == formats::corrections_level || level == formats::imported_stats_level ||
-           level == formats::groups_level || level == formats::wide_counters_level || level == formats::access_level ||
-           level == formats::guarded_acl_level;
-  }
+bool may_be_forwarded(CommandKind kind) {
   return kind == CommandKind::client_request || kind == CommandKind::create_session ||
          kind == CommandKind::resume_session || kind == CommandKind::abandoned || kind == CommandKind::correct_time ||
-         kind == CommandKind::erase_history || kind == CommandKind::widen_counters;
+         kind == CommandKind::erase_history || kind == CommandKind::widen_counters || kind == CommandKind::raise_level;
 }
 
 }  // namespace
@@ -295,7 +287,7 @@ bool may_be_forwarded(CommandKind kind, std::uint32_t level) {
   }
   facts.command = {.kind = std::to_underlying(command.kind), .stream = command.stream, .number = command.number};
   facts.is_essential = is_essential(command.kind, command.opcode);
-  facts.may_be_forwarded = may_be_forwarded(command.kind, facts.feature_level);
+  facts.may_be_forwarded = may_be_forwarded(command.kind);
   return {};
 }
 

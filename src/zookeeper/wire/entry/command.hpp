@@ -34,6 +34,22 @@ enum class CommandKind : std::uint8_t {
   widen_counters = 11,  // `request` is empty (S-250).
 };
 
+// Returns the feature level below which a command of this kind has no effect, or 0. The level of a client's request
+// depends on its body (requests.hpp).
+[[nodiscard]] constexpr std::uint32_t level_needed_by(CommandKind kind) {
+  switch (kind) {
+    case CommandKind::migration:
+      return formats::migration_level;
+    case CommandKind::correct_time:
+    case CommandKind::erase_history:
+      return formats::corrections_level;
+    case CommandKind::widen_counters:
+      return formats::wide_counters_level;
+    default:
+      return 0;
+  }
+}
+
 struct Command {
   CommandKind kind{};
   formats::StreamId stream;

@@ -92,7 +92,7 @@ inline constexpr std::string_view extensions_path = "/zookeeper/./quorate";
 // The children of extensions_path also include these names, each followed by a decimal number (U-201).
 inline constexpr std::string_view feature_level_fact = "featureLevel=";
 inline constexpr std::string_view request_bytes_fact = "maxRequestBytes=";
-// For each member that limits the feature level, the facts include this name, the limit, a space and the reason.
+// While members keep the feature level from rising, one fact has this name, the level, a space and the reason.
 inline constexpr std::string_view level_limit_fact = "levelLimit=";
 // This name is among them if the cluster's sequence counters are wide (S-250).
 inline constexpr std::string_view wide_counters_fact = "sequenceCounterBits=64";

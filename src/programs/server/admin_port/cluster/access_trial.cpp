@@ -15,7 +15,8 @@ void try_access_change(const replica::HistoryRequest& request, replica::Replica&
   tree::Status status =
       rules.is_operator(caller) ? replica::admit_access_change(replica.tree(), caller, change, owners) : no_auth;
   status = status == ok ? rules.check(change) : status;
-  status = status == ok && !replica.node().levels().can_reach(formats::access_level) ? unimplemented : status;
+  status = status == ok && !replica.node().levels().admit(wire::level_needed_by(wire::Request(change))) ? unimplemented
+                                                                                                        : status;
   status = status == ok && !cluster.has_room() ? operation_timeout : status;
   if (status != ok) {
     reply({.status = status});

@@ -360,10 +360,10 @@ void propose_correction(replica::Replica& replica, ClusterMonitor& cluster, cons
     return;
   }
   if (!replica.correct_time(*replica.node().clock().agreed_time(), since)) {
+    const std::string obstacle = replica.level_obstacle_for(wire::CommandKind::correct_time);
     change.fail(409, "Refused",
-                replica.node().state().feature_level() < formats::corrections_level
-                    ? "This " + replica.node().levels().needs_text(formats::corrections_level) + "."
-                    : "This server is refusing writes. The time was not changed.");
+                obstacle.empty() ? "This server is refusing writes. The time was not changed."
+                                 : "The time was not changed: " + formats::level_refusal(obstacle) + ".");
     return;
   }
   cluster.await([&replica, change, error = *error_ms, before = replica.tree().corrections().all().size(),

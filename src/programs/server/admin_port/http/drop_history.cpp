@@ -19,8 +19,7 @@ namespace {
 
 // Carries out one drop_history command. It commits the erasure through the log, waits until this server's files are
 // erased, and then polls the other members until they have erased theirs. If the cluster cannot commit, this server
-// still erases its own history. A cluster's only member needs no log entry, and so no higher feature level. Main loop
-// only.
+// still erases its own history. A cluster's only member needs no log entry. Main loop only.
 class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
  public:
   HistoryDrop(LoopView& loop, std::int64_t before_ms, net::http::Responder responder)
@@ -29,7 +28,6 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
         cluster_(loop.cluster),
         responder_(std::move(responder)),
         before_ms_(replica_.log_time_for_erasure(before_ms)),
-        level_before_(replica_.node().state().feature_level()),
         asked_at_(local_erasure()) {
     for (const raft::Member& member : replica_.core().configuration().members) {
       if (member.id != replica_.core().self()) {
@@ -117,13 +115,10 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
     if (until_ > 0) {
       return fmt::format("These members have not erased their history yet, and will when they catch up: {}.", list);
     }
-    const node::FeatureLevels& levels = replica_.node().levels();
+    const std::string obstacle = replica_.level_obstacle_for(wire::CommandKind::erase_history);
     return fmt::format(
         "Only this server has erased its history, because {}. Run the command again later, or on these members: {}.",
-        levels.can_reach(formats::corrections_level)
-            ? "the cluster cannot commit it now"
-            : "an erasure on all members " + levels.needs_text(formats::corrections_level),
-        list);
+        obstacle.empty() ? "the cluster cannot commit it now" : formats::level_refusal(obstacle), list);
   }
 
   void answer() {
@@ -144,21 +139,8 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
     responder_.send(std::move(response));
   }
 
-  // Every answer reports whether the feature level has risen.
-  net::http::Response finish(JsonWriter& json, std::string warning, std::string_view error) {
-    const bool has_level = replica_.node().state().feature_level() >= formats::corrections_level;
-    const bool is_raised = is_proposed_ && level_before_ < formats::corrections_level && has_level;
-    if (is_raised) {
-      append_item(
-          warning,
-          fmt::format("The cluster's feature level has risen to {}, so it can no longer be downgraded to 0.2.0.",
-                      formats::corrections_level),
-          " ");
-    } else if (is_proposed_ && !has_level) {
-      append_item(warning,
-                  "The erasure may still be committed, which raises the feature level and rules out a downgrade.", " ");
-    }
-    json.field("replicated", until_ > 0).field("feature_level_raised", is_raised).text_or_null("warning", warning);
+  net::http::Response finish(JsonWriter& json, const std::string& warning, std::string_view error) {
+    json.field("replicated", until_ > 0).text_or_null("warning", warning);
     stage_ = Stage::done;
     return command_response("drop_history", json, error);
   }
@@ -168,7 +150,6 @@ class HistoryDrop : public std::enable_shared_from_this<HistoryDrop> {
   ClusterMonitor& cluster_;
   const net::http::Responder responder_;
   const std::int64_t before_ms_;
-  const std::uint32_t level_before_;
   // The range to erase, limited to the entries that were applied when the command began.
   const wire::Erasure asked_at_;
   std::vector<NodeId> others_;

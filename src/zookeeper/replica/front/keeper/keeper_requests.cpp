@@ -14,12 +14,6 @@ namespace {
 
 using ReplyForm = wire::KeeperReadReply::Form;
 
-bool needs_keeper_level(wire::Opcode opcode, const wire::Request& request) {
-  const auto* multi = std::get_if<wire::MultiRequest>(&request);
-  return multi != nullptr ? std::ranges::any_of(multi->opcodes, wire::is_keeper_opcode)
-                          : wire::is_keeper_opcode(opcode);
-}
-
 // `Operations` is a single request or an element of a multi.
 template <class Operations>
 bool writes_reserved_path(const KeeperTree& view, const Operations& operations) {
@@ -47,10 +41,7 @@ std::size_t find_reserved_path(const KeeperTree& view, const wire::MultiRequest&
 
 }  // namespace
 
-bool is_admissible(const KeeperTree& view, wire::Opcode opcode, const wire::Request& request) {
-  if (!view.allows_keeper_writes() && needs_keeper_level(opcode, request)) {
-    return false;
-  }
+bool is_admissible(const KeeperTree& view, const wire::Request& request) {
   const auto* multi = std::get_if<wire::MultiRequest>(&request);
   return multi != nullptr ? find_reserved_path(view, *multi) == multi->operations.size()
                           : !writes_reserved_path(view, request);
@@ -75,7 +66,7 @@ bool KeeperRequest::answer(wire::Opcode opcode, const wire::Request& request) {
     answer_status(view_.is_reserved(check->path) ? tree::Status::bad_arguments
                                                  : view_.stored().check(connection_.credentials(), *check));
   } else {
-    return refuse_write(opcode, request);
+    return refuse_write(request);
   }
   return true;
 }
@@ -116,14 +107,12 @@ bool KeeperRequest::answer_path_request(wire::Opcode opcode, std::string_view pa
   return true;
 }
 
-bool KeeperRequest::refuse_write(wire::Opcode opcode, const wire::Request& request) {
-  if (is_admissible(view_, opcode, request)) {
+bool KeeperRequest::refuse_write(const wire::Request& request) {
+  if (is_admissible(view_, request)) {
     return false;
   }
   const auto* multi = std::get_if<wire::MultiRequest>(&request);
-  if (!view_.allows_keeper_writes() && needs_keeper_level(opcode, request)) {
-    answer_status(tree::Status::unimplemented);
-  } else if (multi == nullptr) {
+  if (multi == nullptr) {
     answer_status(tree::Status::bad_arguments);
   } else {  // Reply with a result per operation, as for any failed multi (protocol 3.14).
     std::vector<tree::OperationResult> results(multi->operations.size());

@@ -13,10 +13,9 @@
 
 namespace quorate::replica {
 
-// Whether a write in ClickHouse Keeper's dialect may enter the log. Returns false if the write needs a feature level
-// that the cluster has not reached (KE-601), or targets the virtual /keeper subtree (KE-204). KeeperRequest then sends
-// the error.
-[[nodiscard]] bool is_admissible(const KeeperTree& view, wire::Opcode opcode, const wire::Request& request);
+// Whether a write in ClickHouse Keeper's dialect may enter the log. Returns false if it targets the virtual /keeper
+// subtree (KE-204). KeeperRequest then sends the error.
+[[nodiscard]] bool is_admissible(const KeeperTree& view, const wire::Request& request);
 
 // With keeperExtensions=true, answers the requests that ClickHouse Keeper's extensions affect: Keeper's own reads and
 // checks, every multiRead, reads of /keeper and of the root's children, and writes that fail is_admissible(). Create
@@ -37,7 +36,7 @@ class KeeperRequest {
  private:
   bool answer_standard_read(wire::Opcode opcode, const wire::PathWatchRequest& wanted);
   bool answer_path_request(wire::Opcode opcode, std::string_view path);
-  bool refuse_write(wire::Opcode opcode, const wire::Request& request);
+  bool refuse_write(const wire::Request& request);
   void answer_status(tree::Status status);
   [[nodiscard]] std::size_t limit_of(std::span<const wire::ReadOperation> operations,
                                      wire::KeeperReadReply::Form form) const;

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "replicated_log/formats/feature_level.hpp"
 #include "zookeeper/replica/common/audit.hpp"
 #include "zookeeper/replica/testing/cluster.hpp"
 #include "zookeeper/replica/testing/harness.hpp"
@@ -16,12 +15,11 @@ namespace {
 using wire::Opcode;
 using Names = std::vector<std::string>;
 
-ServerOptions keeper_options(std::uint32_t level = formats::keeper_level) {
+ServerOptions keeper_options() {
   ServerOptions options;
   options.front.keeper_extensions = true;
   options.front.sizes.multi_read_bytes_max = 8U << 20;
   options.front.sizes.keeper_reply_bytes_max = 64U << 20;
-  options.feature_level = level;
   return options;
 }
 
@@ -70,7 +68,7 @@ class KeeperRequests : public ::testing::Test {
   Client client = Client::with_session(server);
 };
 
-TEST(KeeperSetting, off_means_zookeepers_protocol_at_any_level) {  // KE-603
+TEST(KeeperSetting, off_means_zookeepers_protocol) {  // KE-603
   ServerOptions options = keeper_options();
   options.front.keeper_extensions = false;
   Server server(options);
@@ -87,28 +85,11 @@ TEST(KeeperSetting, off_means_zookeepers_protocol_at_any_level) {  // KE-603
   }
 }
 
-TEST(KeeperSetting, writes_are_announced_and_accepted_from_their_feature_level_on) {  // KE-202, KE-601
-  Server server(keeper_options(formats::acl_schemes_level));
+TEST(KeeperSetting, writes_are_announced_and_accepted) {  // KE-202, KE-601
+  Server server(keeper_options());
   Client client = Client::with_session(server);
-  const Index before = server.replica.applied();
-  EXPECT_EQ(data_at(client, "/keeper/feature_flags"), "\xc5\xb4");
-  EXPECT_EQ(client.call(Opcode::create_if_not_exists, create_body("/a")).error, -6);
-  EXPECT_EQ(client.call(Opcode::remove_recursive, path_and("/a", 1)).error, -6);
-  EXPECT_EQ(client.call(Opcode::try_remove, delete_body("/a")).error, -6);
-  EXPECT_EQ(client.call(Opcode::multi, elements({{Opcode::check_not_exists, path_and("/a", -1)}})).error, -6);
-  EXPECT_EQ(client.call(Opcode::check_not_exists, path_and("/a", -1)).error, 0);
-  EXPECT_EQ(server.replica.applied(), before);
-  server.replica.node().levels().set_common_level(formats::keeper_level);
-  server.run();
   EXPECT_EQ(data_at(client, "/keeper/feature_flags"), "\xff\xf4");
   EXPECT_EQ(client.call(Opcode::create_if_not_exists, create_body("/a")).body, Body().text("/a").bytes);
-}
-
-TEST(KeeperSetting, only_a_server_that_has_it_asks_for_the_level) {  // KE-601
-  EXPECT_EQ(formats::level_to_use(formats::keeper_level, false, false, true), formats::keeper_level);
-  EXPECT_EQ(formats::level_to_use(formats::keeper_level, false, true, false), formats::acl_schemes_level);
-  EXPECT_EQ(formats::level_to_use(formats::keeper_level, false, false, false), formats::first_feature_level);
-  EXPECT_EQ(formats::level_to_use(formats::acl_schemes_level, false, false, true), formats::first_feature_level);
 }
 
 TEST(KeeperSetting, a_member_without_it_applies_the_writes_of_the_others) {  // KE-602

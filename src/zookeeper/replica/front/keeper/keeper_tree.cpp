@@ -3,8 +3,6 @@
 #include <array>
 #include <initializer_list>
 
-#include "replicated_log/formats/feature_level.hpp"
-
 namespace quorate::replica {
 namespace {
 
@@ -34,13 +32,12 @@ constexpr unsigned keeper_mask(std::initializer_list<KeeperFlag> flags) {
   return mask;
 }
 
-constexpr std::array<char, 2> keeper_flag_bytes(bool has_writes, bool has_ttls) {
+constexpr std::array<char, 2> keeper_flag_bytes(bool has_ttls) {
   using enum KeeperFlag;
   const unsigned mask =
       keeper_mask({filtered_list, multi_read, multi_watches, persistent_watches, create_with_stats,
-                   list_with_stat_and_data, get_children_recursive, create_container}) |
-      (has_writes ? keeper_mask({check_not_exists, create_if_not_exists, remove_recursive, check_stat, try_remove})
-                  : 0U) |
+                   list_with_stat_and_data, get_children_recursive, create_container, check_not_exists,
+                   create_if_not_exists, remove_recursive, check_stat, try_remove}) |
       (has_ttls ? keeper_mask({create_ttl}) : 0U);
   return {static_cast<char>(mask >> 8U), static_cast<char>(mask & 0xFFU)};
 }
@@ -56,10 +53,6 @@ KeeperTree::KeeperTree(const tree::Tree& tree, const Settings& settings)
       is_enabled_(settings.is_enabled),
       request_bytes_max_(std::to_string(settings.request_bytes_max)),
       zone_(settings.zone) {}
-
-bool KeeperTree::allows_keeper_writes() const {
-  return feature_level_ >= formats::keeper_level;
-}
 
 bool KeeperTree::has_discovery() const {
   return is_enabled_ && !tree_->find(keeper_path);
@@ -79,9 +72,8 @@ bool KeeperTree::announces_extensions(std::string_view path) const {
 }
 
 ByteView KeeperTree::feature_flags() const {
-  static constexpr std::array variants = {keeper_flag_bytes(false, false), keeper_flag_bytes(false, true),
-                                          keeper_flag_bytes(true, false), keeper_flag_bytes(true, true)};
-  const auto& bytes = variants.at((allows_keeper_writes() ? 2U : 0U) + (tree_->switches().extended_types ? 1U : 0U));
+  static constexpr std::array variants = {keeper_flag_bytes(false), keeper_flag_bytes(true)};
+  const auto& bytes = variants.at(tree_->switches().extended_types ? 1U : 0U);
   return {bytes.data(), bytes.size()};
 }
 

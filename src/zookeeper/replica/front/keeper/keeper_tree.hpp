@@ -26,11 +26,6 @@ class KeeperTree {
   // `tree` must outlive this object.
   KeeperTree(const tree::Tree& tree, const Settings& settings);
 
-  void set_feature_level(std::uint32_t level) { feature_level_ = level; }
-  [[nodiscard]] std::uint32_t feature_level() const { return feature_level_; }
-  // Whether every member can apply Keeper's writes (KE-601).
-  [[nodiscard]] bool allows_keeper_writes() const;
-
   [[nodiscard]] const tree::Tree& stored() const { return *tree_; }
   // Whether `path` is at or below the virtual /keeper, whether or not that znode exists.
   [[nodiscard]] bool is_reserved(std::string_view path) const;
@@ -53,7 +48,6 @@ class KeeperTree {
   bool is_enabled_;
   std::string request_bytes_max_;
   std::string zone_;
-  std::uint32_t feature_level_ = 0;
 };
 
 }  // namespace quorate::replica

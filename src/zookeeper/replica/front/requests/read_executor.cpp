@@ -118,10 +118,6 @@ tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeade
       return get_access(connection, header);
     case wire::Opcode::get_znode:
       return get_znode(connection, header);
-    case wire::Opcode::multi:
-      // A valid multi gets here only if it contains a checkStat that the cluster's feature level does not allow yet
-      // (U-203).
-      return tree::Status::unimplemented;
     case wire::Opcode::get_ephemerals:
       return get_ephemerals(connection, header);
     case wire::Opcode::multi_read:
@@ -267,15 +263,13 @@ tree::Status ReadExecutor::list_extensions(Connection& connection, const wire::R
   for (const wire::OpcodeInfo& info : wire::quorate_opcode_table()) {
     names.add(info.name);
   }
-  names.add(std::string(wire::feature_level_fact) + std::to_string(view_.feature_level()));
+  names.add(std::string(wire::feature_level_fact) + std::to_string(feature_level_));
   names.add(std::string(wire::request_bytes_fact) + std::to_string(config_.frame_bytes_max));
   if (tree_.switches().has_wide_counters) {
     names.add(wire::wide_counters_fact);
   }
-  if (level_limits_) {
-    for (const formats::LevelLimit& limit : *level_limits_) {
-      names.add(std::string(wire::level_limit_fact) + std::to_string(limit.level) + " " + limit.reason);
-    }
+  if (!level_obstacle_.empty()) {
+    names.add(std::string(wire::level_limit_fact) + std::to_string(feature_level_) + " " + level_obstacle_);
   }
   names.finish();
   return tree::Status::ok;

@@ -35,10 +35,9 @@ class ReadExecutor {
 
   [[nodiscard]] tree::WatchTable& watches() { return watches_; }
   [[nodiscard]] KeeperTree& view() { return view_; }
-  void set_level_limits(const SharedLevelLimits& limits) {
-    if (level_limits_ != limits) {  // Needless copies would make threads contend for the reference count.
-      level_limits_ = limits;
-    }
+  void set_feature_level(std::uint32_t level, const std::string& obstacle) {
+    feature_level_ = level;
+    level_obstacle_ = obstacle;
   }
 
  private:
@@ -71,7 +70,8 @@ class ReadExecutor {
   RequestDecoder& decoder_;
   ConnectionCloser& closer_;
   KeeperTree view_;
-  SharedLevelLimits level_limits_;
+  std::uint32_t feature_level_ = 0;
+  std::string level_obstacle_;
   tree::WatchTable watches_;
   std::size_t cost_ = 0;
   // The total memory of all SlicedListing objects.

@@ -84,8 +84,7 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   const wire::Request& request = decoder_.request();
   if (decoder_.decode(connection, info.opcode, received) != tree::Status::ok ||
       (config_.checks_acls_early && decoder_.check_acls(connection) != tree::Status::ok) ||
-      ((config_.keeper_extensions || connection.reads.has_discovered_quorate) &&
-       !is_admissible(view_, info.opcode, request))) {
+      (config_.keeper_extensions && !is_admissible(view_, request))) {
     return false;
   }
   const auto* multi = info.opcode == wire::Opcode::multi ? std::get_if<wire::MultiRequest>(&request) : nullptr;
